@@ -557,7 +557,7 @@ const recorded = {
     queue: 'a59e25f4902143c7',
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
-    scheduler: 'd53b0d446a8b8b7f',
+    scheduler: '56f03028f9c52a6a',
     signed: '9ebbb3e06286e093',
     usage: '10470af9394ff89e',
   },

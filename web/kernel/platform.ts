@@ -2,10 +2,11 @@
 // storage. Contract suites (web/kernel/testing/*-contract.ts) check the real, in-memory and
 // simulated implementations.
 import type { Outcome } from './lib/outcome.ts';
-import type { GroupId, IdentityId, PeerId, StoreId } from './lib/ids.ts';
+import type { GroupId, IdentityId, JobId, PeerId, StoreId } from './lib/ids.ts';
 import type { LinkRoute, Obstacle } from './protocol/contracts/network.ts';
 import type { MachineSignals } from './protocol/contracts/resources.ts';
 import type { SignedDenyList, SignedReport } from './protocol/operator/deny-list.ts';
+import type { SchedulingDecision } from './protocol/jobs/scheduling-decisions.ts';
 import type { ListKind } from './protocol/operator/signed-lists.ts';
 import type { Layer } from './lib/jobs/syscall-layer-types.ts';
 import type { MemoryUse } from './protocol/sandbox/memory-use.ts';
@@ -428,6 +429,8 @@ export interface Platform {
   readonly profileRole?: 'speaker' | 'second' | 'store';
   /** Whether the peer closes its links while nothing needs it, so that its machine can sleep. */
   readonly mayGoDormant?: boolean;
+  /** Receives every scheduling decision, in simulations and tests. */
+  readonly trace?: (job: JobId, decision: SchedulingDecision) => void;
   /** Logs a bug or an unexpected external event. Never throws. */
   report(level: 'info' | 'warning' | 'bug', message: string, detail?: unknown): void;
 }

@@ -7,6 +7,8 @@ export const schedulerClient = createClient(schedulerContract, {
   listReceipts: ['receipts', 'query'],
   setTeam: ['team', 'replace'],
   allocate: ['allocations', 'update'],
+  getTail: ['tails', 'get'],
+  logDecision: ['decisions', 'insert'],
   listRunningItems: ['items', 'query'],
   moveItem: ['items', 'delete'],
   proposeMove: ['moves', 'lookup'],

@@ -6,7 +6,7 @@ import { unwrap } from '../lib/outcome.ts';
 import { probeEveryMs } from '../limits.ts';
 import { resourcesContract } from '../protocol/contracts/resources.ts';
 import { schedulerContract } from '../protocol/contracts/scheduler.ts';
-import { declineCooldownMs } from '../services/scheduler/planning/member-allocation.ts';
+import { patienceMs } from '../services/scheduler/timing.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 async function groupAtWork(seed: string) {
@@ -121,6 +121,6 @@ test('a member whose user declines the job reports that, and others are allocate
   unwrap(await never([]));
   await group.clock.until(
     async () => (await statusAt(peers[0]!, job)).allocated === true,
-    declineCooldownMs + 10_000,
+    patienceMs + 10_000,
   );
 });

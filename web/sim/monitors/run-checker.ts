@@ -7,7 +7,7 @@ import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts
 import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { ServiceContext, ServiceFactory } from '../../kernel/service.ts';
-import { patienceMs } from '../../kernel/services/scheduler/donor/long-run-preemptor.ts';
+import { patienceMs } from '../../kernel/services/scheduler/timing.ts';
 import { abbreviateId } from './queue-checker.ts';
 import type { Violations } from './violations.ts';
 

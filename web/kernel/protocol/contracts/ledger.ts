@@ -154,7 +154,7 @@ const selectionSchema = v.strictObject({
 export type JobSelection = v.InferOutput<typeof selectionSchema>;
 
 /** Another group's job, of which this one has no shard. */
-export const isDormant = ({ away, sharding }: JobSummary): boolean =>
+export const runsElsewhere = ({ away, sharding }: JobSummary): boolean =>
   away === true && (sharding?.here ?? 0) === 0;
 
 /** Whether the group grants this donor no more parts of the job. */

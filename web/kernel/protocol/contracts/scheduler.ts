@@ -19,6 +19,12 @@ import {
   teamMarkSchema,
   text,
 } from '../schemas.ts';
+import {
+  decisionSchema,
+  decisionsPerJobMax,
+  loggedDecisionSchema,
+} from '../jobs/scheduling-decisions.ts';
+import { tailSchema } from '../jobs/stragglers.ts';
 import { jobStates } from './ledger.ts';
 import { announcedRunsSchema } from './queue.ts';
 
@@ -94,6 +100,8 @@ const memberStatusSchema = v.strictObject({
   excludedBy: text(60),
   /** With 'job-memory'. */
   memory: v.optional(v.strictObject({ neededMiB: natural, allowedMiB: natural })),
+  /** On request: its latest decisions about the job, oldest first. */
+  decisions: v.optional(listOf(loggedDecisionSchema, decisionsPerJobMax)),
 });
 
 export const schedulerContract = contract({
@@ -120,17 +128,24 @@ export const schedulerContract = contract({
       replace: operation('local', v.strictObject({ mark: v.nullable(teamMarkSchema) }), empty),
     },
     /**
-     * A steward notifies a member which jobs it is allocated to. This is only advisory. `declined`
-     * are the jobs that the member does not run, because of its user's settings or the memory they
-     * need.
+     * A steward notifies a member whether it is allocated to a job. This is only advisory.
+     * `declined`: the member does not run it, because of its user's settings or the memory needed.
      */
     allocations: {
       update: operation(
         'member',
-        v.strictObject({
-          jobs: listOf(v.strictObject({ job: jobIdSchema, allocated: v.boolean() }), 256),
-        }),
-        v.strictObject({ declined: listOf(jobIdSchema, 256) }),
+        v.strictObject({ job: jobIdSchema, allocated: v.boolean() }),
+        v.strictObject({ declined: v.boolean() }),
+      ),
+    },
+    /** What this group could give to others, or take from them, at the end of a job. */
+    tails: { get: operation('local', v.strictObject({ job: jobIdSchema }), tailSchema) },
+    /** Logs a decision that this tab has made as a job's coordinator. */
+    decisions: {
+      insert: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, decision: decisionSchema }),
+        empty,
       ),
     },
     items: {
@@ -151,14 +166,11 @@ export const schedulerContract = contract({
     },
     /** From a tab that is moving an item, to a candidate destination. */
     moves: {
-      /**
-       * Whether it has a free worker for the job, and how long the job's items take there; null
-       * before the first.
-       */
+      /** Whether it has a free worker for the job. */
       lookup: operation(
         'member',
         v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ free: v.boolean(), itemMs: v.nullable(amount) }),
+        v.strictObject({ free: v.boolean() }),
       ),
       /** Asks it to prefetch the sender's latest checkpoint of the item. Replies once it has. */
       update: operation(
@@ -183,7 +195,11 @@ export const schedulerContract = contract({
     /** A job's status. */
     standings: {
       /** As the receiver sees it. */
-      get: operation('member', v.strictObject({ job: jobIdSchema }), memberStatusSchema),
+      get: operation(
+        'member',
+        v.strictObject({ job: jobIdSchema, withDecisions: v.optional(v.boolean()) }),
+        memberStatusSchema,
+      ),
       /**
        * Collected from all members and the ledger. `standing` is null for a member that has not
        * replied. Fault: 'not-found'.

@@ -3,7 +3,7 @@
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
-import { isDormant } from '../../protocol/contracts/ledger.ts';
+import { runsElsewhere } from '../../protocol/contracts/ledger.ts';
 import { hasCheckpoints } from '../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { QueuedRecord } from './records/record-index.ts';
@@ -80,7 +80,7 @@ export class RecordSweeper {
     // Only the root ledger says when items that have left this group no longer need their
     // checkpoints.
     for (const job of jobs.values())
-      if (job.partial && isDormant(job) && checkpoints.has(job.id))
+      if (job.partial && runsElsewhere(job) && checkpoints.has(job.id))
         void ledgerClient.findJob(context, { job: job.id });
     // Soon after the start, a job may be unknown only because it is still in flight.
     if (now - this.#startedAt >= unknownJobMs) await checkpoints.sweep();
@@ -95,7 +95,7 @@ export class RecordSweeper {
         continue;
       }
       this.#unknownSince.delete(job);
-      if (hasEnded(summary) || (summary.sharding !== undefined && isDormant(summary)))
+      if (hasEnded(summary) || (summary.sharding !== undefined && runsElsewhere(summary)))
         this.dropJob(job);
       else await this.#dropDecided(job, () => true);
       for (const { id, record } of records.ofJob(job).slice()) {
@@ -114,7 +114,7 @@ export class RecordSweeper {
       if (records.get(id) === undefined) this.#lostSince.delete(id);
     for (const id of claimant.owned()) hints.owned(id); // Repeated, because a hint lasts only as long as a lease.
     const idle = [...jobs.values()].some(
-      (job) => !hasEnded(job) && !isDormant(job) && records.ofJob(job.id).length === 0,
+      (job) => !hasEnded(job) && !runsElsewhere(job) && records.ofJob(job.id).length === 0,
     );
     if (idle) this.sync.pullIfDue(now);
   }

@@ -1,5 +1,5 @@
 // Predicates on jobs, for claiming and planning. Pure.
-import { isDormant, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { runsElsewhere, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { hasCheckpoints, isVoted } from '../../protocol/jobs/job-manifest.ts';
 
 export const isJobActive = ({ state }: JobSummary) => state === 'queued' || state === 'running';
@@ -9,7 +9,9 @@ export const isJobActive = ({ state }: JobSummary) => state === 'queued' || stat
  * are reopened.
  */
 export const hasUndecidedItems = (job: JobSummary) =>
-  isJobActive(job) && !(job.partial && isDormant(job)) && job.committed + job.failed < job.items;
+  isJobActive(job) &&
+  !(job.partial && runsElsewhere(job)) &&
+  job.committed + job.failed < job.items;
 
 /**
  * `queued`: parts of some job are waiting. They may belong to an open job whose new item count has
@@ -24,3 +26,7 @@ export const mayHaveWork = (job: JobSummary, queued: boolean) =>
  */
 export const favoursFastDonors = ({ manifest }: JobSummary) =>
   !hasCheckpoints(manifest) && !isVoted(manifest);
+
+/** Each voter of a checked job has to compute an item alone. */
+export const mayMigrate = ({ manifest }: JobSummary) =>
+  hasCheckpoints(manifest) && !isVoted(manifest);

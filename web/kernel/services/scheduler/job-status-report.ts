@@ -13,6 +13,7 @@ import { queueClient } from '../../clients/queue.ts';
 import { schedulerClient } from '../../clients/scheduler.ts';
 import { type schedulerContract, statusRunsMax } from '../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../service.ts';
+import { pollTimeoutMs } from './timing.ts';
 
 type Scheduler = typeof schedulerContract;
 export type MemberJobStatus = ReplyOf<Scheduler, 'standings', 'get'>;
@@ -65,8 +66,8 @@ export async function groupJobStatus(
     if (peer === context.self.peer) return { peer, identity, standing: await localStatus() };
     const reply = await schedulerClient.getMemberStatus(
       context,
-      { job },
-      { peer, timeoutMs: 2_000 },
+      { job, withDecisions: true },
+      { peer, timeoutMs: pollTimeoutMs },
     );
     return { peer, identity, standing: reply.ok ? reply.value.body : null };
   });

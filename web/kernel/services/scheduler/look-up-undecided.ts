@@ -2,9 +2,8 @@
 import { ledgerClient } from '../../clients/ledger.ts';
 import type { DonorTally, LongItem, LookupScope } from '../../protocol/contracts/ledger.ts';
 import type { Claim } from '../../protocol/contracts/queue.ts';
-import type { Range } from '../../protocol/schemas.ts';
 import type { Bus } from '../../service.ts';
-import type { UndecidedRange } from './planning/append-plan.ts';
+import { spansBefore, spansFrom, type UndecidedRange } from './spans.ts';
 
 export const undecidedSpansMax = 1_024;
 
@@ -34,12 +33,6 @@ export async function lookUpUndecided(
   if (!reply.ok) return undefined;
   // Clipped, because the ledger may return a whole undecided span that only touches the range.
   const { undecided, long, preempted = [], tallies = [], items = 0 } = reply.value.body;
-  const spans = undecided.flatMap((span) => {
-    const [first, end]: Range = [
-      Math.max(span.range[0], range[0]),
-      Math.min(span.range[1], range[1]),
-    ];
-    return first < end ? [{ ...span, range: [first, end] as Range }] : [];
-  });
+  const spans = spansFrom(spansBefore(undecided, range[1]), range[0]);
   return { spans, long, preempted, tallies, items };
 }

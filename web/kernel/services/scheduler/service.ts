@@ -1,10 +1,12 @@
 // The scheduler service: decides what this tab works on next and, while this tab is a job's
 // steward, keeps the queue filled.
 //
-//   planning/       sizes and appends parts, and allocates members
-//   donor/          claims and runs parts
+//   load/           the model of the group's load
+//   planning/       pure planners, which turn that model into actions with reasons
+//   steward/        surveys jobs, appends parts and allocates members
+//   donor/          claims, runs, splits and moves parts
+//   selection/      which jobs a donor may run, and in what order
 //   commit/         stores and announces results
-//   balancing/      work shedding, migration and speculative execution
 //   checkpoints/    saves the states of unfinished items
 //   verification/   votes, spot checks and audits
 import { FaultError } from '../../lib/outcome.ts';
@@ -14,20 +16,24 @@ import { pacedEvery } from '../../pace.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
 import { resourcesClient } from '../../clients/resources.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
-import { Allocations } from './planning/member-allocation.ts';
-import { localJobStatus, groupJobStatus } from './job-status-report.ts';
-import { Stewardship } from './planning/steward-loop.ts';
+import { isVoted } from '../../protocol/jobs/job-manifest.ts';
+import { noTail } from '../../protocol/jobs/stragglers.ts';
+import { DecisionLog } from './decision-log.ts';
 import { DonorLoop } from './donor/donor-loop.ts';
-
-/** The totals are republished periodically, so that the rate falls to 0 when work stops. */
-const republishEveryMs = 1_000;
+import { DonorView } from './donor/donor-view.ts';
+import { localJobStatus, groupJobStatus } from './job-status-report.ts';
+import { otherMembers } from './load/group-load.ts';
+import { LoadTracker } from './load/load-tracker.ts';
+import { planCopies } from './planning/copies.ts';
+import { StewardLoop } from './steward/steward-loop.ts';
+import { propagationMs } from './timing.ts';
 
 export const schedulerService: ServiceFactory<typeof schedulerContract> = (
   context,
@@ -53,31 +59,36 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
     );
   });
   const changed = () => publishTimer.start(250);
-  const allocations = new Allocations();
-  const donor: DonorLoop = new DonorLoop(context, changed, {
-    allocated: (job) => allocations.allocated(job),
-    claimDelayMs: (job, isBusy) => stewardship.claimDelayMs(job, isBusy),
-  });
-  const stewardship = new Stewardship(context, allocations, donor.declines);
-  let members: readonly Member[] = [];
-  /** The job that the donor runs even while using the machine. */
-  let forcedJob: JobId | undefined;
-  let knownJobs: ReadonlyMap<JobId, JobSummary> = new Map();
-  // The donor's own filter overrides an allocation, because the steward cannot know it.
-  const allocated = (job: JobId) => (donor.declines(job) ? false : allocations.allocated(job));
-  const localStatus = async (job: JobId) => {
-    const status = await localJobStatus(context, job, knownJobs.has(job), allocated(job), () =>
+  const view = new DonorView(context.scope);
+  const tracker = new LoadTracker(context.self.peer, clock);
+  const log = new DecisionLog(context.platform);
+  const donor: DonorLoop = new DonorLoop(context, view, tracker, log, changed);
+  const steward = new StewardLoop(context, tracker, log);
+  const localStatus = async (job: JobId, withDecisions: boolean) => {
+    // The donor's own filter overrides an allocation, because the steward cannot know it.
+    const allocated = donor.gate.declines(job) ? false : view.allocated(job);
+    const status = await localJobStatus(context, job, view.jobs.has(job), allocated, () =>
       donor.exclusionOf(job),
     );
     const memory = status.excludedBy === 'job-memory' && donor.memoryShortfallOf(job);
-    return { ...status, ...(memory && { memory }) };
+    return {
+      ...status,
+      ...(memory && { memory }),
+      ...(withDecisions && { decisions: log.list(job) }),
+    };
+  };
+  const fastestFirst = (job: JobId) => {
+    const load = tracker.read();
+    const { times } = load.job(job);
+    const peers = otherMembers(load).map(({ peer }) => peer);
+    return peers.toSorted((a, b) => times.of(a) - times.of(b));
   };
 
   return {
     contract: schedulerContract,
     handlers: {
       receipts: { query: async () => ({ receipts: await donor.receipts.list() }) },
-      jobs: { submit: async ({ job }) => ({ parts: await stewardship.submit(job) }) },
+      jobs: { submit: async ({ job }) => ({ parts: await steward.submit(job) }) },
       team: {
         replace: ({ mark }) => {
           donor.setTeam(mark);
@@ -85,18 +96,26 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
         },
       },
       allocations: {
-        update: ({ jobs }, call) => {
-          if (!members.some(({ peer }) => peer === call.from)) return { declined: [] };
-          for (const { job, allocated } of jobs) allocations.record(call.from, job, allocated);
-          return {
-            declined: jobs.flatMap(({ job, allocated }) =>
-              allocated && donor.declines(job) ? [job] : [],
-            ),
-          };
+        update: ({ job, allocated }, { from }) => {
+          if (view.members.some(({ peer }) => peer === from))
+            view.onAllocation(from, job, allocated);
+          return { declined: allocated && donor.gate.declines(job) };
+        },
+      },
+      tails: {
+        get: ({ job }) => {
+          const summary = view.jobs.get(job);
+          return summary === undefined ? noTail : planCopies(tracker.read(), summary).tail;
+        },
+      },
+      decisions: {
+        insert: ({ job, decision }) => {
+          log.add(job, decision);
+          return {};
         },
       },
       moves: {
-        lookup: ({ job }) => donor.migrator.offer(job),
+        lookup: ({ job }) => ({ free: donor.migrator.isFreeFor(job) }),
         update: async ({ job, item }, { identity }) => ({
           ready: await donor.migrator.prefetch(job, item, identity),
         }),
@@ -104,10 +123,11 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
       items: {
         query: ({ job }) => ({ items: donor.migrator.items(job) }),
         delete: ({ job, item }, { identity }) => {
-          const manifest = knownJobs.get(job)?.manifest;
+          const manifest = view.jobs.get(job)?.manifest;
           if (manifest?.submitter !== identity)
             throw new FaultError('refused', 'Only the submitter of a job can move its items.');
-          return { left: donor.migrator.move(job, item) };
+          // Each voter has to compute an item alone.
+          return { left: !isVoted(manifest) && donor.migrator.evict(job, item, fastestFirst(job)) };
         },
       },
       orphans: {
@@ -126,8 +146,9 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
         },
       },
       standings: {
-        get: ({ job }) => localStatus(job),
-        query: ({ job }) => groupJobStatus(context, job, members, () => localStatus(job)),
+        get: ({ job, withDecisions = false }) => localStatus(job, withDecisions),
+        query: ({ job }) =>
+          groupJobStatus(context, job, view.members, () => localStatus(job, true)),
       },
       state: {
         get: () => {
@@ -138,31 +159,30 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
     },
     start: () => {
       donor.start();
-      pacedEvery(context, republishEveryMs, changed);
+      // The rate must fall to 0 when work stops.
+      pacedEvery(context, propagationMs, changed);
       context.watch(resourcesContract, 'state', (state) => {
-        forcedJob = state.anyway?.job;
-        stewardship.setWorkers(state.workersAllowed);
+        tracker.ownWorkers = state.workersAllowed;
         donor.setResources(state);
       });
-      context.watch(membershipContract, 'view', (view) => {
-        members = view.members;
-        allocations.setMembers(members);
-        stewardship.setMembers(members);
-        donor.setMembers(members);
+      context.watch(membershipContract, 'view', ({ members }) => {
+        view.members = members;
+        tracker.setMembers(members);
+        steward.onMembersChanged();
       });
-      context.watch(groupsContract, 'view', (view) => stewardship.setGroups(view));
+      context.watch(groupsContract, 'view', (groups) => steward.setGroups(groups));
       context.watch(ledgerContract, 'jobs', (publication) => {
         const jobs = new Map<JobId, JobSummary>(publication.jobs.map((job) => [job.id, job]));
-        knownJobs = jobs;
-        stewardship.setJobs(jobs);
+        steward.setJobs(jobs);
         donor.setJobs(jobs);
+        const forcedJob = view.resources?.anyway?.job;
         const forced = forcedJob && jobs.get(forcedJob);
         if (forcedJob && (!forced || hasEnded(forced)))
           void resourcesClient.computeAnyway(context, { job: null });
         changed();
       });
       context.watch(ledgerContract, 'decided', ({ job, ranges, ended }) => {
-        if (!ended) void stewardship.onDecided(job, ranges);
+        if (!ended) void steward.onDecided(job, ranges);
       });
       context.watch(queueContract, 'changed', ({ waiting }) => donor.onQueueChanged(waiting));
       context.watch(executorContract, 'running', ({ running: runs }) => donor.setRunning(runs));

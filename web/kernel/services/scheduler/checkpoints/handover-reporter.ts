@@ -4,10 +4,10 @@ import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import type { Clock } from '../../../platform.ts';
 import type { HandoverProgress } from '../../../protocol/contracts/scheduler.ts';
 import { Timer } from '../../../runtime/timer.ts';
+import { tickMs } from '../timing.ts';
 
 /** After this the part is released anyway, and others resume from the previous checkpoint. */
 const handoverMsMax = 120_000;
-const publishEveryMs = 500;
 
 export class HandoverReporter {
   readonly #sending = new Set<() => number>();
@@ -51,6 +51,6 @@ export class HandoverReporter {
       bytes: this.#bytes,
       leftBytes,
     });
-    this.#timer.restart(state === 'sending' ? publishEveryMs : Infinity);
+    this.#timer.restart(state === 'sending' ? tickMs : Infinity);
   }
 }

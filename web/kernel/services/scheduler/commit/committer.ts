@@ -30,19 +30,13 @@ import { encodeResultMetadata, resultType } from '../../../formats/result-metada
 import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
 import type { JobBackoff } from '../selection/job-backoff.ts';
 import { noStorageMessage } from '../../../lib/jobs/activity.ts';
+import { patienceMs, retryMsMax, tickMs } from '../timing.ts';
 
-const retryAfterMs = 500;
-const storeTimeoutMs = 60_000;
 /**
  * The slowest upload rate, for all copies together, that does not time out. If nothing moves at
  * all, the blocks service gives up much sooner.
  */
 const storeBytesPerMs = 10;
-/**
- * The longest pause before a small result is offered to full stores again. A large one waits
- * longer, since each attempt uploads it.
- */
-const fullRetryMsMax = 15_000;
 const quickUploadMs = 250;
 
 export interface FinishedRun {
@@ -193,12 +187,9 @@ export class Committer {
     const { platform } = this.context;
     platform.report('warning', 'A result is waiting for storage: all stores are full.');
     for (let tries = 1; stored === 'full' && this.isNeeded(job); tries++) {
-      const pauseMs = backoffMs(
-        tries,
-        retryAfterMs,
-        fullRetryMsMax + run.bytes.length / storeBytesPerMs,
-      );
-      this.backoff.backOffFor(job, pauseMs + storeTimeoutMs, 1, 'no-storage', noStorageMessage);
+      // A large result waits longer, since each attempt uploads it.
+      const pauseMs = backoffMs(tries, tickMs, retryMsMax + run.bytes.length / storeBytesPerMs);
+      this.backoff.backOffFor(job, pauseMs + patienceMs, 1, 'no-storage', noStorageMessage);
       if (!(await this.context.scope.sleep(pauseMs))) break;
       if (this.isNeeded(job)) stored = await this.#store(job, manifest, run);
     }
@@ -225,7 +216,7 @@ export class Committer {
       job: jobTagOf(manifest, run.range),
       segments: buffers.map((_, i) => i),
     };
-    const timeoutMs = storeTimeoutMs + run.bytes.length / storeBytesPerMs;
+    const timeoutMs = patienceMs + run.bytes.length / storeBytesPerMs;
     const stored = await this.#withRetries(async () => {
       const reply = await blocksClient.putObject(this.context, request, {
         buffers,
@@ -267,7 +258,7 @@ export class Committer {
         );
         return undefined;
       }
-      if (!(await this.context.scope.sleep(backoffMs(tries, retryAfterMs)))) return undefined;
+      if (!(await this.context.scope.sleep(backoffMs(tries, tickMs)))) return undefined;
     }
   }
 

@@ -5,13 +5,13 @@ import type { Member } from '../../../protocol/contracts/membership.ts';
 import { schedulerClient } from '../../../clients/scheduler.ts';
 import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
 import type { Bus } from '../../../service.ts';
+import { pollTimeoutMs } from '../timing.ts';
 
 export interface AbleDonor {
   readonly identity: IdentityId;
   readonly isRunning: boolean;
 }
 
-const statusTimeoutMs = 2_000;
 /** A donor that gives one of these reasons may claim a part at any moment. */
 const passingReasons: ReadonlySet<string> = new Set<ExclusionCode | ''>([
   '',
@@ -37,7 +37,7 @@ export async function findAbleDonors(
 ): Promise<AbleDonor[]> {
   const donors = await Promise.all(
     otherDonors(members, bus.self.identity).map(async ({ peer, identity }) => {
-      const options = { peer, timeoutMs: statusTimeoutMs };
+      const options = { peer, timeoutMs: pollTimeoutMs };
       const reply = await schedulerClient.getMemberStatus(bus, { job }, options);
       if (!reply.ok) return [{ identity, isRunning: false }];
       const { excludedBy, runs } = reply.value.body;

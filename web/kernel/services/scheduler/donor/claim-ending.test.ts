@@ -21,9 +21,9 @@ test.each<[string, number, PartOutcome]>([
   ['has failures that another donor can retry', 3_000, failed],
   ['broke off by itself', 1_000, incomplete],
   ['could not be run', 1_000, { kind: 'error' }],
-  ['was shed', 2_000, { kind: 'shed' }],
-  ['suits other donors better', 3_000, { kind: 'deferred' }],
-  ['needs another vote', 30_000, { kind: 'awaiting-votes' }],
+  ['was shed', 3_000, { kind: 'shed' }],
+  ['suits other donors better', 3_000, { kind: 'deferred', reason: 'too-long' }],
+  ['needs another vote', 30_000, { kind: 'deferred', reason: 'awaiting-votes' }],
 ])('a part that %s is released, and avoided for %i ms', (_, avoidMs, outcome) => {
   expect(claimEndingOf(outcome)).toEqual({ how: 'release', avoidMs });
 });

@@ -1,10 +1,15 @@
 // Decides how a claim ends, from the outcome of its part. Pure.
 import { unreachable } from '../../../lib/unreachable.ts';
+import type { DecisionReason } from '../../../protocol/jobs/scheduling-decisions.ts';
+import { headStartMsMax, patienceMs, propagationMs } from '../timing.ts';
 
-const errorAvoidMs = 1_000;
-const shedAvoidMs = 2_000;
-const deferredAvoidMs = 3_000;
-const awaitingVotesAvoidMs = 30_000;
+/** By then any other donor with a free worker has claimed the part. */
+const leftToOthersMs = propagationMs + headStartMsMax;
+
+export type DeferralReason = Extract<
+  DecisionReason,
+  'duplicate' | 'awaiting-votes' | 'too-long' | 'retry-elsewhere' | 'too-fast'
+>;
 
 export type PartOutcome =
   /** Every item is decided, or belongs to another record by now. */
@@ -16,9 +21,7 @@ export type PartOutcome =
   /** The whole part was given up for idle donors. */
   | { readonly kind: 'shed' }
   /** Other donors are better placed to run its items. */
-  | { readonly kind: 'deferred' }
-  /** A checked part that needs another donor's result. */
-  | { readonly kind: 'awaiting-votes' }
+  | { readonly kind: 'deferred'; readonly reason: DeferralReason }
   /** The part ran, and left items undecided. */
   | {
       readonly kind: 'incomplete';
@@ -31,31 +34,30 @@ export type PartOutcome =
 interface ClaimEnding {
   /** 'done' deletes the record (rule 5c), and 'release' returns it to the queue. */
   readonly how: 'done' | 'release';
-  /** How long this tab leaves a released part to others. */
+  /** How long this tab leaves an unlocked part to others. */
   readonly avoidMs: number;
 }
 
-const release = (avoidMs: number): ClaimEnding => ({ how: 'release', avoidMs });
+const unlock = (avoidMs: number): ClaimEnding => ({ how: 'release', avoidMs });
 
 export function claimEndingOf(outcome: PartOutcome): ClaimEnding {
   switch (outcome.kind) {
     case 'exhausted':
       return { how: 'done', avoidMs: 0 };
     case 'declined':
-      return release(0);
+      return unlock(0);
     case 'error':
-      return release(errorAvoidMs);
+      return unlock(propagationMs);
     case 'shed':
-      return release(shedAvoidMs);
+      return unlock(leftToOthersMs);
     case 'deferred':
-      return release(deferredAvoidMs);
-    case 'awaiting-votes':
-      return release(awaitingVotesAvoidMs);
+      // This tab cannot cast a second vote, so it looks again only in case the others have left.
+      return unlock(outcome.reason === 'awaiting-votes' ? patienceMs / 2 : leftToOthersMs);
     case 'incomplete':
-      if (outcome.wasInterrupted) return release(0);
-      if (outcome.hasFailures) return release(outcome.othersMayRetry ? deferredAvoidMs : 0);
+      if (outcome.wasInterrupted) return unlock(0);
+      if (outcome.hasFailures) return unlock(outcome.othersMayRetry ? leftToOthersMs : 0);
       // The run broke off by itself, so reclaiming the part immediately would be a busy loop.
-      return release(errorAvoidMs);
+      return unlock(propagationMs);
     default:
       return unreachable(outcome);
   }

@@ -19,8 +19,6 @@ export class ClaimPacer {
   #mayEndEarly = false;
   #endedEarly = false;
   readonly #timer: Timer;
-  /** Whether any part was waiting at the last queue update. */
-  mayHaveParts = false;
 
   /** `onReady` is called at the end of a pause during which `ready` returned false. */
   constructor(
@@ -36,7 +34,6 @@ export class ClaimPacer {
    */
   onClaimFailed(found: { readonly waiting: number; readonly tried: boolean } | undefined): void {
     const now = this.clock.now();
-    this.mayHaveParts = (found?.waiting ?? 0) > 0;
     const isLocalMiss = found?.tried === false;
     if (!isLocalMiss) this.#notBefore = now + failedClaimPauseMs;
     this.#until =

@@ -4,22 +4,24 @@
 //
 // From any of these it may go to `stopping`. Once its run has ended, it is `committing`.
 import { assert } from '../../../lib/assert.ts';
-import type { RecordId } from '../../../lib/ids.ts';
+import type { PeerId, RecordId } from '../../../lib/ids.ts';
 import type { Running } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
-import { spansBefore } from '../balancing/shedding-plan.ts';
-import type { UndecidedRange } from '../planning/append-plan.ts';
+import type { OwnPart } from '../planning/donor-state.ts';
+import { countSpanItems, spansBefore, type UndecidedRange } from '../spans.ts';
+
+/** Why a part that has not started returns to the queue. */
+export type ReturnCause = 'surplus' | 'memory' | 'unleased' | 'load-timeout' | 'shed';
 
 export type StopCause =
+  | ReturnCause
   /** The donor needs the machine, or does not allow the job. */
   | 'disallowed'
   /** Its results are no longer needed. */
   | 'obsolete'
-  /** It has not started, and returns to the queue. */
-  | 'released'
-  /** It is left to idle donors. */
-  | 'shed'
+  /** Another donor continues from its state. */
+  | 'moved'
   /** Another submitter gets its core. */
   | 'preempted';
 
@@ -50,6 +52,8 @@ interface PartHistory {
 }
 
 export class ClaimedPart {
+  /** The donor that gets a head start once this part returns to the queue. */
+  successor: PeerId | undefined;
   #state: PartState = { kind: 'preparing' };
   #items: readonly UndecidedRange[] = [];
   #history: PartHistory = { preempted: [], checkpoints: [] };
@@ -91,9 +95,22 @@ export class ClaimedPart {
     return 'cause' in this.#state ? this.#state.cause : undefined;
   }
 
-  /** Whether its current item has yielded to another submitter before. */
-  get wasPreempted(): boolean {
-    return 'run' in this.#state && this.#history.preempted.includes(this.#state.run.item ?? -1);
+  /** Whether it was stopped so that other donors take it. */
+  get wasGivenUp(): boolean {
+    return this.stopCause === 'shed' || this.stopCause === 'moved';
+  }
+
+  snapshot(now: number): OwnPart {
+    const run = 'run' in this.#state ? this.#state.run : undefined;
+    return {
+      record: this.record,
+      job: this.job,
+      phase: this.#state.kind,
+      items: countSpanItems(this.#items),
+      finished: run?.finished ?? 0,
+      ranMs: this.ranMs(now),
+      wasPreempted: this.#history.preempted.includes(run?.item ?? -1),
+    };
   }
 
   /** The compute time that the item's furthest checkpoint had when this part began. */
@@ -139,7 +156,6 @@ export class ClaimedPart {
   /** Returns false if there is nothing left to stop. */
   stop(cause: StopCause, now: number): boolean {
     if (this.#state.kind === 'stopping' || this.#state.kind === 'committing') return false;
-    assert(cause !== 'released' || this.isUnstarted, 'only an unstarted part is released');
     this.#state = { kind: 'stopping', cause, workerMs: this.ranMs(now) };
     return true;
   }

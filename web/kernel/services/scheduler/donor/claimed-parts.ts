@@ -2,20 +2,18 @@
 import { assert } from '../../../lib/assert.ts';
 import { intersect } from '../../../lib/collections/range-list.ts';
 import type { JobId, RecordId } from '../../../lib/ids.ts';
-import type { Clock } from '../../../platform.ts';
 import { executorClient } from '../../../clients/executor.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
-import type { Bus } from '../../../service.ts';
-import type { ClaimedPart, StopCause } from './claimed-part.ts';
-
-const recordsPerRequestMax = 256;
+import type { ScopedBus } from '../../../service.ts';
+import type { DecisionLog } from '../decision-log.ts';
+import type { ClaimedPart, ReturnCause, StopCause } from './claimed-part.ts';
 
 export class ClaimedParts {
   readonly #parts = new Map<RecordId, ClaimedPart>();
 
   constructor(
-    private readonly bus: Bus,
-    private readonly clock: Clock,
+    private readonly bus: ScopedBus,
+    private readonly log: DecisionLog,
   ) {}
 
   get size(): number {
@@ -63,25 +61,16 @@ export class ClaimedParts {
 
   /** Their finished items are still committed, unless the job has ended. */
   stop(parts: readonly ClaimedPart[], cause: StopCause): void {
-    const records = parts
-      .filter((part) => part.stop(cause, this.clock.now()))
-      .map(({ record }) => record);
-    for (let at = 0; at < records.length; at += recordsPerRequestMax)
-      void executorClient.stopRuns(this.bus, {
-        records: records.slice(at, at + recordsPerRequestMax),
-      });
+    for (const part of parts) {
+      if (!part.stop(cause, this.bus.scope.now())) continue;
+      void executorClient.stopRuns(this.bus, { records: [part.record] });
+      this.log.add(part.job.id, { reason: cause, range: part.claim.range });
+    }
   }
 
   /** Returns the unstarted ones among `parts` to the queue. */
-  release(parts: readonly ClaimedPart[]): void {
+  returnUnstarted(parts: readonly ClaimedPart[], cause: ReturnCause): void {
     const unstarted = parts.filter(({ isUnstarted }) => isUnstarted);
-    this.stop(unstarted, 'released');
-  }
-
-  /** Leaves `count` parts that need a core, if enough are unstarted. The latest go first. */
-  releaseBeyond(count: number): void {
-    const parts = this.needingCore();
-    if (parts.length > count)
-      this.release(parts.filter(({ isUnstarted }) => isUnstarted).slice(count - parts.length));
+    this.stop(unstarted, cause);
   }
 }

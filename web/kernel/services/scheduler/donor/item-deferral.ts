@@ -2,6 +2,7 @@
 // better placed to retry, those that take longer than this machine usually stays idle, and those
 // beyond the share of an implausibly fast donor.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
 import type { IdentityId, JobId, RecordId } from '../../../lib/ids.ts';
 import { speedLimitMsMax } from '../../../lib/jobs/implausible-speed.ts';
 import type { Clock } from '../../../platform.ts';
@@ -9,23 +10,19 @@ import { isBarred, type JobSummary } from '../../../protocol/contracts/ledger.ts
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { Bus } from '../../../service.ts';
 import { findAbleDonors, otherDonors, type AbleDonor } from './able-donors.ts';
-import { itemsTooLongHere, withoutItems } from './long-item-filter.ts';
-import type { UndecidedRange } from '../planning/append-plan.ts';
 import { undecidedSpansMax, type UndecidedItems } from '../look-up-undecided.ts';
 import { PausedDonors } from './paused-donors.ts';
 import { awaitsPausedDonor, leavesToOthers } from './retry-policy.ts';
 import { itemsAllowed } from './speed-limit.ts';
-import { countSpanItems, endAfter, spansBefore } from '../balancing/shedding-plan.ts';
+import { countSpanItems, endAfter, rangesOf, spansBefore, type UndecidedRange } from '../spans.ts';
+import { patienceMs, propagationMs } from '../timing.ts';
+import type { DeferralReason } from './claim-ending.ts';
 
-/**
- * Long enough for another donor to finish the parts that it holds. The limit is for one that could
- * take the item, but never does.
- */
-const deferralMsMax = (itemMs: number) => 60_000 + 4 * itemMs;
-/** The same for items that were interrupted repeatedly. */
-const longDeferralMsMax = 60_000;
-/** Failed parts come in bursts, and one survey of the group serves them all. */
-const surveyValidMs = 1_000;
+/** The items that a donor computes of its part, and why it leaves any to others. */
+interface Admission {
+  readonly spans: UndecidedRange[];
+  readonly reason: DeferralReason;
+}
 
 export class ItemDeferral {
   readonly #deferredSince = new Map<RecordId, number>();
@@ -47,21 +44,22 @@ export class ItemDeferral {
   }
 
   /** `pending`: the items of the job that this tab has taken on, and not yet committed. */
-  async filterRunnable(
+  async admit(
     job: JobSummary,
     record: RecordId,
     { spans, long, tallies, items }: UndecidedItems,
     pending: () => number,
-  ): Promise<UndecidedRange[]> {
+  ): Promise<Admission> {
     const { id, manifest } = job;
     const { peer, identity: self } = this.bus.self;
     const idleSeconds = this.members().find((member) => member.peer === peer)?.offer?.sandbox
       .stretchSeconds;
-    const tooLong = itemsTooLongHere(long, idleSeconds);
-    const candidates = (
-      tooLong.length > 0 && this.#deferredMs(record) < longDeferralMsMax
-        ? withoutItems(spans, tooLong)
-        : spans
+    // A machine whose idle time is still unknown may be the right one.
+    const tooLong = long.filter(({ ranMs }) => ranMs >= 1_000 * (idleSeconds ?? Infinity));
+    const avoided = tooLong.length > 0 && this.#deferredMs(record) < patienceMs ? tooLong : [];
+    const candidates = uncovered(
+      spans,
+      avoided.map(({ item }) => [item, item + 1]),
     ).slice(0, undecidedSpansMax);
     const allowedBeside = (running: readonly { readonly identity: IdentityId }[]) =>
       itemsAllowed({
@@ -76,7 +74,7 @@ export class ItemDeferral {
       candidates.every(({ failedBy }) => failedBy.length === 0) &&
       allowedBeside(otherDonors(this.members(), self)) >= countSpanItems(candidates)
     )
-      return candidates;
+      return { spans: candidates, reason: 'too-long' };
     const able = (await this.#ableDonors(id)).filter(({ identity }) => !isBarred(identity, job));
     const paused = this.#paused.update(id, able, tallies).filter((donor) => !isBarred(donor, job));
     const facts = ({ failedBy }: UndecidedRange) => ({ self, failedBy, able, tallies });
@@ -87,15 +85,17 @@ export class ItemDeferral {
     if (unreserved.length < candidates.length)
       evictOldest(this.#reservedAt.set(id, this.clock.now()), 1_024);
     const unreservedMs = this.clock.now() - (this.#reservedAt.get(id) ?? -Infinity);
-    if (Math.min(this.#deferredMs(record), unreservedMs) >= deferralMsMax(manifest.itemMs))
-      return candidates;
+    // By then another donor has finished the parts that it holds, and would have taken these.
+    if (Math.min(this.#deferredMs(record), unreservedMs) >= patienceMs + 4 * manifest.itemMs)
+      return { spans: candidates, reason: 'too-long' };
     const mine = unreserved.filter(
       (span) => span.failedBy.length === 0 || !leavesToOthers(facts(span)),
     );
     const allowed = allowedBeside(able.filter(({ isRunning }) => isRunning));
-    if (allowed >= countSpanItems(mine) || this.#deferredMs(record) >= speedLimitMsMax) return mine;
-    const ranges = mine.map(({ range }) => range);
-    return allowed <= 0 ? [] : spansBefore(mine, endAfter(ranges, allowed));
+    if (allowed >= countSpanItems(mine) || this.#deferredMs(record) >= speedLimitMsMax)
+      return { spans: mine, reason: candidates.length > 0 ? 'retry-elsewhere' : 'too-long' };
+    const allowedSpans = allowed <= 0 ? [] : spansBefore(mine, endAfter(rangesOf(mine), allowed));
+    return { spans: allowedSpans, reason: mine.length > 0 ? 'too-fast' : 'retry-elsewhere' };
   }
 
   /** Whether another donor with a core has not failed at these items. */
@@ -114,9 +114,10 @@ export class ItemDeferral {
     return now - since;
   }
 
+  /** Failed parts come in bursts, and one survey of the group serves them all. */
   #ableDonors(job: JobId): Promise<AbleDonor[]> {
     const at = this.clock.now();
-    if (this.#survey?.job !== job || at - this.#survey.at >= surveyValidMs)
+    if (this.#survey?.job !== job || at - this.#survey.at >= propagationMs)
       this.#survey = { job, at, able: findAbleDonors(this.bus, this.members(), job) };
     return this.#survey.able;
   }

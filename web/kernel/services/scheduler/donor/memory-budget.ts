@@ -9,7 +9,6 @@ import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { largeItemBytesOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { ResultBlobs } from '../commit/part-commit.ts';
 import { declaredMiBOf } from '../selection/job-filter.ts';
-import type { ClaimedPart } from './claimed-part.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
 
 type BudgetedJob = Pick<JobSummary, 'id' | 'manifest'>;
@@ -50,9 +49,7 @@ export class MemoryBudget {
 
   /** Whether an item has needed more than this tab has. Parts that have started may finish. */
   isOutgrownBy(id: JobId): boolean {
-    return (
-      this.#partsMax(id, 1) === 0 && !this.parts.ofJob(id).some(({ hasStarted }) => hasStarted)
-    );
+    return this.partsMax(id, 1) === 0 && !this.parts.ofJob(id).some(({ hasStarted }) => hasStarted);
   }
 
   shortfallOf({ id, manifest }: BudgetedJob): MemoryShortfall {
@@ -62,16 +59,10 @@ export class MemoryBudget {
     };
   }
 
-  /** The parts that would wait for memory here, while another donor might have it. */
-  surplus(workers: number): ClaimedPart[] {
-    return this.sandboxes.needs.flatMap(({ job }) =>
-      this.#partsNeedingMemory(job).slice(this.#partsMax(job, workers)),
-    );
-  }
-
   /** One part at a time always runs. `JobFilter` excludes the jobs that are known to need more. */
   hasRoomFor(job: BudgetedJob, memoryMiB: number, workers: number): boolean {
-    if (this.#partsNeedingMemory(job.id).length >= this.#partsMax(job.id, workers)) return false;
+    const parts = this.parts.ofJob(job.id).filter((part) => part.hasStarted || part.isUnstarted);
+    if (parts.length >= this.partsMax(job.id, workers)) return false;
     const needed = this.#memoryOf(job);
     if (needed === 0) return true;
     const held = this.parts.all().reduce((sum, part) => sum + this.#memoryOf(part.job), 0);
@@ -82,23 +73,14 @@ export class MemoryBudget {
     return this.sandboxes.needs.find(({ job }) => job === id);
   }
 
-  /** Infinity if the cores run out first. */
-  #partsMax(id: JobId, workers: number): number {
+  /** How many of the job's parts fit; Infinity if the cores run out first. */
+  partsMax(id: JobId, workers: number): number {
     const need = this.#needOf(id);
     const { forJobsMiB } = this.sandboxes;
     if (need === undefined) return Infinity;
     if (need.requiredMiB > forJobsMiB) return 0;
     const fitting = Math.max(1, Math.floor(forJobsMiB / need.expectedMiB));
     return fitting < workers ? fitting : Infinity;
-  }
-
-  /** The started ones first. */
-  #partsNeedingMemory(id: JobId): ClaimedPart[] {
-    const parts = this.parts.ofJob(id);
-    return [
-      ...parts.filter((part) => part.hasStarted),
-      ...parts.filter((part) => part.isUnstarted),
-    ];
   }
 
   /** Small items fit in what each worker is assumed to take. */

@@ -5,6 +5,7 @@
 import { isShardable } from '../../../formats/job-rules.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { JobId } from '../../../lib/ids.ts';
+import { longRunMsMin } from '../../../limits.ts';
 import { executorClient } from '../../../clients/executor.ts';
 import type { RunOutcome } from '../../../protocol/contracts/executor.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
@@ -17,26 +18,21 @@ import type { ClaimedPart } from './claimed-part.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
 import type { DonorView } from './donor-view.ts';
 import type { RunSupervisor } from './run-supervisor.ts';
-import { EarlyCommit } from '../commit/early-commit.ts';
-import { spansBefore, countSpanItems } from '../balancing/shedding-plan.ts';
+import { spansBefore, countSpanItems, wasSplit } from '../spans.ts';
 import type { ContributionCounter } from './contribution-counter.ts';
-import type { WorkShedder } from './work-shedder.ts';
-import type { LongRunPreemptor } from './long-run-preemptor.ts';
+import type { PartSplitter } from './part-splitter.ts';
 import { PartCommit, type ResultBlobs } from '../commit/part-commit.ts';
 import type { ItemDeferral } from './item-deferral.ts';
 import type { ReceiptStore } from './receipt-store.ts';
 import type { JobBackoff } from '../selection/job-backoff.ts';
 import type { CheckedResumePolicy } from '../verification/checked-resume-policy.ts';
 import type { CheckpointedRun, CheckpointManager } from '../checkpoints/checkpointer.ts';
-import { wasSplit } from '../planning/append-plan.ts';
 import { type UnloadableReporter, unloadableBackoffMs } from './unloadable-reporter.ts';
 import { lookUpUndecided } from '../look-up-undecided.ts';
 import { isUnreliable } from './retry-policy.ts';
 import { findAbleDonors } from './able-donors.ts';
 import type { PartOutcome } from './claim-ending.ts';
 
-/** An item that was stopped sooner says nothing about how long items take. */
-const longItemMsMin = 5_000;
 /** Parts are sized for seconds. One whose items turn out to be long commits them as it goes. */
 const flushEveryMs = 30_000;
 
@@ -47,15 +43,14 @@ interface PartRunnerDeps {
   readonly contribution: ContributionCounter;
   readonly deferral: ItemDeferral;
   readonly parts: ClaimedParts;
-  readonly preemptor: LongRunPreemptor;
   readonly receipts: ReceiptStore;
-  readonly shedder: WorkShedder;
+  readonly splitter: PartSplitter;
   readonly supervisor: RunSupervisor;
   readonly unloadable: UnloadableReporter;
   readonly verifier: Verifier;
   readonly view: DonorView;
   /** The part's worker is free, and its results are about to be committed. */
-  onRunEnded(id: JobId, blobs: ResultBlobs): void;
+  onRunEnded(part: ClaimedPart, blobs: ResultBlobs): void;
 }
 
 interface ActiveRun {
@@ -69,14 +64,13 @@ interface ActiveRun {
 
 export class PartRunner {
   readonly #active = new WeakMap<ClaimedPart, ActiveRun>();
-  readonly #earlyCommit: EarlyCommit;
+  /** Until a new tab has committed something, nobody can see that it works, or how fast. */
+  #hasCommitted = false;
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
     private readonly deps: PartRunnerDeps,
-  ) {
-    this.#earlyCommit = new EarlyCommit(context.platform.clock, context);
-  }
+  ) {}
 
   async run(part: ClaimedPart): Promise<PartOutcome> {
     const { claim, job } = part;
@@ -85,12 +79,15 @@ export class PartRunner {
     const { spans } = found;
     if (spans.length === 0 || wasSplit(claim.range, spans)) return { kind: 'exhausted' };
     const checked = isVoted(job.manifest);
-    const runnable = checked
-      ? this.deps.verifier.filterRunnable(job.id, spans)
-      : await this.deps.deferral.filterRunnable(job, claim.record, found, () =>
+    const { spans: runnable, reason } = checked
+      ? ({
+          spans: this.deps.verifier.filterRunnable(job.id, spans),
+          reason: 'awaiting-votes',
+        } as const)
+      : await this.deps.deferral.admit(job, claim.record, found, () =>
           countSpanItems(this.deps.parts.ofJob(job.id).flatMap(({ items }) => items)),
         );
-    if (runnable.length === 0) return { kind: checked ? 'awaiting-votes' : 'deferred' };
+    if (runnable.length === 0) return { kind: 'deferred', reason };
     const resumePolicy = checked ? this.deps.verifier.createResumePolicy(job, runnable) : undefined;
     const checkpointed = await this.deps.checkpoints.attach(
       claim,
@@ -99,17 +96,12 @@ export class PartRunner {
       resumePolicy,
     );
     if (part.stopCause !== undefined || resumePolicy?.interrupted || this.deps.view.workers === 0)
-      return { kind: part.stopCause === 'shed' ? 'shed' : 'declined' };
+      return { kind: part.wasGivenUp ? 'shed' : 'declined' };
     part.enqueue(runnable, { preempted: found.preempted, checkpoints: checkpointed.saved });
     const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
     const partCommit = this.#createPartCommit(part, resumePolicy);
     const active = { commit: partCommit, checkpointed, flushed: Promise.resolve(), flushedAtMs: 0 };
     this.#active.set(part, active);
-    const endEarly = checked
-      ? async () => undefined
-      : this.#earlyCommit.follow(claim.record, (blobs, buffers) =>
-          partCommit.commitBlobs(blobs, buffers),
-        );
     const reply = await executorClient.run(
       this.context,
       {
@@ -126,8 +118,7 @@ export class PartRunner {
       reply.ok ? reply.value.body.workerMs : 0,
       reply.ok ? totalLength(reply.value.buffers) : 0,
     );
-    this.deps.onRunEnded(job.id, reply.ok ? reply.value.body.blobs : []);
-    await endEarly();
+    this.deps.onRunEnded(part, reply.ok ? reply.value.body.blobs : []);
     await active.flushed;
     if (!reply.ok) {
       this.deps.backoff.backOff(
@@ -137,8 +128,7 @@ export class PartRunner {
       );
       return { kind: 'error' };
     }
-    const { ended, reachedLimit, workerMs, blobs, saved } = reply.value.body;
-    if (ended === 'finished') this.deps.preemptor.onPartFinished(job.manifest.submitter, workerMs);
+    const { ended, reachedLimit, blobs, saved } = reply.value.body;
     const handover = checkpointed.end(saved, reply.value.buffers);
     if (blobs.length > 0) await this.deps.supervisor.waitForAdoption(part);
     if (!checked || ended === 'finished' || reachedLimit)
@@ -148,13 +138,13 @@ export class PartRunner {
     const hasFailures = partCommit.failed > 0;
     await this.#recordRun(part, reply.value.body, partCommit);
     await this.#updateBackoff(job.id, reply.value.body, partCommit);
-    // Until the shed tail has been appended, this part covers all items.
-    const owed = spansBefore(spans, await this.deps.shedder.shedFrom(part));
+    // Until the rest of a split has been appended, this part covers all items.
+    const owed = spansBefore(spans, await this.deps.splitter.splitAt(part));
     // A checked part stays in the queue until enough donors have computed it.
     if (checked && committed)
-      return {
-        kind: (await this.deps.verifier.waitUntilSettled(claim)) ? 'exhausted' : 'awaiting-votes',
-      };
+      return (await this.deps.verifier.waitUntilSettled(claim))
+        ? { kind: 'exhausted' }
+        : { kind: 'deferred', reason: 'awaiting-votes' };
     const isComplete =
       ended === 'finished' &&
       partCommit.isComplete &&
@@ -172,31 +162,33 @@ export class PartRunner {
     const active = this.#active.get(part)!;
     // Votes are cast on whole parts.
     if (!isVoted(part.job.manifest)) {
-      this.deps.shedder.shedTail(part, 1, 1);
+      this.deps.splitter.split(part, 1, 1);
       this.#flush(part, active);
     }
     await Promise.all([active.flushed, active.checkpointed.handOver()]);
     if (part.state.kind === 'paused') this.deps.supervisor.setPaused(part, true);
   }
 
-  /** Called periodically. */
-  tick(): void {
+  /** Called periodically, and when a run has progressed. */
+  flushDue(): void {
     for (const part of this.deps.parts.all()) {
-      const {
-        job: { manifest },
-        state,
-      } = part;
-      // The parts of a job without shards are sized to fit in its one ledger.
-      if (state.kind !== 'running' || isVoted(manifest) || !isShardable(manifest)) continue;
+      const { job, state } = part;
+      if (state.kind !== 'running' || isVoted(job.manifest)) continue;
       const active = this.#active.get(part)!;
-      const isDue = part.ranMs(this.context.scope.now()) >= active.flushedAtMs + flushEveryMs;
-      if (isDue && state.run.finished > active.commit.items) this.#flush(part, active);
+      const { finished, items } = state.run;
+      // The parts of a job without shards are sized to fit in its one ledger.
+      const isDue =
+        isShardable(job.manifest) &&
+        part.ranMs(this.context.scope.now()) >= active.flushedAtMs + flushEveryMs;
+      if ((isDue || !this.#hasCommitted) && finished > active.commit.items && finished < items)
+        this.#flush(part, active);
     }
   }
 
   /** Commits the finished items of a run that goes on. */
   #flush(part: ClaimedPart, active: ActiveRun): void {
     const { record } = part;
+    this.#hasCommitted = true;
     active.flushedAtMs = part.ranMs(this.context.scope.now());
     active.flushed = active.flushed.then(async () => {
       const reply = await executorClient.takeFinishedResults(this.context, { record });
@@ -224,7 +216,7 @@ export class PartRunner {
     const isPreempted = stopCause === 'preempted';
     if (
       interrupted !== null &&
-      interrupted.ranMs >= longItemMsMin &&
+      interrupted.ranMs >= longRunMsMin &&
       (this.deps.view.workers === 0 || isPreempted) &&
       stopCause !== 'obsolete' &&
       !this.deps.view.hasEnded(job.id)
@@ -277,11 +269,8 @@ export class PartRunner {
   async #onLoadTimeout(job: JobId, message: string, tookMs: number): Promise<void> {
     // Comes first, so that of two donors that time out together, one sees that the other has.
     this.deps.backoff.backOff(job, 'unloadable', message, 2 * tookMs, unloadableBackoffMs);
-    this.deps.parts.release(this.deps.parts.ofJob(job));
-    if (
-      (this.deps.view.jobs.get(job)?.committed ?? 0) > 0 ||
-      this.deps.shedder.itemMs(job) !== undefined
-    )
+    this.deps.parts.returnUnstarted(this.deps.parts.ofJob(job), 'load-timeout');
+    if ((this.deps.view.jobs.get(job)?.committed ?? 0) > 0 || this.deps.receipts.hasItemsOf(job))
       return;
     const able = await findAbleDonors(this.context, this.deps.view.members, job);
     if (able.length === 0) await this.deps.unloadable.report(job, message, false);
@@ -295,12 +284,11 @@ export class PartRunner {
         resumePolicy
           ? this.deps.verifier.commitReveal.submit(job, claim.record, run, part.items, resumePolicy)
           : this.deps.committer.commit(job.id, job.manifest, claim.record, run, part.items),
-      committed: ({ range, tookMs }) => {
+      committed: ({ range }) => {
         const items = range[1] - range[0];
         if (partCommit.blobs === 1) this.deps.contribution.addPart();
-        this.#earlyCommit.disable();
+        this.#hasCommitted = true;
         this.deps.contribution.addItems(this.context.platform.clock.now(), items);
-        this.deps.shedder.recordItemMs(job.id, tookMs / items);
       },
     });
     return partCommit;
@@ -320,14 +308,14 @@ export class PartRunner {
         'broken',
         'Items that fail here succeed on other donors.',
       );
-    const left = undecided && spansBefore(undecided, await this.deps.shedder.shedFrom(part));
+    const left = undecided && spansBefore(undecided, await this.deps.splitter.splitAt(part));
     if (left?.length === 0) return { kind: 'exhausted' };
     // The tail has its own parts. The rest of the head gets one too, so that claiming this record
     // does not rerun the tail.
     const isShared = left !== undefined && countSpanItems(left) < countSpanItems(undecided!);
-    if (isShared && (await this.deps.shedder.append(claim.job, left, 1)))
+    if (isShared && (await this.deps.splitter.append(claim.job, left, 1)))
       return { kind: 'exhausted' };
-    if (part.stopCause === 'shed') return { kind: 'shed' };
+    if (part.wasGivenUp) return { kind: 'shed' };
     const othersMayRetry = left?.some((span) => this.deps.deferral.othersMayTry(span)) === true;
     return { kind: 'incomplete', wasInterrupted, hasFailures, othersMayRetry };
   }

@@ -134,6 +134,10 @@ export class ReceiptStore {
     void this.scope.sleep(writeEveryMs).then(() => this.#write());
   }
 
+  hasItemsOf(job: string): boolean {
+    return (this.#byJob.get(job)?.items ?? 0) > 0;
+  }
+
   /** The latest first. Waits until the stored receipts are loaded. */
   async list(): Promise<Receipt[]> {
     await this.#loaded;

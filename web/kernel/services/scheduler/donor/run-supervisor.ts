@@ -7,14 +7,14 @@ import { longRunMsMin } from '../../../limits.ts';
 import { queueClient } from '../../../clients/queue.ts';
 import { announcedRunsMax, type AnnouncedRun } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { hasCheckpoints, isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
-import { wasSplit, type UndecidedRange } from '../planning/append-plan.ts';
+import { wasSplit, type UndecidedRange } from '../spans.ts';
 import type { ClaimedPart } from './claimed-part.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
+import { mayMigrate } from '../job-predicates.ts';
 import { lookUpUndecided } from '../look-up-undecided.ts';
+import { tickMs } from '../timing.ts';
 
-const adoptionPollMs = 500;
 /** How long an orphan's results wait for the job's home. By then a standby has taken over. */
 const adoptionMsMax = 600_000;
 
@@ -45,7 +45,7 @@ export class RunSupervisor {
 
   onClaimsLost(records: readonly RecordId[]): void {
     const lost = records.flatMap((record) => this.parts.get(record) ?? []);
-    this.parts.release(lost);
+    this.parts.returnUnstarted(lost, 'unleased');
     for (const part of lost.filter(({ hasStarted }) => hasStarted)) {
       this.#supervise(part).isContested = true;
       void this.review(part).then(() => this.#announce());
@@ -88,7 +88,7 @@ export class RunSupervisor {
     await this.review(part);
     this.#awaitingAdoption.add(part);
     while (this.#runs.get(part)?.status === 'orphaned' && scope.now() < until)
-      if (!(await scope.sleep(adoptionPollMs))) break;
+      if (!(await scope.sleep(tickMs))) break;
     this.#awaitingAdoption.delete(part);
   }
 
@@ -122,8 +122,7 @@ export class RunSupervisor {
   async #isOvertaken(part: ClaimedPart): Promise<boolean> {
     const { job, state } = part;
     const item = 'run' in state ? state.run.item : undefined;
-    const mayMove = hasCheckpoints(job.manifest) && !isVoted(job.manifest);
-    if (item === undefined || !mayMove || !this.#runs.get(part)?.isPaused) return false;
+    if (item === undefined || !mayMigrate(job) || !this.#runs.get(part)?.isPaused) return false;
     const reply = await queueClient.listCheckpoints(this.context, {
       job: job.id,
       range: [item, item + 1],

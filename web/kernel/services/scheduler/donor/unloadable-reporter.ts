@@ -8,9 +8,9 @@ import { ledgerClient } from '../../../clients/ledger.ts';
 import type { Bus } from '../../../service.ts';
 import type { Committer } from '../commit/committer.ts';
 import type { JobBackoff } from '../selection/job-backoff.ts';
+import { propagationMs } from '../timing.ts';
 
 const retryMs = 8_000;
-const aloneRetryMs = 1_000;
 export const unloadableBackoffMs = 10 * 60_000;
 
 export class UnloadableReporter {
@@ -39,7 +39,7 @@ export class UnloadableReporter {
     const last = times >= itemAttemptsMax || (previous.times > 0 && (await this.#someDecided(job)));
     this.backoff.backOffFor(
       job,
-      last ? unloadableBackoffMs : hasOtherDonors ? retryMs : aloneRetryMs,
+      last ? unloadableBackoffMs : hasOtherDonors ? retryMs : propagationMs,
       times,
       'unloadable',
       reason,

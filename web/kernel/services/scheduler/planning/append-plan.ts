@@ -3,25 +3,12 @@
 //
 // Submitting, recovering lost work and retrying failed items are thus one mechanism. Parts are
 // appended incrementally, because only the first items reveal how long an item takes.
-import type { EventId, IdentityId } from '../../../lib/ids.ts';
-import type { PartVotes } from '../../../protocol/jobs/votes.ts';
+import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
-import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
-import { nextPartSize, timingsMax, batchEnd, type PartTiming } from './part-sizing.ts';
-import { partTargetMs } from '../../../limits.ts';
-
-export interface UndecidedRange {
-  readonly range: Range;
-  readonly round: number;
-  readonly failedBy: readonly IdentityId[];
-  /**
-   * Set if a donor has voted on exactly these items, so others must compute them together as well
-   * (rule 14).
-   */
-  readonly votes?: PartVotes | undefined;
-  readonly shard?: EventId | undefined;
-}
+import { timingsMax, type PartTiming } from '../load/item-times.ts';
+import type { RoundRange, UndecidedRange } from '../spans.ts';
+import { nextPartSize, batchEnd } from './part-sizing.ts';
 
 export interface AppendPlanInputs {
   /** The batches that hold the undecided items, in ascending order. */
@@ -43,10 +30,8 @@ export interface AppendPlanInputs {
   readonly partItemsMin?: number;
 }
 
-/** One call of the queue's append, which has one round. */
-export interface PlannedAppend {
-  readonly round: number;
-  readonly ranges: Range[];
+export interface PlannedPart extends RoundRange {
+  readonly hasFailed: boolean;
 }
 
 /**
@@ -69,57 +54,18 @@ export const partsAhead = (workers: number, measured: number) =>
   );
 
 /**
- * An unfinished part gets this long, plus twice the expected time of four items or of the largest
- * part that a steward makes.
- */
-const overdueBaseMs = 60_000;
-const overdueItems = 4;
-const overdueParts = 3;
-
-/**
- * How long a record may stay undecided, while there are workers, before it no longer counts as
- * queued (rule 7). Its holders and its owner might respond and renew for ever without making
- * progress. Appending the items again costs work, but never results.
- */
-export function overdueAfterMs(
-  items: number,
-  itemMsMax: number,
-  recent: readonly PartTiming[],
-  partItemsMin = 1,
-): number {
-  const measured = recent.filter((one) => one.items > 0).map((one) => one.tookMs / one.items);
-  const itemMs = measured.length === 0 ? itemMsMax : Math.min(itemMsMax, Math.max(...measured));
-  return (
-    overdueBaseMs +
-    2 *
-      Math.min(
-        items * itemMs,
-        Math.max(overdueItems * partItemsMin * itemMs, overdueParts * partTargetMs),
-      )
-  );
-}
-
-/** Whether a record's part was split (rule 14). The resulting ranges need their own records. */
-export const wasSplit = ([first, end]: Range, undecided: readonly UndecidedRange[]): boolean =>
-  undecided.some(
-    ({ range, votes }) =>
-      votes?.split && first <= range[0] && range[1] <= end && range[1] - range[0] < end - first,
-  );
-
-/**
  * Appends nothing while at least half of the target number of parts is waiting, so that appends
  * come in batches.
  */
-export function planAppends(inputs: AppendPlanInputs): PlannedAppend[] {
+export function planAppends(inputs: AppendPlanInputs): PlannedPart[] {
   const ahead = partsAhead(inputs.workers, inputs.recent.length);
   if (2 * inputs.waiting >= ahead) return [];
   const open = uncovered(inputs.undecided, inputs.queued);
   let remaining = open.reduce((sum, { range: [first, end] }) => sum + end - first, 0);
-  let appended = 0;
-  const byRound = new Map<number, Range[]>();
+  const parts: PlannedPart[] = [];
   for (const { range, round, failedBy, votes } of open) {
     let first = range[0];
-    while (first < range[1] && inputs.waiting + appended < ahead) {
+    while (first < range[1] && inputs.waiting + parts.length < ahead) {
       const timed = nextPartSize(
         inputs.recent,
         remaining,
@@ -133,13 +79,10 @@ export function planAppends(inputs: AppendPlanInputs): PlannedAppend[] {
         votes === undefined
           ? Math.min(range[1], first + items, Math.max(first + 1, batchEnd(inputs.batches, first)))
           : range[1];
-      let ranges = byRound.get(round);
-      if (ranges === undefined) byRound.set(round, (ranges = []));
-      ranges.push([first, end]);
-      appended++;
+      parts.push({ range: [first, end], round, hasFailed: failedBy.length > 0 });
       remaining -= end - first;
       first = end;
     }
   }
-  return [...byRound].map(([round, ranges]) => ({ round, ranges }));
+  return parts;
 }

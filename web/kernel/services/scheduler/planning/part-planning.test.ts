@@ -6,8 +6,11 @@ import { failedRangesMax } from '../../../protocol/jobs/ledger-event.ts';
 import type { JobInput } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import { planComputedEvents } from '../commit/commit-plan.ts';
-import { nextPartSize, inputEnd, timingsMax, batchEnd, type PartTiming } from './part-sizing.ts';
-import { partsAhead, overdueAfterMs, planAppends, type AppendPlanInputs } from './append-plan.ts';
+import { deadlineMsOf } from '../load/deadlines.ts';
+import { timingsMax, type PartTiming } from '../load/item-times.ts';
+import { rangesOf } from '../spans.ts';
+import { nextPartSize, inputEnd, batchEnd } from './part-sizing.ts';
+import { partsAhead, planAppends, type AppendPlanInputs } from './append-plan.ts';
 import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
 
 const hex = (n: number, digits = 64) => n.toString(16).padStart(digits, '0');
@@ -18,11 +21,11 @@ const span = (first: number, end: number, round = 0, failedBy: number[] = []) =>
   failedBy: failedBy.map((n) => identityId(hex(n))),
 });
 
-describe('the overdue timeout of a part', () => {
+describe('the deadline of a part', () => {
   it('is a minute plus a bounded run time, however many items the part has', () => {
-    expect(overdueAfterMs(1_000_000, 60_000, [{ items: 100, tookMs: 1_000 }])).toBe(66_000);
-    expect(overdueAfterMs(1, 60_000, [{ items: 1, tookMs: 20_000 }])).toBe(100_000);
-    expect(overdueAfterMs(1_000_000, 60_000, [])).toBe(60_000 + 8 * 60_000);
+    expect(deadlineMsOf(1_000_000, 60_000, [{ items: 100, tookMs: 1_000 }])).toBe(66_000);
+    expect(deadlineMsOf(1, 60_000, [{ items: 1, tookMs: 20_000 }])).toBe(100_000);
+    expect(deadlineMsOf(1_000_000, 60_000, [])).toBe(60_000 + 8 * 60_000);
   });
 });
 
@@ -123,7 +126,7 @@ describe('the size of a part', () => {
       { range: [10, 30] as const, round: 0, failedBy: [] },
     ];
     const recent = [{ items: 1_000, tookMs: 10 }];
-    const [plan] = planAppends({
+    const plan = planAppends({
       batches,
       undecided,
       queued: [],
@@ -132,7 +135,7 @@ describe('the size of a part', () => {
       rttMs: 0,
       recent,
     });
-    expect(plan?.ranges).toEqual([
+    expect(rangesOf(plan)).toEqual([
       [4, 10],
       [10, 18],
       [18, 26],
@@ -154,11 +157,10 @@ describe('the steward', () => {
   });
 
   it('appends as many parts as should wait, from the first open item on', () => {
-    const [append, ...more] = planAppends(situation({ undecided: [span(0, 1_000)] }));
-    expect(more).toEqual([]);
-    expect(append!.ranges).toHaveLength(partsAhead(2, 1));
-    expect(append!.ranges[0]![0]).toBe(0);
-    append!.ranges.slice(1).forEach(([first], i) => expect(first).toBe(append!.ranges[i]![1]));
+    const ranges = rangesOf(planAppends(situation({ undecided: [span(0, 1_000)] })));
+    expect(ranges).toHaveLength(partsAhead(2, 1));
+    expect(ranges[0]![0]).toBe(0);
+    ranges.slice(1).forEach(([first], i) => expect(first).toBe(ranges[i]![1]));
   });
 
   it('does nothing while enough is waiting, or everything is queued', () => {
@@ -177,15 +179,15 @@ describe('the steward', () => {
   });
 
   it('appends again what only lost records cover', () => {
-    const [append] = planAppends(situation({ undecided: [span(0, 30)], queued: [[10, 30]] }));
+    const ranges = rangesOf(
+      planAppends(situation({ undecided: [span(0, 30)], queued: [[10, 30]] })),
+    );
     expect(
-      append!.ranges.flatMap(([first, end]) =>
-        Array.from({ length: end - first }, (_, i) => first + i),
-      ),
+      ranges.flatMap(([first, end]) => Array.from({ length: end - first }, (_, i) => first + i)),
     ).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
   });
 
-  it('puts failed items in small parts of their own, and each round in its own append', () => {
+  it('puts failed items in small parts of their own, and each round in its own', () => {
     const plan = planAppends(
       situation({
         recent: [{ items: 100, tookMs: 100 }],
@@ -193,14 +195,9 @@ describe('the steward', () => {
       }),
     );
     expect(plan).toEqual([
-      {
-        round: 0,
-        ranges: [
-          [0, 8],
-          [8, 10],
-        ],
-      },
-      { round: 1, ranges: [[10, 40]] },
+      { range: [0, 8], round: 0, hasFailed: true },
+      { range: [8, 10], round: 0, hasFailed: true },
+      { range: [10, 40], round: 1, hasFailed: false },
     ]);
   });
 

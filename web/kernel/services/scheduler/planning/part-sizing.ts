@@ -1,35 +1,22 @@
 // Sizes parts so that each takes about `partTargetMs`. Pure.
 import { partBytesMax, partTargetMs, recordItemsMax, segmentBytes } from '../../../limits.ts';
 import type { InputBatch, JobInput } from '../../../protocol/jobs/job-manifest.ts';
+import { timingsMax, type PartTiming } from '../load/item-times.ts';
 
-/** A part that was run: how many items it had, and how long they took together in the sandbox. */
-export interface PartTiming {
-  readonly items: number;
-  readonly tookMs: number;
-}
-
-/**
- * How many parts an estimate is based on. Only the latest count, because items may get longer or
- * shorter along the input.
- */
-export const timingsMax = 16;
 /**
  * What an item costs besides its own time, to be packed, hashed and stored. This limits parts whose
  * items take no time.
  */
 const itemOverheadMs = 0.005;
+/** What claiming and committing a part costs on a fast network. No part is planned to be shorter. */
+const partOverheadMs = 100;
 /**
- * The next part may have three times as many items as the last few together, or 32 times if
- * those took less than this, so that claiming and committing them took longer.
+ * The next part may have three times as many items as the last few together, or 32 times if those
+ * were shorter than their overhead.
  */
-const briefMs = 100;
 const briefGrowth = 32;
 const normalGrowth = 3;
-/**
- * At the end of a job the work is spread over all workers, but not in parts that take less time
- * than claiming the next one, which takes one round trip at best.
- */
-const tailPartMsMin = 100;
+/** At the end of a job, parts are shorter, but not than this many round trips. */
 const tailRoundTrips = 2;
 const recentTimings = 3;
 const growthTimings = 4;
@@ -57,12 +44,12 @@ export function nextPartSize(
   // keeps everybody waiting for the last worker.
   const itemMs = Math.max(meanMs(timings), meanMs(timings.slice(-recentTimings))) + itemOverheadMs;
   const seen = totalOf(timings.slice(-growthTimings));
-  const growth = seen.tookMs < briefMs ? briefGrowth : normalGrowth;
+  const growth = seen.tookMs < partOverheadMs ? briefGrowth : normalGrowth;
   const target = Math.min(partMs / itemMs, seen.items * growth, recordItemsMax);
   return Math.max(
     1,
     Math.floor(
-      Math.min(target, Math.max(share, Math.max(tailPartMsMin, tailRoundTrips * rttMs) / itemMs)),
+      Math.min(target, Math.max(share, Math.max(partOverheadMs, tailRoundTrips * rttMs) / itemMs)),
     ),
   );
 }

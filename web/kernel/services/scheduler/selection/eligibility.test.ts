@@ -30,8 +30,6 @@ const facts: EligibilityFacts = {
   hasOutgrownMemory: false,
   hasMemory: true,
   hasCommitBacklog: false,
-  isSaturated: false,
-  isAllocated: true,
   claimed: 0,
 };
 const of = (change: Partial<EligibilityFacts>) => refusalOf({ ...facts, ...change })?.code;
@@ -73,11 +71,8 @@ test('a tab that has just started says so', () => {
 
 test.each<[string, Partial<EligibilityFacts>, string | undefined]>([
   ['an idle tab', {}, undefined],
-  ['an idle tab that was not allocated', { isAllocated: false }, undefined],
-  ['a working tab that was not allocated', { isAllocated: false, claimed: 1 }, 'busy'],
   ['a slow uplink', { hasCommitBacklog: true }, 'busy'],
-  ['a submitter at its share', { isSaturated: true }, 'busy'],
-  ['too little free memory', { hasMemory: false, isSaturated: true }, 'full'],
+  ['too little free memory', { hasMemory: false, hasCommitBacklog: true }, 'full'],
   ['a machine in use', { resources: held('in-use') }, 'unable'],
   ['a rejected donor', { job: { ...facts.job, caught: [me] }, hasWork: false }, 'excluded'],
   ['a full ledger', { job: { ...facts.job, unwritable: true } }, 'excluded'],

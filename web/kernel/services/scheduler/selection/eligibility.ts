@@ -25,10 +25,6 @@ export interface EligibilityFacts {
   /** Whether another part fits beside the claimed ones. */
   readonly hasMemory: boolean;
   readonly hasCommitBacklog: boolean;
-  /** Whether the submitter's long runs hold their whole share of the group's cores. */
-  readonly isSaturated: boolean;
-  /** False if the job's steward has chosen other members. */
-  readonly isAllocated: boolean;
   /** How many parts this tab has claimed. */
   readonly claimed: number;
 }
@@ -63,9 +59,7 @@ export function refusalOf(facts: EligibilityFacts): Refusal | undefined {
   if (backoff !== undefined) return { kind: 'unable', code: backoff };
   const code = facts.claimed > 0 ? 'other-jobs' : 'none-free';
   if (!facts.hasMemory) return { kind: 'full', code };
-  if (facts.hasCommitBacklog || facts.isSaturated || (!facts.isAllocated && facts.claimed > 0))
-    return { kind: 'busy', code };
-  return undefined;
+  return facts.hasCommitBacklog ? { kind: 'busy', code } : undefined;
 }
 
 function ledgerExclusionOf({ job, self }: EligibilityFacts): ExclusionCode | '' {

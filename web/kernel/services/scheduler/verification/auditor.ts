@@ -31,18 +31,12 @@ import {
 } from './audit-plan.ts';
 import type { CheckRunner } from './check-runner.ts';
 import type { Committer } from '../commit/committer.ts';
+import { patienceMs, propagationMs, retryMsMax } from '../timing.ts';
 
 /** An open job is audited whenever it has caught up, or has this many samples' worth of results. */
 const samplesPerBatch = 10;
 const concurrency = 8;
 const spansPerQuery = 10_000;
-const retryMs = 1_000;
-const retryMsMax = 15_000;
-/**
- * A result that cannot be fetched for this long is a mismatch, or a liar would withhold whatever is
- * drawn.
- */
-const unreadableMs = 60_000;
 
 /** A sample survives interruptions: drawing again would give cheaters another chance. */
 interface AuditProgress {
@@ -70,7 +64,11 @@ export class Auditor {
     private readonly committer: Committer,
     private readonly runs: CheckRunner,
   ) {
-    this.#audits = new Reconciler(context.scope, { retryMs, retryMsMax, repeatMs: 0 });
+    this.#audits = new Reconciler(context.scope, {
+      retryMs: propagationMs,
+      retryMsMax,
+      repeatMs: 0,
+    });
   }
 
   retainOnly(jobs: ReadonlyMap<JobId, JobSummary>): void {
@@ -187,7 +185,8 @@ export class Auditor {
       if (part === undefined || last?.bytes === undefined) {
         const now = this.context.platform.clock.now();
         if (!unreadableSince.has(item)) unreadableSince.set(item, now);
-        if (now - unreadableSince.get(item)! >= unreadableMs)
+        // Otherwise a liar would withhold whatever is drawn.
+        if (now - unreadableSince.get(item)! >= patienceMs)
           verdicts.set(item, { item, by: part?.by });
         continue;
       }

@@ -18,7 +18,7 @@ import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
 import type { Committer } from '../commit/committer.ts';
 import { chooseLane, type LaneFacts } from './choose-lane.ts';
 import type { ResumePolicy } from '../checkpoints/run-checkpointer.ts';
-import type { UndecidedRange } from '../planning/append-plan.ts';
+import type { UndecidedRange } from '../spans.ts';
 import { hasLanes } from '../../../formats/job-rules.ts';
 
 export class CheckedResumePolicy implements ResumePolicy {

@@ -17,7 +17,7 @@ import { saltStatement, sealOf } from '../../../lib/verification/result-seal.ts'
 import type { PlannedResult, Committer, FinishedRun } from '../commit/committer.ts';
 import type { CheckedResumePolicy } from './checked-resume-policy.ts';
 import type { SpotChecks } from './spot-checks.ts';
-import type { UndecidedRange } from '../planning/append-plan.ts';
+import type { UndecidedRange } from '../spans.ts';
 
 interface SealedResult {
   readonly job: JobId;

@@ -21,6 +21,7 @@ import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
 import type { RoundSpan } from '../commit/commit-plan.ts';
 import type { Committer } from '../commit/committer.ts';
 import { hasUndecidedItems } from '../job-predicates.ts';
+import { patienceMs } from '../timing.ts';
 import { votesByItem } from '../../../formats/job-rules.ts';
 
 /**
@@ -29,7 +30,6 @@ import { votesByItem } from '../../../formats/job-rules.ts';
  */
 const staggerMs = 3_000;
 const staggerMsMax = 600_000;
-const retryMsMax = 60_000;
 const tasksMax = 4_096;
 /**
  * A further donor gets more time to appear if an item would fail without any tie-breaker having
@@ -52,7 +52,7 @@ export class SpotChecks {
   ) {
     this.#tasks = new Reconciler(context.scope, {
       retryMs: staggerMs,
-      retryMsMax,
+      retryMsMax: patienceMs,
       repeatMs: Infinity,
       keysMax: tasksMax,
     });

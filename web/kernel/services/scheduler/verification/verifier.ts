@@ -14,7 +14,7 @@ import type { Committer } from '../commit/committer.ts';
 import { usedAuthorsOf } from './choose-lane.ts';
 import { CheckedResumePolicy } from './checked-resume-policy.ts';
 import { SpotChecks } from './spot-checks.ts';
-import { wasSplit, type UndecidedRange } from '../planning/append-plan.ts';
+import { wasSplit, type UndecidedRange } from '../spans.ts';
 import { lookUpUndecided } from '../look-up-undecided.ts';
 
 const settlePollMs = 200;

@@ -1,0 +1,87 @@
+// Gathers what `refusalOf` needs to know of this tab, and so tells which jobs it may run.
+import type { IdentityId, JobId } from '../../../lib/ids.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { ScopedBus } from '../../../service.ts';
+import { hasUndecidedItems, isJobActive } from '../job-predicates.ts';
+import { commitsMax } from '../planning/claims.ts';
+import type { DonorJob } from '../planning/donor-state.ts';
+import { refusalOf, type Refusal } from '../selection/eligibility.ts';
+import type { JobBackoff } from '../selection/job-backoff.ts';
+import { patienceMs } from '../timing.ts';
+import type { ClaimedPart } from './claimed-part.ts';
+import type { ClaimedParts } from './claimed-parts.ts';
+import type { DonorView } from './donor-view.ts';
+import type { MemoryBudget } from './memory-budget.ts';
+
+/** The results of this many submitters may wait for storage, each with `commitsMax` parts. */
+const stalledSubmittersMax = 4;
+
+export class JobGate {
+  /** The submitters whose latest run here was long. */
+  readonly #longRunners = new Set<IdentityId>();
+
+  constructor(
+    private readonly bus: ScopedBus,
+    private readonly view: DonorView,
+    private readonly parts: ClaimedParts,
+    private readonly memory: MemoryBudget,
+    private readonly backoff: JobBackoff,
+  ) {}
+
+  onRunEnded({ job: { manifest }, stopCause }: ClaimedPart, workerMs: number): void {
+    if (workerMs >= patienceMs) this.#longRunners.add(manifest.submitter);
+    else if (stopCause === undefined) this.#longRunners.delete(manifest.submitter);
+  }
+
+  /** The active jobs, as the planner sees them. */
+  jobs(): DonorJob[] {
+    const active = [...this.view.jobs.values()].filter(isJobActive);
+    for (const submitter of this.#longRunners)
+      if (!active.some((job) => job.manifest.submitter === submitter && hasUndecidedItems(job)))
+        this.#longRunners.delete(submitter);
+    return active.map((summary) => ({
+      summary,
+      refusal: this.refusalOf(summary),
+      partsMax: this.memory.partsMax(summary.id, this.view.workers),
+      isAllocated: this.view.allocated(summary.id) !== false,
+      hasLongRuns: this.#longRunners.has(summary.manifest.submitter),
+    }));
+  }
+
+  /** Whether the donor has excluded the job, or allows less memory than it needs. */
+  declines(id: JobId): boolean {
+    const job = this.view.jobs.get(id);
+    return job !== undefined && this.refusalOf(job)?.kind === 'excluded';
+  }
+
+  /** Whether this tab would take a part of the job that it was given. */
+  mayStart(job: JobSummary | undefined): job is JobSummary {
+    return job !== undefined && (this.refusalOf(job)?.kind ?? 'busy') === 'busy';
+  }
+
+  /** Such a part may wait for days, so it must not keep the tab from other submitters' jobs. */
+  awaitsStorage({ job, state }: ClaimedPart): boolean {
+    return state.kind === 'committing' && this.backoff.get(job.id)?.code === 'no-storage';
+  }
+
+  refusalOf(job: JobSummary, hasWork = isJobActive(job)): Refusal | undefined {
+    const { self, scope } = this.bus;
+    const { resources, workers } = this.view;
+    const stalled = this.parts.all().filter((part) => this.awaitsStorage(part));
+    const own = stalled.filter((part) => part.job.manifest.submitter === job.manifest.submitter);
+    const lacksStorage =
+      own.length > commitsMax(workers) ||
+      stalled.length > stalledSubmittersMax * commitsMax(workers);
+    return refusalOf({
+      self: self.identity,
+      job,
+      resources: scope.isClosed ? undefined : resources,
+      hasWork,
+      backoff: this.backoff.get(job.id)?.code ?? (lacksStorage ? 'no-storage' : undefined),
+      hasOutgrownMemory: this.memory.isOutgrownBy(job.id),
+      hasMemory: this.memory.hasRoomFor(job, resources?.limits.memoryMiB ?? 0, workers),
+      hasCommitBacklog: this.memory.hasCommitBacklog(job.id, workers, scope.now()),
+      claimed: this.parts.size - stalled.length,
+    });
+  }
+}

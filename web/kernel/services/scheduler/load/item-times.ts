@@ -1,0 +1,62 @@
+// How long one job's items take, from the times in its results. A donor states those times itself,
+// so they may only order donors, and never exclude one.
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import type { PeerId } from '../../../lib/ids.ts';
+import { groupPeersMax, itemMsMax } from '../../../limits.ts';
+
+/** A part that was run: how many items it had, and how long they took together in the sandbox. */
+export interface PartTiming {
+  readonly items: number;
+  readonly tookMs: number;
+}
+
+/**
+ * How many parts an estimate is based on. Only the latest count, because machines slow down, and
+ * items change along the input.
+ */
+export const timingsMax = 16;
+/** Differences between shorter times are mostly noise, and shedding balances such items. */
+const resolutionMs = 50;
+
+export class ItemTimes {
+  /** The group's latest parts, latest last. */
+  recent: readonly PartTiming[] = [];
+  /** By what factor an item has exceeded its donor's average, at most. */
+  spread = 1;
+  readonly #averages = new Map<PeerId, { readonly parts: number; readonly itemMs: number }>();
+  /** The members that have let a part become late, and have delivered none since. */
+  readonly #defaulters = new Set<PeerId>();
+
+  /** The average is geometric, so that one long item does not make its donor look slow. */
+  onResult(donor: PeerId, { items, tookMs }: PartTiming): void {
+    this.recent = [...this.recent, { items, tookMs }].slice(-timingsMax);
+    const latestMs = Math.min(itemMsMax, Math.max(resolutionMs, tookMs / items));
+    const before = this.#averages.get(donor) ?? { parts: 0, itemMs: latestMs };
+    this.spread = Math.max(this.spread, latestMs / before.itemMs);
+    const parts = Math.min(before.parts + 1, timingsMax);
+    const itemMs = before.itemMs * (latestMs / before.itemMs) ** (1 / parts);
+    this.#averages.delete(donor);
+    this.#averages.set(donor, { parts, itemMs });
+    evictOldest(this.#averages, 2 * groupPeersMax);
+    this.#defaulters.delete(donor);
+  }
+
+  onLate(donor: PeerId): void {
+    this.#defaulters.add(donor);
+  }
+
+  measuredMs(donor: PeerId): number | undefined {
+    return this.#averages.get(donor)?.itemMs;
+  }
+
+  /** The longest possible time for a defaulter, and the median for a donor without a result. */
+  of(donor: PeerId): number {
+    if (this.#defaulters.has(donor)) return itemMsMax;
+    return this.measuredMs(donor) ?? this.medianMs;
+  }
+
+  get medianMs(): number {
+    const times = [...this.#averages.values()].map(({ itemMs }) => itemMs);
+    return times.toSorted((a, b) => a - b)[times.length >> 1] ?? resolutionMs;
+  }
+}

@@ -1,0 +1,74 @@
+// Follows one job's parts from survey to survey, which gives their ages.
+import type { PeerId, RecordId } from '../../../lib/ids.ts';
+import type { RecordView } from '../../../protocol/contracts/queue.ts';
+import { wasSplit, type UndecidedRange } from '../spans.ts';
+import { Stopwatch } from '../stopwatch.ts';
+import { deadlineMsOf, judgeParts } from './deadlines.ts';
+import type { GroupLoad, JobLoad } from './group-load.ts';
+import { ItemTimes, type PartTiming } from './item-times.ts';
+
+/** What this tab's ledger and queue know of a job. */
+export interface Survey {
+  readonly undecided: readonly UndecidedRange[];
+  readonly records: readonly RecordView[];
+  readonly partItemsMin: number;
+  /** The job's time limit for an item. */
+  readonly itemMsMax: number;
+}
+
+export class JobTracker {
+  readonly #times = new ItemTimes();
+  load: JobLoad = { undecided: [], parts: [], partItemsMin: 1, waitingMs: 0, times: this.#times };
+  /** Since when each record has existed, or its run has, while there were workers. */
+  #starts = new Map<RecordId, { readonly at: number; readonly hasRun: boolean }>();
+  /** Runs without a record are timed by their owner, who could otherwise keep renaming them. */
+  #unrecordedSince = new Map<PeerId, number>();
+  readonly #waiting = new Stopwatch();
+
+  onResult(donor: PeerId, timing: PartTiming): void {
+    this.#times.onResult(donor, timing);
+    this.#unrecordedSince.delete(donor);
+  }
+
+  onSurvey(survey: Survey, group: GroupLoad, now: number): void {
+    const { undecided, partItemsMin, itemMsMax } = survey;
+    const records = survey.records.filter(({ range }) => !wasSplit(range, undecided));
+    this.#updateStarts(group.workers > 0 ? records : [], group, now);
+    const parts = judgeParts(
+      records.map((view) => ({ ...view, ageMs: now - this.#startOf(view, now) })),
+      (items) => deadlineMsOf(items, itemMsMax, this.#times.recent, partItemsMin),
+    );
+    for (const { owner, run, status } of parts)
+      if (owner !== null && run !== 'paused' && status !== 'on-time') this.#times.onLate(owner);
+    const isWaiting = parts.some(({ state }) => state === 'waiting');
+    this.#waiting.update(isWaiting, now);
+    const waitingMs = this.#waiting.elapsedMs(now);
+    this.load = { undecided, parts, partItemsMin, waitingMs, times: this.#times };
+  }
+
+  #startOf(view: RecordView, now: number): number {
+    const ownerSince = isUnrecorded(view) ? this.#unrecordedSince.get(view.owner!) : undefined;
+    return Math.min(this.#starts.get(view.record)?.at ?? now, ownerSince ?? now);
+  }
+
+  #updateStarts(records: readonly RecordView[], { members }: GroupLoad, now: number): void {
+    // A part that waits behind busy workers does not age.
+    const allAreBusy = members.every(({ idle }) => idle === 0);
+    this.#starts = new Map(
+      records.map(({ record, state, run }) => {
+        const before = this.#starts.get(record);
+        const hasRun = run !== undefined;
+        const restarts =
+          before === undefined || (state === 'waiting' && allAreBusy) || (hasRun && !before.hasRun);
+        return [record, restarts ? { at: now, hasRun } : before];
+      }),
+    );
+    this.#unrecordedSince = new Map(
+      records
+        .filter(isUnrecorded)
+        .map(({ owner }) => [owner!, this.#unrecordedSince.get(owner!) ?? now]),
+    );
+  }
+}
+
+const isUnrecorded = ({ holders, run }: RecordView) => run !== undefined && holders.length === 0;

@@ -1,0 +1,70 @@
+// Which parts a donor requests: one to run on each core, and one ahead. Pure.
+import type { IdentityId } from '../../../lib/ids.ts';
+import { favoursFastDonors, mayHaveWork } from '../job-predicates.ts';
+import { otherMembers, type GroupLoad } from '../load/group-load.ts';
+import { headStartMsMax, propagationMs } from '../timing.ts';
+import { busyMsOf, type DonorAction, type DonorJob, type DonorState } from './donor-state.ts';
+import { handoffMs } from './shedding.ts';
+
+const claimsInFlightMax = 4;
+const headStartShareOfItem = 0.2;
+/** Head starts are rounded down to a twentieth, so that equal donors and quick items have none. */
+const headStartSteps = 20;
+
+/** With more parts than this waiting for their commit, no further ones are claimed. */
+export const commitsMax = (workers: number) => 2 * workers + 4;
+
+/** `saturated`: the submitters that get no further core. */
+export function planClaims(
+  load: GroupLoad,
+  donor: DonorState,
+  partsMax: number,
+  saturated: ReadonlySet<IdentityId>,
+): DonorAction[] {
+  const { workers, parts, claimsInFlight } = donor;
+  const committing = parts.filter(({ phase }) => phase === 'committing').length;
+  const held = parts.length - committing + claimsInFlight;
+  const length = Math.min(partsMax - held, claimsInFlightMax - claimsInFlight);
+  if (!donor.mayClaim || committing > commitsMax(workers) || length <= 0) return [];
+  const skips: DonorAction[] = [];
+  const wanted: DonorJob[] = [];
+  for (const job of donor.jobs) {
+    const { id, manifest } = job.summary;
+    if (job.refusal !== undefined || !mayHaveWork(job.summary, load.waiting > 0)) continue;
+    if (saturated.has(manifest.submitter))
+      skips.push({ kind: 'skip', job: id, reason: 'at-share' });
+    else if (!job.isAllocated && parts.length > 0)
+      skips.push({ kind: 'skip', job: id, reason: 'unallocated' });
+    else wanted.push(job);
+  }
+  if (wanted.length === 0) return skips;
+  // Behind long runs a part would only be shed again.
+  const isBlocked = busyMsOf(donor) >= handoffMs;
+  const claims = Array.from({ length }, (_, n): DonorAction => {
+    const isAhead = held + n >= workers;
+    const delayMsOf = (job: DonorJob) =>
+      Math.max(isAhead && isBlocked ? propagationMs : 0, headStartMs(load, job, isAhead));
+    const delaysMs = new Map(wanted.map((job) => [job.summary.id, delayMsOf(job)]));
+    return { kind: 'claim', reason: isAhead ? 'ahead' : 'free-worker', delaysMs };
+  });
+  return [...skips, ...claims];
+}
+
+/**
+ * The head start of faster idle donors on a newly free part, as in delay scheduling (Zaharia et al.
+ * 2010). Parts usually wait for longer than that, so it affects only last parts and copies.
+ */
+function headStartMs(load: GroupLoad, { summary }: DonorJob, isAhead: boolean): number {
+  if (!favoursFastDonors(summary)) return 0;
+  const { times } = load.job(summary.id);
+  // An idle member without a result may be unable to run the job.
+  const rivals = otherMembers(load).filter(
+    ({ peer, idle }) => idle > 0 && times.measuredMs(peer) !== undefined,
+  );
+  const fastestMs = Math.min(...rivals.map(({ peer }) => times.of(peer)));
+  const ownMs = isAhead ? Infinity : times.of(load.self);
+  if (ownMs <= fastestMs) return 0;
+  const longestMs = Math.min(headStartMsMax, headStartShareOfItem * times.medianMs);
+  const stepMs = headStartMsMax / headStartSteps;
+  return stepMs * Math.floor((longestMs * (1 - fastestMs / ownMs)) / stepMs);
+}

@@ -1,0 +1,120 @@
+// Divides a group's cores among submitters. Fair queueing acts only when a part is claimed, which is
+// not enough against parts that run for hours. Pure.
+import type { IdentityId, RecordId } from '../../../lib/ids.ts';
+import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import { hasUndecidedItems } from '../job-predicates.ts';
+import type { GroupLoad } from '../load/group-load.ts';
+import { patienceMs } from '../timing.ts';
+import type { DonorJob, DonorState, OwnPart } from './donor-state.ts';
+
+export interface HeldPart {
+  readonly record: RecordId;
+  /** Whether stopping it loses little. */
+  readonly hasCheckpoints: boolean;
+  readonly ageMs: number;
+  readonly range: Range;
+}
+
+export interface SubmitterDemand {
+  readonly submitter: IdentityId;
+  /** The claimed parts. */
+  readonly held: readonly HeldPart[];
+  /** How many parts are unclaimed. */
+  readonly waiting: number;
+}
+
+interface Shares {
+  /** The submitters whose long runs hold their whole share, so that they get no further core. */
+  readonly saturated: ReadonlySet<IdentityId>;
+  /** This tab's runs that must make room for a submitter who has waited. */
+  readonly yielding: ReadonlySet<RecordId>;
+  /** While submitters compete, a part claimed ahead for one of these cores would only be stuck. */
+  readonly blockedCores: number;
+}
+
+export function planShares(load: GroupLoad, donor: DonorState): Shares {
+  const [saturated, yielding] = [new Set<IdentityId>(), new Set<RecordId>()];
+  const jobs = donor.jobs.filter(
+    ({ summary, refusal }) =>
+      hasUndecidedItems(summary) && refusal?.kind !== 'excluded' && refusal?.kind !== 'unable',
+  );
+  const submitters = [...new Set(jobs.map(submitterOf))];
+  const longRuns = donor.parts.filter(
+    ({ phase, ranMs }) => phase === 'running' && ranMs >= patienceMs,
+  );
+  if (submitters.length < 2) return { saturated, yielding, blockedCores: 0 };
+  const longRunners = new Set([
+    ...longRuns.map(({ job }) => job.manifest.submitter),
+    ...jobs.filter(({ hasLongRuns }) => hasLongRuns).map(submitterOf),
+  ]);
+  const demands = longRunners.size > 0 ? submitters.map((one) => demandOf(one, jobs, load)) : [];
+  for (const { submitter, held } of demands.filter((one) => longRunners.has(one.submitter))) {
+    const share = coreShareOf(submitter, demands, load.workers);
+    // With more submitters than cores, they take turns instead.
+    if (share > 0 && share < load.workers && held.length >= share) saturated.add(submitter);
+    const rivals = jobs.filter((job) => submitterOf(job) !== submitter);
+    const waitingMs = Math.max(...rivals.map(({ summary }) => load.job(summary.id).waitingMs));
+    if (waitingMs < patienceMs) continue;
+    // Members measure ages a little differently, so all runs from before the wait count as equal.
+    const aged = held.map((part) => ({ ...part, ageMs: Math.min(part.ageMs, waitingMs) }));
+    const surplus = partsBeyondShare(aged, share);
+    for (const part of longRuns)
+      if (surplus.includes(part.record) && !isProtected(part)) yielding.add(part.record);
+  }
+  return { saturated, yielding, blockedCores: longRuns.length };
+}
+
+const submitterOf = ({ summary }: DonorJob) => summary.manifest.submitter;
+
+/** Stopping it again could keep it from ever finishing. */
+const isProtected = ({ job, wasPreempted }: OwnPart) =>
+  wasPreempted && !hasCheckpoints(job.manifest);
+
+function demandOf(submitter: IdentityId, jobs: readonly DonorJob[], load: GroupLoad) {
+  const parts = jobs
+    .filter((job) => submitterOf(job) === submitter)
+    .flatMap(({ summary: { id, manifest } }) =>
+      load.job(id).parts.map((part) => ({ ...part, hasCheckpoints: hasCheckpoints(manifest) })),
+    );
+  return {
+    submitter,
+    held: parts.filter(({ state, run }) => state === 'claimed' && run !== 'paused'),
+    waiting: parts.filter(({ state }) => state === 'waiting').length,
+  };
+}
+
+/** An equal share of `cores`, and whatever the others have no parts for. */
+export function coreShareOf(
+  submitter: IdentityId,
+  demands: readonly SubmitterDemand[],
+  cores: number,
+): number {
+  const others = demands
+    .filter((demand) => demand.submitter !== submitter)
+    .map(({ held, waiting }) => held.length + waiting)
+    .toSorted((a, b) => a - b);
+  // Max-min fairness: the smallest demands are met first, and the rest is split again.
+  let left = cores;
+  for (const [served, parts] of others.entries()) {
+    const equalShare = Math.floor(left / (others.length - served + 1));
+    left -= Math.min(parts, left, Math.max(1, equalShare));
+  }
+  return left;
+}
+
+/**
+ * The parts that exceed `share`: those with checkpoints first, then the youngest. Every member finds
+ * the same ones, so they need not agree on who yields.
+ */
+export const partsBeyondShare = (held: readonly HeldPart[], share: number): RecordId[] =>
+  held
+    .toSorted(
+      (a, b) =>
+        Number(a.hasCheckpoints) - Number(b.hasCheckpoints) ||
+        b.ageMs - a.ageMs ||
+        a.range[0] - b.range[0] ||
+        (a.record < b.record ? -1 : 1),
+    )
+    .slice(share)
+    .map(({ record }) => record);
