@@ -550,7 +550,7 @@ const recorded = {
     groups: 'f69d18166cece6db',
     hello: '6a5894b741da523d',
     ledger: 'd0c88f7a21c4b338',
-    shards: 'fdad735982e5a5c6',
+    shards: '1147b14eda1c4487',
     membership: 'b34fe95c59b9db7b',
     names: 'f48d3ff9eb8b9bfc',
     network: '2e596961840a7064',

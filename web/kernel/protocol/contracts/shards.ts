@@ -26,6 +26,7 @@ import {
   shardSchema,
   shardsPerGroupMax,
 } from '../jobs/shard.ts';
+import { tailSchema } from '../jobs/stragglers.ts';
 import { groupAliasesMax } from './groups.ts';
 
 export const offersMax = 32;
@@ -62,6 +63,7 @@ const heartbeatSchema = v.strictObject({
   shards: listOf(shardReportSchema, reportsMax),
   /** Why the group could not load the job's code; '' if it could. */
   unloadable: text(2_000),
+  tail: tailSchema,
 });
 export type Heartbeat = v.InferOutput<typeof heartbeatSchema>;
 
@@ -73,6 +75,8 @@ const grantSchema = v.strictObject({
   /** A delivery from an unfinished shard must have this many items, to spare the root ledger. */
   deliveryItemsMin: positive,
   activeGroups: natural,
+  /** Whether another group computes some of the same items, so that results are wanted at once. */
+  isRacing: v.boolean(),
 });
 export type Grant = v.InferOutput<typeof grantSchema>;
 

@@ -23,6 +23,7 @@ import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { queueClient } from '../../clients/queue.ts';
+import { schedulerClient } from '../../clients/scheduler.ts';
 import {
   reportsMax,
   type Adoption,
@@ -50,8 +51,8 @@ import {
   adoptedItemsMax,
   planShard,
   smallestShard,
-  type GroupLoad,
-  type JobLoad,
+  type GroupLeases,
+  type JobBacklog,
   type ShardPlan,
 } from './planner.ts';
 import { isComputing, itemsAllowed } from './speed-limit.ts';
@@ -68,7 +69,7 @@ export class ShardCoordinator {
   #isLocked = false;
   #census: { readonly at: number; readonly taking: Promise<WorkerCensus> } | undefined;
   #activeGroups = 0;
-  /** Whether an idle group would get a shard. */
+  /** Whether an idle and very fast group would get a shard. */
   hasWork = true;
 
   constructor(
@@ -94,6 +95,7 @@ export class ShardCoordinator {
           workers: 1,
           leases: [],
           deliveredItems: 0,
+          tail: { stragglers: [], spareMs: [1] },
         }) !== undefined;
     });
   }
@@ -103,6 +105,7 @@ export class ShardCoordinator {
     const { groups, wantsMore, identities } = heartbeat;
     const workers = Math.min(heartbeat.workers, workersMax);
     this.#monitor.onCapacity(groups[0]!, { workers, identities });
+    this.#monitor.group(groups[0]!).tail = heartbeat.tail;
     const isEligible =
       mayLease && wantsMore && workers > 0 && identities >= quorumOf(this.manifest);
     const census = isEligible ? await this.#homeCensus() : undefined;
@@ -120,6 +123,7 @@ export class ShardCoordinator {
         itemMs: status.itemMs,
         deliveryItemsMin: smallestShard(status),
         activeGroups: this.#activeGroups,
+        isRacing: this.#monitor.group(groups[0]!).isRacing,
       };
     });
   }
@@ -215,7 +219,7 @@ export class ShardCoordinator {
 
   async #lease(groups: readonly GroupId[], workers: number, census: WorkerCensus): Promise<void> {
     const to = groups[0]!;
-    const { deliveredItems, barredUntil } = this.#monitor.group(to);
+    const { deliveredItems, barredUntil, tail } = this.#monitor.group(to);
     if (this.host.context.platform.clock.now() < barredUntil) return;
     const status = await this.#status();
     const loads = [...this.#monitor.loads(status.leases)];
@@ -226,6 +230,7 @@ export class ShardCoordinator {
       workers,
       leases,
       deliveredItems,
+      tail,
       failed: this.#monitor.failedIn(to, others.size > 0),
     };
     const plan = leases.length < shardsPerGroupMax ? planShard(load, requester) : undefined;
@@ -239,6 +244,14 @@ export class ShardCoordinator {
     );
     await this.#grant({ ...plan, ranges }, to, workers, status);
     if (plan.stolenFrom !== undefined) await this.#revoke(plan.stolenFrom, ranges);
+    const isCopy = plan.reason === 'stalled' || plan.reason === 'outpaced';
+    this.#monitor.group(to).isRacing = isCopy;
+    for (const [group, { leases: theirs }] of isCopy ? others : [])
+      if (theirs.some(({ pending }) => intersect(pending, ranges).length > 0))
+        this.#monitor.group(group).isRacing = true;
+    if (plan.reason === undefined) return;
+    const decision = { reason: plan.reason, range: hull(ranges) };
+    void schedulerClient.logDecision(this.host.context, { job: this.job, decision });
   }
 
   /** The lease covers the whole run, decided items too, because its results are announced together. */
@@ -299,7 +312,11 @@ export class ShardCoordinator {
     return undecided.filter((span) => span.round === round).map(({ range }) => range);
   }
 
-  #itemsAllowed(to: GroupId, others: ReadonlyMap<GroupId, GroupLoad>, home: WorkerCensus): number {
+  #itemsAllowed(
+    to: GroupId,
+    others: ReadonlyMap<GroupId, GroupLeases>,
+    home: WorkerCensus,
+  ): number {
     if (isVoted(this.manifest)) return Infinity;
     const { self, scope } = this.host.context;
     const active = new Set(this.#monitor.recentGroups());
@@ -318,7 +335,7 @@ export class ShardCoordinator {
     );
   }
 
-  #loadOf(status: RootStatus, others: readonly GroupLoad[], home: WorkerCensus): JobLoad {
+  #loadOf(status: RootStatus, others: readonly GroupLeases[], home: WorkerCensus): JobBacklog {
     const { undecidedItems, leasedItems, itemMs, spentMs, eventsLeft } = status;
     const { totalMs = Infinity } = this.manifest;
     const unleased = uncovered(status.free, home.started);

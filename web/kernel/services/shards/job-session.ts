@@ -9,6 +9,7 @@ import type { ReplyOf } from '../../protocol/contract.ts';
 import type { ShardStatus } from '../../protocol/contracts/ledger-shards.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
 import type { ledgerContract, JobSummary } from '../../protocol/contracts/ledger.ts';
+import { schedulerClient } from '../../clients/scheduler.ts';
 import { shardsClient } from '../../clients/shards.ts';
 import { reportsMax, type Grant } from '../../protocol/contracts/shards.ts';
 import type { Shard } from '../../protocol/jobs/shard.ts';
@@ -192,6 +193,7 @@ export class ShardSession {
     const { job, host } = this;
     const { context } = host;
     const before = await this.#status();
+    const tail = unwrap(await schedulerClient.getTail(context, { job })).body;
     const { workers, identities, started } = this.#capacity;
     const held = (before?.shards ?? []).map(({ shard: { lease, open }, pending, voted }) => ({
       lease,
@@ -215,6 +217,8 @@ export class ShardSession {
       wantsMore,
       shards,
       unloadable: this.#unloadable,
+      // Workers still look idle just after a shard has arrived for them.
+      tail: this.#isStarved ? tail : { ...tail, spareMs: [] },
     };
     const request = { heartbeat, clock: before?.clock ?? null };
     const reply = await this.#callHome((peer) =>
@@ -305,9 +309,14 @@ export class ShardSession {
       this.#deliveries.set(shard.lease, entry);
       // Home sizes shards by the first results, and failures may end the job.
       const isAwaited = this.#grant?.itemMs === null || failed > summary.manifest.failuresMax;
+      // In a race, the last items are finished in several groups, and no shard may ever be complete.
+      const waitMs = this.#grant?.isRacing
+        ? heartbeatMsMin
+        : isAwaited
+          ? stallMs / 4
+          : flushAfterMs;
       const isDue =
-        this.#now - entry.since >= (isAwaited ? stallMs / 4 : flushAfterMs) &&
-        decided >= (this.#grant?.deliveryItemsMin ?? 1);
+        this.#now - entry.since >= waitMs && decided >= (this.#grant?.deliveryItemsMin ?? 1);
       if (this.#now < entry.dueAt || !(pending.length === 0 || isDue || !isRunning(summary)))
         continue;
       entry.dueAt = Infinity;

@@ -11,7 +11,8 @@ import type { ShardReport } from '../../protocol/contracts/shards.ts';
 import { quorumOf, sharedFilesOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { shardFragmentsMax, type Delivery, type Shard } from '../../protocol/jobs/shard.ts';
-import { shardMsMax, type GroupLoad, type LeaseLoad } from './planner.ts';
+import { noTail, type Tail } from '../../protocol/jobs/stragglers.ts';
+import { shardMsMax, type GroupLeases, type LeaseLoad } from './planner.ts';
 
 type Lease = RootStatus['leases'][number];
 
@@ -47,6 +48,9 @@ export interface GroupState {
   timeouts: number;
   barredUntil: number;
   deliveredAt: number;
+  tail: Tail;
+  /** Whether another group has copies of its items, or it of another's. */
+  isRacing: boolean;
   readonly failed: Map<number, readonly Range[]>;
 }
 
@@ -164,12 +168,12 @@ export class LeaseMonitor {
     });
   }
 
-  loads(leases: readonly Lease[]): Map<GroupId, GroupLoad> {
+  loads(leases: readonly Lease[]): Map<GroupId, GroupLeases> {
     const now = this.clock.now();
-    const loads = new Map<GroupId, { workers: number; leases: LeaseLoad[] }>();
+    const loads = new Map<GroupId, { workers: number; leases: LeaseLoad[]; tail: Tail }>();
     for (const { shard, needed } of leases) {
       const { workers, report, seenAt, movedAt } = this.#lease(shard);
-      const load = loads.get(shard.to) ?? { workers, leases: [] };
+      const load = loads.get(shard.to) ?? { workers, leases: [], tail: this.group(shard.to).tail };
       loads.set(shard.to, load);
       const { lease, batch, round } = shard;
       const pending = intersect(needed, report?.pending ?? needed);
@@ -197,6 +201,8 @@ export class LeaseMonitor {
       timeouts: 0,
       barredUntil: 0,
       deliveredAt: -Infinity,
+      tail: noTail,
+      isRacing: false,
       failed: new Map(),
     };
     this.#groups.set(id, state);

@@ -3,8 +3,8 @@ import { eventId } from '../../lib/ids.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
 import {
   planShard,
-  type GroupLoad,
-  type JobLoad,
+  type GroupLeases,
+  type JobBacklog,
   type LeaseLoad,
   type Requester,
 } from './planner.ts';
@@ -12,7 +12,7 @@ import {
 const lease = eventId('1'.repeat(64));
 const idle: Requester = { workers: 10, leases: [], deliveredItems: 1e6 };
 
-const jobWith = (items: number, changes: Partial<JobLoad> = {}): JobLoad => ({
+const jobWith = (items: number, changes: Partial<JobBacklog> = {}): JobBacklog => ({
   free: items === 0 ? [] : [{ range: [0, items], round: 0 }],
   freeItems: items,
   undecidedItems: items,
@@ -26,7 +26,7 @@ const jobWith = (items: number, changes: Partial<JobLoad> = {}): JobLoad => ({
 });
 
 /** A group of ten workers, each of which has started one of its `items`. */
-const holding = (items: number, changes: Partial<LeaseLoad> = {}): GroupLoad => ({
+const holding = (items: number, changes: Partial<LeaseLoad> = {}): GroupLeases => ({
   workers: 10,
   leases: [
     {
@@ -41,7 +41,7 @@ const holding = (items: number, changes: Partial<LeaseLoad> = {}): GroupLoad => 
   ],
 });
 
-test.each<[string, JobLoad, Partial<Requester>, number]>([
+test.each<[string, JobBacklog, Partial<Requester>, number]>([
   [
     'one item per worker until an item has been measured',
     jobWith(10_000, { itemMs: null }),
@@ -64,6 +64,7 @@ test('an idle group steals the last unstarted items of the longest backlog', () 
   expect(planShard(jobWith(0, { others: [holding(110), holding(210)] }), idle)).toEqual({
     round: 0,
     ranges: [[110, 210]],
+    reason: 'stolen',
     stolenFrom: lease,
   });
 });
@@ -80,17 +81,46 @@ test('items that a group does not start are stolen, less often the longer the jo
   expect(planShard(jobWith(0, blocked), idle)).toEqual({
     round: 0,
     ranges: [[0, 3]],
+    reason: 'stolen',
     stolenFrom: lease,
   });
   expect(planShard(jobWith(0, { ...blocked, stalledMs: 600_000 }), idle)).toBeUndefined();
 });
 
-test('stragglers are repeated once, unless they have checkpoints', () => {
+test('the items of a stalled group are repeated once, unless they have checkpoints', () => {
   const straggler = holding(3, { stalledMs: 30_000 });
   expect(planShard(jobWith(0, { others: [straggler] }), idle)).toEqual({
     round: 0,
     ranges: [[0, 3]],
+    reason: 'stalled',
   });
   expect(planShard(jobWith(0, { others: [straggler, holding(3)] }), idle)).toBeUndefined();
   expect(planShard(jobWith(0, { others: [straggler], maySpeculate: false }), idle)).toBeUndefined();
+});
+
+/** A group whose donors take these seconds per item, and run items 0, 1, … */
+const running = (...seconds: number[]): GroupLeases => ({
+  ...holding(seconds.length),
+  tail: {
+    stragglers: seconds.map((each, item) => ({
+      range: [item, item + 1],
+      itemMs: 1_000 * each,
+      partMs: 1_000 * each,
+      progress: 0,
+    })),
+    spareMs: [],
+  },
+});
+
+test.each<[string, GroupLeases[], number[], [number, number][]]>([
+  ['the slowest runs, one for each faster worker', [running(20, 60, 40)], [5, 10], [[1, 3]]],
+  ['nothing for workers that are no faster', [running(20, 60)], [10, 20], [[1, 2]]],
+  ['nothing that is done before it could be delivered', [running(4)], [1], []],
+  ['nothing that a third group runs fast enough', [running(60), running(10)], [10], []],
+  ['nothing that a third group is about to start', [running(60), holding(1)], [10], []],
+  ['an item that two groups run slowly', [running(60), running(30)], [10, 10], [[0, 1]]],
+  ['no item that three groups have', [running(60), running(60), running(60)], [10], []],
+])('at the end of a job, an idle group copies %s', (_name, others, seconds, ranges) => {
+  const tail = { stragglers: [], spareMs: seconds.map((each) => 1_000 * each) };
+  expect(planShard(jobWith(0, { others }), { ...idle, tail })?.ranges ?? []).toEqual(ranges);
 });

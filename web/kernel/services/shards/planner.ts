@@ -2,10 +2,11 @@
 //
 // Sizes follow factoring (Hummel, Schonberg and Flynn 1992): a group's share of half the remaining
 // work. When nothing is left, an idle group steals unstarted items, and after that repeats
-// stragglers.
+// those of a stalled group, or of donors that are slower than its idle workers.
 import type { EventId } from '../../lib/ids.ts';
 import {
   countItems,
+  intersect,
   subtract,
   takeFirst,
   takeLast,
@@ -15,6 +16,12 @@ import {
 import { recordItemsMax } from '../../limits.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { shardRangesMax } from '../../protocol/jobs/shard.ts';
+import {
+  isWorthCopying,
+  noTail,
+  tailEntriesMax,
+  type Tail,
+} from '../../protocol/jobs/stragglers.ts';
 
 const shardMsMin = 10_000;
 export const shardMsMax = 60_000;
@@ -31,6 +38,8 @@ const itemOverheadMs = 0.02;
 const stealAboveMs = 6_000;
 const stragglerAfterMs = 20_000;
 const stragglerAfterItems = 3;
+/** A group that pretends to be slow can have an item run in this many. */
+const groupsPerItemMax = 3;
 
 interface Scope {
   readonly batch?: EventId | undefined;
@@ -46,12 +55,13 @@ export interface LeaseLoad extends Scope {
   readonly stalledMs: number;
 }
 
-export interface GroupLoad {
+export interface GroupLeases {
   readonly workers: number;
   readonly leases: readonly LeaseLoad[];
+  readonly tail?: Tail;
 }
 
-export interface JobLoad {
+export interface JobBacklog {
   /** The lowest unleased items, in ascending order, and their total number. */
   readonly free: readonly (Scope & { readonly range: Range })[];
   readonly freeItems: number;
@@ -65,10 +75,10 @@ export interface JobLoad {
   readonly affordableItems: number;
   /** False for items with checkpoints, which move instead of starting over. */
   readonly maySpeculate: boolean;
-  readonly others: readonly GroupLoad[];
+  readonly others: readonly GroupLeases[];
 }
 
-export interface Requester extends GroupLoad {
+export interface Requester extends GroupLeases {
   readonly deliveredItems: number;
   /** Items, by round, that have failed in this group and need another's confirmation. */
   readonly failed?: ReadonlyMap<number, readonly Range[]>;
@@ -76,11 +86,13 @@ export interface Requester extends GroupLoad {
 
 export interface ShardPlan extends Scope {
   readonly ranges: RangeList;
+  /** Why it gets items that another group has; undefined for free ones. */
+  readonly reason?: 'stolen' | 'stalled' | 'outpaced';
   /** The lease from which the items must be revoked. */
   readonly stolenFrom?: EventId;
 }
 
-const pendingItems = ({ leases }: GroupLoad): number =>
+const pendingItems = ({ leases }: GroupLeases): number =>
   leases.reduce((sum, { pending }) => sum + countItems(pending), 0);
 
 /** How many items `workers` compute in `ms`; at least one each. */
@@ -98,7 +110,7 @@ export const adoptedItemsMax = (itemMs: number | null): number =>
 export const smallestShard = ({
   undecidedItems,
   eventsLeft,
-}: Pick<JobLoad, 'undecidedItems' | 'eventsLeft'>): number =>
+}: Pick<JobBacklog, 'undecidedItems' | 'eventsLeft'>): number =>
   Math.max(
     1,
     Math.ceil(
@@ -106,21 +118,23 @@ export const smallestShard = ({
     ),
   );
 
-export function planShard(job: JobLoad, requester: Requester): ShardPlan | undefined {
+export function planShard(job: JobBacklog, requester: Requester): ShardPlan | undefined {
   const pending = pendingItems(requester);
   if (!needsShard(pending, requester.workers, job.itemMs)) return undefined;
   const free = firstScope(job.free, requester);
   if (free !== undefined) return fresh(job, requester, free);
   const idle = requester.workers - pending;
   if (idle <= 0 || job.eventsLeft < 2 * reservedEventsPerShard) return undefined;
-  return steal(job, requester, idle) ?? speculate(job, requester, idle);
+  return (
+    steal(job, requester, idle) ?? repeatStalled(job, requester, idle) ?? outpace(job, requester)
+  );
 }
 
 const allowedFor = ({ failed }: Requester, round: number, ranges: readonly Range[]): RangeList =>
   subtract(ranges, failed?.get(round) ?? []);
 
 /** The free items of the first batch and round that has any for this group. */
-function firstScope(free: JobLoad['free'], requester: Requester): ShardPlan | undefined {
+function firstScope(free: JobBacklog['free'], requester: Requester): ShardPlan | undefined {
   if (free.length === 0) return undefined;
   const { batch, round } = free[0]!;
   const isAlike = (span: Scope) => span.batch === batch && span.round === round;
@@ -138,7 +152,7 @@ function firstScope(free: JobLoad['free'], requester: Requester): ShardPlan | un
 }
 
 function fresh(
-  job: JobLoad,
+  job: JobBacklog,
   { workers, deliveredItems }: Requester,
   free: ShardPlan,
 ): ShardPlan | undefined {
@@ -157,7 +171,7 @@ function fresh(
 }
 
 function steal(
-  { others, itemMs, stalledMs }: JobLoad,
+  { others, itemMs, stalledMs }: JobBacklog,
   requester: Requester,
   idle: number,
 ): ShardPlan | undefined {
@@ -203,12 +217,13 @@ function steal(
     batch,
     round,
     ranges: takeLast(allowedFor(requester, round, unstarted), victim.items).slice(-shardRangesMax),
+    reason: 'stolen',
     stolenFrom: lease,
   };
 }
 
-function speculate(
-  { others, itemMs, maySpeculate }: JobLoad,
+function repeatStalled(
+  { others, itemMs, maySpeculate }: JobBacklog,
   requester: Requester,
   idle: number,
 ): ShardPlan | undefined {
@@ -224,7 +239,40 @@ function speculate(
       allowedFor(requester, lease.round, subtract(lease.pending, repeated)),
       itemsIn(shardMsMin, idle, itemMs),
     ).slice(0, shardRangesMax);
-    if (ranges.length > 0) return { batch: lease.batch, round: lease.round, ranges };
+    if (ranges.length > 0)
+      return { batch: lease.batch, round: lease.round, ranges, reason: 'stalled' };
   }
   return undefined;
+}
+
+/** Gives each of the requester's idle workers a copy of a slower donor's run, slowest first. */
+function outpace(
+  { others, maySpeculate }: JobBacklog,
+  requester: Requester,
+): ShardPlan | undefined {
+  const spareMs = [...(requester.tail ?? noTail).spareMs];
+  if (!maySpeculate || spareMs.length === 0) return undefined;
+  const slowRunsOf = ({ tail = noTail }: GroupLeases) =>
+    tail.stragglers.filter((run) => isWorthCopying(run, spareMs[0] ?? Infinity, stealAboveMs));
+  const runs = others.flatMap(slowRunsOf).toSorted((a, b) => b.itemMs - a.itemMs);
+  const own = requester.leases.flatMap(({ pending }) => pending);
+  let plan: ShardPlan | undefined;
+  for (const { range } of runs.slice(0, tailEntriesMax)) {
+    const overlaps = ([first, end]: Range) => first < range[1] && range[0] < end;
+    const hasItems = ({ pending }: LeaseLoad) => pending.some(overlaps);
+    const groups = others.filter(({ leases }) => leases.some(hasItems));
+    // A group that reports no slow run of these items has a fast one, or is about to start one.
+    const isSlow = (group: GroupLeases) => slowRunsOf(group).some((run) => overlaps(run.range));
+    if (groups.length === 0 || groups.length >= groupsPerItemMax || !groups.every(isSlow)) continue;
+    const { batch, round, pending } = groups[0]!.leases.find(hasItems)!;
+    if (plan !== undefined && (plan.batch !== batch || plan.round !== round)) continue;
+    const planned = plan?.ranges ?? [];
+    const wanted = subtract(intersect(pending, [range]), [...own, ...planned]);
+    const added = allowedFor(requester, round, wanted);
+    if (added.length === 0) continue;
+    const ranges = union([...planned, ...added]).slice(0, shardRangesMax);
+    plan = { batch, round, ranges, reason: 'outpaced' };
+    spareMs.shift();
+  }
+  return plan;
 }

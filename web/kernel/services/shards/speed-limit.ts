@@ -8,10 +8,10 @@ import {
 } from '../../lib/jobs/implausible-speed.ts';
 import { heartbeatTimeoutMs } from '../../limits.ts';
 import type { GroupState } from './lease-monitor.ts';
-import { shardMsMax, type GroupLoad } from './planner.ts';
+import { shardMsMax, type GroupLeases } from './planner.ts';
 
 /** Whether the group computes the job, or has had no time to report that. */
-export const isComputing = ({ leases }: GroupLoad): boolean =>
+export const isComputing = ({ leases }: GroupLeases): boolean =>
   leases.some(
     ({ pending, unstarted, stalledMs }) =>
       stalledMs <
