@@ -125,7 +125,7 @@ export default defineConfig({
     ],
     reporters: ['default', './web/dev/runners/summary-reporter.ts'],
     environment: 'node',
-    setupFiles: ['./web/dev/runners/unit-setup.ts'],
+    setupFiles: ['./web/dev/runners/unit-setup.ts', './web/kernel/testing/print-decisions.ts'],
     // No test may download from the internet.
     env: { PYTHON_MIRROR: 'off' },
     // Only against hangs: tests have their deadlines in virtual time.

@@ -3,6 +3,7 @@ import { startKernel, type Kernel } from '../kernel.ts';
 import { memoryStorage } from '../memory-storage.ts';
 import type { Platform } from '../platform.ts';
 import type { AnyServiceFactory } from '../service-catalogue.ts';
+import { recordDecision } from './decision-trail.ts';
 import { seededRandom } from './seeded-random.ts';
 import { testCoder } from './test-coder.ts';
 import { testDigest, testSigner } from './test-crypto.ts';
@@ -42,6 +43,10 @@ export function testPlatform({ name, ...ports }: TestPlatformOptions): {
     },
     machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
     report: (level, message, detail) => reports.push({ level, message, detail }),
+    trace: (job, decision) => {
+      const { clock, signer } = platform;
+      recordDecision({ at: clock.now(), tab: name, identity: signer.identity, job, decision });
+    },
     ...ports,
   };
   return { platform, reports };

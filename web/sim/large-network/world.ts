@@ -124,6 +124,7 @@ export class ScaleWorld extends CheckedWorld<ScaleTab> {
       directory: this.directory.directory(tab.rank),
       sandbox: scriptedSandbox(clock, (index, span) => this.script(index, span, tab.number)),
       report: this.reporterOf(tab, clock),
+      trace: this.tracerOf(tab),
     });
     tab.starting = false;
     if (!started.ok) {

@@ -13,7 +13,7 @@ export class SimEventHash {
   #count = 0;
 
   /** `trace` receives each line as it is logged, for replaying a seed. */
-  constructor(private readonly trace?: (line: string) => void) {}
+  constructor(readonly trace?: (line: string) => void) {}
 
   get count(): number {
     return this.#count;

@@ -2,6 +2,7 @@
 // may or may not have a running process.
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import type { Platform, Storage } from '../../kernel/platform.ts';
+import { describeDecision } from '../../kernel/protocol/jobs/scheduling-decisions.ts';
 import type { TabClock } from '../../kernel/testing/tab-clock.ts';
 import { World, type OpenTab } from '../../kernel/testing/world.ts';
 import { Violations, type Invariant } from '../monitors/violations.ts';
@@ -96,6 +97,18 @@ export abstract class CheckedWorld<Tab extends CheckedTab = CheckedTab> extends 
       if (level !== 'bug' || !clock.alive) return;
       const text = detail instanceof Error ? (detail.stack ?? detail.message) : String(detail);
       this.violations.add('S12', `tab ${number}: ${message}: ${text}`);
+    };
+  }
+
+  /** Decisions are printed, but not hashed, so a traced run has the same hash. */
+  protected tracerOf({ number }: Tab): NonNullable<Platform['trace']> {
+    return (job, decision) => {
+      if (this.log.trace === undefined) return;
+      const owner = decision.donor && this.processes.get(decision.donor);
+      const text = describeDecision(decision, owner && `tab ${owner.number}`);
+      this.log.trace(
+        `${this.clock.now().toFixed(3)} tab ${number}, job ${job.slice(0, 8)}: ${text}`,
+      );
     };
   }
 

@@ -230,6 +230,7 @@ export class SimWorld extends CheckedWorld<SimTab> {
         isPausable: () => tab.number % 3 !== 0,
       }),
       report: this.reporterOf(tab, clock),
+      trace: this.tracerOf(tab),
     });
     if (!started.ok) {
       this.note(`tab ${tab.number} did not start: ${started.fault.message}`);
