@@ -3,7 +3,7 @@ import { RunningNetwork } from '../client/node/testing/running-network.ts';
 import { scriptedSandbox } from '../kernel/testing/scripted-sandbox.ts';
 import { TestTerminal } from './testing/test-terminal.ts';
 
-test('advice goes to standard error and the HTTP status, and never among the data', async () => {
+test('advice goes to standard error and the HTTP status, and decisions to the status line', async () => {
   const network = await RunningNetwork.open('advice', 1, (clock) =>
     scriptedSandbox(clock, (index) => ({ ms: 1_000, value: index }), { loadMs: 6_000 }),
   );
@@ -16,6 +16,11 @@ test('advice goes to standard error and the HTTP status, and never among the dat
   const [id] = /[0-9a-f]{64}/.exec(mapped.stderr)!;
   const { stdout, stderr } = await terminal.run(['status', id]);
   expect([JSON.parse(stdout).state, stderr]).toEqual(['done', `lull: ${advice}\n`]);
+  expect(JSON.parse(stdout).decisions).toContainEqual(
+    expect.objectContaining({
+      message: expect.stringMatching(/claimed item 0 for a free worker$/),
+    }),
+  );
   expect((await terminal.run(['status', id, '--quiet'])).stderr).toBe('');
   const { origin, password } = new URL((await terminal.startGateway()).address);
   const headers = { authorization: `Bearer ${password}` };

@@ -49,8 +49,25 @@ export interface JobStatus {
    * browser knows of none.
    */
   readonly histories?: readonly ItemHistory[];
+  /** The members' latest scheduling decisions, oldest first. Absent if they remember none. */
+  readonly decisions?: readonly JobDecision[];
   /** The job's largest loss of time and its remedy, from `timing()`. Absent if there is none. */
   readonly advice?: string;
+}
+
+/** Why a member queued, claimed, copied, moved or stopped some of a job's items. */
+export interface JobDecision {
+  /** The deciding member's name. */
+  readonly member: string;
+  readonly agoMs: number;
+  /** How often it has decided this, or made a routine decision of this kind. */
+  readonly times: number;
+  /** A code such as 'slow'. Later versions may add others. */
+  readonly reason: string;
+  /** Contains the items concerned, and possibly others between them. */
+  readonly range?: readonly [first: number, end: number];
+  /** "calm-otter queued a copy of item 7: an idle worker is faster than shy-heron" */
+  readonly message: string;
 }
 
 /** Who has computed an unfinished item so far, and for how long. */
@@ -79,7 +96,7 @@ export interface ItemHistory {
 /** @deprecated Use `JobStatus`. */
 export interface Standing extends Omit<
   JobStatus,
-  'members' | 'message' | 'leasedItems' | 'histories' | 'advice'
+  'members' | 'message' | 'leasedItems' | 'histories' | 'decisions' | 'advice'
 > {
   readonly members: readonly MemberStanding[];
   readonly sentence: string;

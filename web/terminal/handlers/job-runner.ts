@@ -266,9 +266,11 @@ class JobRunner {
             this.#report(`Items queued for retry: ${await retryUnreadable(job)}.`);
           else await job.retry(command.items);
           break;
-        case 'status':
-          await this.#write(statusLine(job, this.net));
+        case 'status': {
+          const status = await job.status().catch(() => undefined);
+          await this.#write(statusLine(job, this.net, status?.decisions ?? []));
           await this.#advise(job);
+        }
       }
       return exitCodes.success;
     });

@@ -1,6 +1,6 @@
 // A job's status as the command line and the gateway report it.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Job, JobSnapshot, Lull } from '../../client/api/types.ts';
+import type { Job, JobDecision, JobSnapshot, Lull } from '../../client/api/types.ts';
 import { snapshotOf } from '../../client/sdk/jobs/job-snapshot.ts';
 import { describeActivity } from '../../data/text/describe-activity.ts';
 
@@ -38,10 +38,14 @@ export function withBacklog(status: JobStatusReport, bytes = 0): JobStatusReport
   return { ...status, activity, reason: describeActivity(activity) };
 }
 
-/** What `lull status` prints. */
-export function statusLine(job: Job, net: Pick<Lull, 'peers'>): string {
+/** What `lull status` prints. `lull jobs` leaves out the decisions, which take a poll of the group. */
+export function statusLine(
+  job: Job,
+  net: Pick<Lull, 'peers'>,
+  decisions?: readonly JobDecision[],
+): string {
   const { others: _, closable: __, ...status } = jobStatusReportOf(job, net);
-  return `${JSON.stringify(status)}\n`;
+  return `${JSON.stringify({ ...status, decisions })}\n`;
 }
 
 /** Swedish dates are in ISO order, in the local time zone. */

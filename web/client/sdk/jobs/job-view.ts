@@ -19,7 +19,7 @@ import { runReduceStep } from '../results/reduce-step.ts';
 import { checkItemRange } from '../argument-checks.ts';
 import { reduceProgram } from '../inputs/store-shared-files.ts';
 import { toStanding } from '../status/deprecated-standing.ts';
-import { queryJobStatus } from '../status/job-status.ts';
+import { queryJobStatus, type Renumber } from '../status/job-status.ts';
 import { TimingReader } from '../status/timing-reader.ts';
 import type {
   Job,
@@ -204,10 +204,14 @@ export abstract class JobView extends JobResults {
     );
   }
 
-  async status(): Promise<JobStatus> {
+  status(): Promise<JobStatus> {
+    return this.queryStatus((range) => range);
+  }
+
+  protected async queryStatus(renumber: Renumber): Promise<JobStatus> {
     const { id, away, home } = await this.lifecycle.loaded();
     const [status, timing] = await Promise.all([
-      queryJobStatus(this.host.bus(), id),
+      queryJobStatus(this.host.bus(), id, renumber),
       this.timing().catch(() => undefined),
     ]);
     return {

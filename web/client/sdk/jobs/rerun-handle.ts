@@ -106,7 +106,8 @@ export class RerunHandle extends JobHandle {
   }
 
   override async status(): Promise<JobStatus> {
-    const [{ indices }, own] = await Promise.all([this.#loaded(), super.status()]);
+    const { indices } = await this.#loaded();
+    const own = await this.queryStatus((range) => originalRange(indices, range));
     const members = own.members.map((member) => ({
       ...member,
       runs: member.runs.map((run) => ({ ...run, range: originalRange(indices, run.range) })),

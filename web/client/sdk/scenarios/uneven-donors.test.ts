@@ -1,5 +1,6 @@
-// The end of a job, on donors of different speeds in one group.
+// The end of a job, on donors of different speeds.
 import { expect, test } from 'vitest';
+import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { TestNetwork, tripled } from '../testing/test-network.ts';
 
 /** A submitter, and a donor for each of these item times. */
@@ -19,11 +20,27 @@ test.each(['a', 'b', 'c'])('the fastest idle donor repeats a straggler (seed %s)
   expect(await net.settle(job.values(), 130_000)).toEqual(tripled(13));
   expect(net.tabs[1]!.started.at(-1)).toBe(net.tabs[5]!.started[1]);
   expect(net.runs).toBe(14);
+  const [item, slowest] = [net.tabs[1]!.started.at(-1), nameOf(net.tabs[5]!.kernel.self.identity)];
+  expect((await net.settle(job.status())).decisions!.map(({ message }) => message)).toContainEqual(
+    expect.stringContaining(`a copy of item ${item}: an idle worker is faster than ${slowest}`),
+  );
 });
 
 test('equal donors repeat nothing', async () => {
   const net = await networkOf('equal', [10, 10, 10, 10]);
   const job = await net.map(9);
   expect(await net.settle(job.values())).toEqual(tripled(9));
+  expect(net.runs).toBe(9);
+});
+
+test('an idle donor repeats a straggler of another group', async () => {
+  const net = await TestNetwork.open('outpaced', {
+    groups: 2,
+    size: 2,
+    script: (index, tab) => ({ ms: tab === 'tab 1' ? 60_000 : 20_000, value: 3 * index }),
+  });
+  // The fast donors are idle after about 70 s, and the slow one's second item would end at 120 s.
+  const job = await net.map(8);
+  expect(await net.settle(job.values(), 110_000)).toEqual(tripled(8));
   expect(net.runs).toBe(9);
 });

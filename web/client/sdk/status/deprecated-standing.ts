@@ -7,6 +7,7 @@ export function toStanding({
   message,
   leasedItems,
   histories,
+  decisions: _decisions,
   advice: _advice,
   ...status
 }: JobStatus): Standing {

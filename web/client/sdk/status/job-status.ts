@@ -14,15 +14,27 @@ import {
   exclusionMessage,
   type ExclusionCode,
 } from '../../../kernel/protocol/donors/job-exclusions.ts';
+import { describeDecision } from '../../../kernel/protocol/jobs/scheduling-decisions.ts';
+import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import { itemHistoriesOf } from './item-history.ts';
-import type { ItemHistory, Metrics, MemberStatus, JobStatus } from '../../api/types.ts';
+import type {
+  ItemHistory,
+  JobDecision,
+  Metrics,
+  MemberStatus,
+  JobStatus,
+} from '../../api/types.ts';
 
 type MemberReply = ReplyOf<typeof schedulerContract, 'standings', 'query'>['members'][number];
 const silent: ExclusionCode = 'silent';
+const decisionsMax = 100;
 
-export async function queryJobStatus(bus: Bus, job: JobId): Promise<JobStatus> {
+export type Renumber = (range: Range) => Range;
+
+/** `renumber`: gives the items of a decision the indices that the user knows. */
+export async function queryJobStatus(bus: Bus, job: JobId, renumber: Renumber): Promise<JobStatus> {
   const { members, waiting, claimed, lentItems } = valueOf(
     await schedulerClient.collectJobStatus(bus, { job }),
     'The members could not be queried',
@@ -38,6 +50,7 @@ export async function queryJobStatus(bus: Bus, job: JobId): Promise<JobStatus> {
     members,
   );
   const constraints = constraintsOf(members.map(({ standing }) => standing?.excludedBy ?? silent));
+  const decisions = decisionsOf(members, renumber);
   return {
     members: members.map((member) => toMemberStatus(member, bus.self.peer)),
     constraints,
@@ -46,7 +59,20 @@ export async function queryJobStatus(bus: Bus, job: JobId): Promise<JobStatus> {
     claimed,
     leasedItems: lentItems,
     ...(histories.length > 0 && { histories }),
+    ...(decisions.length > 0 && { decisions }),
   };
+}
+
+function decisionsOf(members: readonly MemberReply[], renumber: Renumber): JobDecision[] {
+  const decisions = members.flatMap(({ identity, standing }) =>
+    (standing?.decisions ?? []).map(({ reason, donor, agoMs, times, range: own }) => {
+      const member = nameOf(identity);
+      const items = own && { range: [...renumber(own)] as [number, number] };
+      const message = `${member} ${describeDecision({ reason, ...items }, donor && nameOf(donor))}`;
+      return { member, agoMs: Math.round(agoMs), times, reason, ...items, message };
+    }),
+  );
+  return decisions.toSorted((a, b) => b.agoMs - a.agoMs).slice(-decisionsMax);
 }
 
 /** Adds live progress from the donors that are computing these items. */
