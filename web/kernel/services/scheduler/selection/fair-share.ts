@@ -20,22 +20,12 @@ export function backloggedJobOf({ id, manifest, priority, sharding }: JobSummary
   return { id, submitter, priority, createdAt, isSharded: sharding !== undefined };
 }
 
-/** The weights by which worker time is divided among backlogged submitters. */
-export interface Shares {
-  readonly eachFollowed: number;
-  readonly allOthers: number;
-}
-const equalShares: Shares = { eachFollowed: 1, allOthers: 1 };
-
 /** What a part is assumed to cost before one of its submitter has ended here. */
 const partMsGuess = 100;
 const submittersMax = 1_024;
 const othersFlow = 'others';
 
-/**
- * A flow shares worker time with its siblings. Virtual time is worker time divided by weight, in
- * milliseconds.
- */
+/** A flow shares worker time equally with its siblings. */
 interface Flow {
   /**
    * The time received so far, plus the expected time of its claimed parts. The lowest is served
@@ -77,7 +67,6 @@ export class FairShare {
   constructor(
     /** The result may change. The submitter then starts at the virtual time of its new level. */
     private readonly follows: (submitter: IdentityId) => boolean,
-    private readonly shares: Shares = equalShares,
   ) {}
 
   /**
@@ -97,17 +86,7 @@ export class FairShare {
     markBacklogged(this.#unfollowed, unfollowed);
     return serviceOrder(this.#top)
       .flatMap((name) => (name === othersFlow ? serviceOrder(this.#unfollowed) : [name]))
-      .flatMap((submitter) =>
-        bySubmitter
-          .get(submitter as IdentityId)!
-          .toSorted(
-            (a, b) =>
-              b.priority - a.priority ||
-              Number(a.isSharded ?? false) - Number(b.isSharded ?? false) ||
-              a.createdAt - b.createdAt ||
-              compare(a.id, b.id),
-          ),
-      );
+      .flatMap((submitter) => bySubmitter.get(submitter as IdentityId)!.toSorted(byUrgency));
   }
 
   /**
@@ -143,10 +122,7 @@ export class FairShare {
   }
 
   #charge(submitter: IdentityId, ms: number): void {
-    const [top, inner] = this.#path(submitter);
-    top!.queue.virtualMs +=
-      ms / (inner === undefined ? this.shares.eachFollowed : this.shares.allOthers);
-    if (inner !== undefined) inner.queue.virtualMs += ms;
+    for (const { queue } of this.#path(submitter)) queue.virtualMs += ms;
   }
 
   /** The submitter's flow at the top level and, if that is the shared one, its own flow below. */
@@ -211,3 +187,9 @@ const serviceOrder = (level: Level) =>
     .map(([name]) => name);
 
 const compare = <T extends string>(a: T, b: T) => (a < b ? -1 : a > b ? 1 : 0);
+
+const byUrgency = (a: BackloggedJob, b: BackloggedJob) =>
+  b.priority - a.priority ||
+  Number(a.isSharded ?? false) - Number(b.isSharded ?? false) ||
+  a.createdAt - b.createdAt ||
+  compare(a.id, b.id);
