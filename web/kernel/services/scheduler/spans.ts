@@ -4,19 +4,16 @@ import type { EventId, IdentityId } from '../../lib/ids.ts';
 import type { PartVotes } from '../../protocol/jobs/votes.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
-export interface RoundRange {
+export interface RoundSpan {
   readonly range: Range;
   readonly round: number;
+  readonly shard?: EventId | undefined;
+  /** Set if a donor has voted on exactly these items, which then stay together (rule 14). */
+  readonly votes?: PartVotes | undefined;
 }
 
-export interface UndecidedRange extends RoundRange {
+export interface UndecidedRange extends RoundSpan {
   readonly failedBy: readonly IdentityId[];
-  /**
-   * Set if a donor has voted on exactly these items, so others must compute them together as well
-   * (rule 14).
-   */
-  readonly votes?: PartVotes | undefined;
-  readonly shard?: EventId | undefined;
 }
 
 export const rangesOf = (spans: readonly { readonly range: Range }[]): Range[] =>
@@ -43,9 +40,9 @@ export function endAfter(ranges: readonly Range[], keep: number): number {
 }
 
 /** The spans before item `at`; below, the spans from it on. */
-export const spansBefore = <T extends RoundRange>(spans: readonly T[], at: number): T[] =>
+export const spansBefore = <T extends RoundSpan>(spans: readonly T[], at: number): T[] =>
   uncovered(spans, [[at, Infinity]]);
-export const spansFrom = <T extends RoundRange>(spans: readonly T[], at: number): T[] =>
+export const spansFrom = <T extends RoundSpan>(spans: readonly T[], at: number): T[] =>
   uncovered(spans, [[0, at]]);
 export const countSpanItems = (spans: readonly { readonly range: Range }[]) =>
   spans.reduce((sum, { range: [first, end] }) => sum + end - first, 0);
@@ -54,7 +51,7 @@ export const countSpanItems = (spans: readonly { readonly range: Range }[]) =>
  * Splits the spans into about `count` parts, grouped by round, because one append has one round.
  */
 export function splitIntoParts(
-  spans: readonly RoundRange[],
+  spans: readonly RoundSpan[],
   count: number,
 ): Map<number, [number, number][]> {
   const size = Math.max(1, Math.ceil(countSpanItems(spans) / count));

@@ -12,7 +12,7 @@ import { offeredStatesMax, type schedulerContract } from '../../../protocol/cont
 import { hasCheckpoints, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
-import type { RoundSpan } from '../commit/commit-plan.ts';
+import type { RoundSpan } from '../spans.ts';
 import { HandoverReporter } from './handover-reporter.ts';
 import { LocalStates } from './local-states.ts';
 import { MemberStates } from './member-states.ts';

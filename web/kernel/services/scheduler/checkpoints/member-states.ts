@@ -10,8 +10,8 @@ import { queueClient } from '../../../clients/queue.ts';
 import { schedulerClient } from '../../../clients/scheduler.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
+import { pollTimeoutMs } from '../timing.ts';
 
-const timeoutMs = 2_000;
 /** A tab that is still loading its store may be slow to reply. */
 const attemptsMax = 5;
 
@@ -79,7 +79,7 @@ export class MemberStates {
   ): Promise<MemberState[] | undefined> {
     const { context } = this;
     const { job, range } = this.claim;
-    const reply = await list(context, { job, range }, { peer, timeoutMs });
+    const reply = await list(context, { job, range }, { peer, timeoutMs: pollTimeoutMs });
     if (!reply.ok) return undefined;
     const found = [];
     for (const checkpoint of reply.value.body.checkpoints) {

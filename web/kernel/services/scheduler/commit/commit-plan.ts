@@ -1,16 +1,8 @@
 // Plans the computed events that announce a result blob. Pure.
-import type { EventId } from '../../../lib/ids.ts';
+import { intersect } from '../../../lib/collections/range-list.ts';
 import { failedRangesMax } from '../../../protocol/jobs/ledger-event.ts';
 import type { Range } from '../../../protocol/schemas.ts';
-import type { PartVotes } from '../../../protocol/jobs/votes.ts';
-
-export interface RoundSpan {
-  readonly range: Range;
-  readonly round: number;
-  readonly shard?: EventId | undefined;
-  /** Present if votes are cast on exactly this range. */
-  readonly votes?: PartVotes | undefined;
-}
+import type { RoundSpan } from '../spans.ts';
 
 export interface PlannedEvent {
   readonly range: Range;
@@ -33,9 +25,7 @@ export function planComputedEvents(
     const end = Math.min(blob[1], span.range[1]);
     let first = Math.max(blob[0], span.range[0]);
     if (first >= end) continue;
-    const failedInSpan = failed
-      .filter((range) => range[0] < end && range[1] > first)
-      .map((range): Range => [Math.max(first, range[0]), Math.min(end, range[1])]);
+    const failedInSpan = intersect(failed, [[first, end]]);
     while (first < end) {
       const batch = failedInSpan.splice(0, failedRangesMax);
       const last = failedInSpan.length > 0 ? batch.at(-1)![1] : end;

@@ -86,11 +86,6 @@ export class ClaimedPart {
     return 'run' in this.#state;
   }
 
-  /** Whether it has a core, or waits for one. */
-  get needsCore(): boolean {
-    return this.isUnstarted || this.#state.kind === 'running';
-  }
-
   get stopCause(): StopCause | undefined {
     return 'cause' in this.#state ? this.#state.cause : undefined;
   }

@@ -33,10 +33,6 @@ export class ClaimedParts {
     return this.all().filter(({ job }) => job.id === id);
   }
 
-  needingCore(): ClaimedPart[] {
-    return this.all().filter(({ needsCore }) => needsCore);
-  }
-
   /** Whether this tab already computes some of these items, under another record. */
   overlaps({ job, range, round }: Claim): boolean {
     return this.ofJob(job).some(({ claim, items, isUnstarted, hasStarted }) => {

@@ -18,7 +18,7 @@ import { Committer } from '../commit/committer.ts';
 import type { DecisionLog } from '../decision-log.ts';
 import { isJobActive, hasUndecidedItems } from '../job-predicates.ts';
 import type { LoadTracker } from '../load/load-tracker.ts';
-import type { DonorAction } from '../planning/donor-state.ts';
+import { needsCore, type DonorAction } from '../planning/donor-state.ts';
 import { planDonor } from '../planning/plan-donor.ts';
 import { backloggedJobOf, FairShare, type FairShareDebit } from '../selection/fair-share.ts';
 import { idleReasonOf } from '../selection/idle-reason.ts';
@@ -209,8 +209,9 @@ export class DonorLoop {
   }
 
   counts(): { claimed: number; running: number } {
-    const running = Math.min(this.#parts.needingCore().length, this.view.workers);
-    return { claimed: this.#parts.size, running };
+    const parts = this.#parts.all().map((part) => part.snapshot(this.context.scope.now()));
+    const running = Math.min(parts.filter(needsCore).length, this.view.workers);
+    return { claimed: parts.length, running };
   }
 
   /** A message for the donor that says why nothing runs here; '' while something does. */
@@ -232,11 +233,8 @@ export class DonorLoop {
     if (job === undefined) return 'not-known';
     const refusal = this.gate.refusalOf(job, hasUndecidedItems(job));
     if (refusal !== undefined) return refusal.code;
-    return this.#parts.size > 0
-      ? 'other-jobs'
-      : this.tracker.waiting > 0
-        ? 'about-to'
-        : 'none-free';
+    if (this.#parts.size > 0) return 'other-jobs';
+    return this.tracker.waiting > 0 ? 'about-to' : 'none-free';
   }
 
   memoryShortfallOf(id: JobId): MemoryShortfall | undefined {

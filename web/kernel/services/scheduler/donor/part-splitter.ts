@@ -9,7 +9,7 @@ import { queueClient } from '../../../clients/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { DecisionLog } from '../decision-log.ts';
-import { endAfter, rangesOf, spansFrom, splitIntoParts, type RoundRange } from '../spans.ts';
+import { endAfter, rangesOf, spansFrom, splitIntoParts, type RoundSpan } from '../spans.ts';
 import { queueTimeoutMs } from '../timing.ts';
 import type { ClaimedPart } from './claimed-part.ts';
 
@@ -35,7 +35,7 @@ export class PartSplitter {
   }
 
   /** Appends parts for these items. Returns false unless all were appended. */
-  async append(job: JobId, items: readonly RoundRange[], count: number): Promise<boolean> {
+  async append(job: JobId, items: readonly RoundSpan[], count: number): Promise<boolean> {
     for (const [round, ranges] of splitIntoParts(items, count)) {
       const options = { timeoutMs: queueTimeoutMs };
       const reply = await queueClient.appendParts(this.context, { job, round, ranges }, options);

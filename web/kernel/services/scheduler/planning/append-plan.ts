@@ -7,7 +7,7 @@ import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import { timingsMax, type PartTiming } from '../load/item-times.ts';
-import type { RoundRange, UndecidedRange } from '../spans.ts';
+import type { RoundSpan, UndecidedRange } from '../spans.ts';
 import { nextPartSize, batchEnd } from './part-sizing.ts';
 
 export interface AppendPlanInputs {
@@ -30,7 +30,7 @@ export interface AppendPlanInputs {
   readonly partItemsMin?: number;
 }
 
-export interface PlannedPart extends RoundRange {
+export interface PlannedPart extends RoundSpan {
   readonly hasFailed: boolean;
 }
 

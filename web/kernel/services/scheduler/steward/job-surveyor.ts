@@ -1,4 +1,5 @@
 // Reads a job's undecided items, records and item times from this tab's ledger and queue.
+import { hull } from '../../../lib/collections/range-list.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
 import { success, type Outcome } from '../../../lib/outcome.ts';
 import { ledgerClient } from '../../../clients/ledger.ts';
@@ -9,7 +10,7 @@ import type { Range } from '../../../protocol/schemas.ts';
 import type { Bus } from '../../../service.ts';
 import type { PartTiming } from '../load/item-times.ts';
 import type { LoadTracker } from '../load/load-tracker.ts';
-import type { UndecidedRange } from '../spans.ts';
+import { rangesOf } from '../spans.ts';
 
 const undecidedMax = 10_000;
 const measuredRangesMax = 4;
@@ -41,7 +42,9 @@ export class JobSurveyor {
     this.tracker.onSurvey(job, { undecided, records, partItemsMin, itemMsMax: manifest.itemMs });
     if (manifest.open !== true || undecided.length === 0)
       return success([{ batch: null, first: 0, input: manifest.input }]);
-    return this.#batches(job, undecided);
+    const [from, end] = hull(rangesOf(undecided));
+    const reply = await ledgerClient.listBatches(this.bus, { job, from, end });
+    return reply.ok ? success(reply.value.body.batches) : reply;
   }
 
   /** Measures the parts that have just decided these items. */
@@ -50,12 +53,6 @@ export class JobSurveyor {
       const [part] = await this.#timings(job, first, spansPerEventMax);
       if (part !== undefined) this.tracker.onResult(job, part.donor, part);
     }
-  }
-
-  async #batches(job: JobId, undecided: readonly UndecidedRange[]): Promise<Outcome<InputBatch[]>> {
-    const [from, end] = [undecided[0]!.range[0], undecided.at(-1)!.range[1]];
-    const reply = await ledgerClient.listBatches(this.bus, { job, from, end });
-    return reply.ok ? success(reply.value.body.batches) : reply;
   }
 
   /** The decided parts from item `from` on. All spans of one event count as one part. */

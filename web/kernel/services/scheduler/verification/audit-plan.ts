@@ -7,7 +7,7 @@ import {
 } from '../../../lib/verification/audit-sample.ts';
 import type { IdentityId } from '../../../lib/ids.ts';
 import { countItems, intersect, subtract, union } from '../../../lib/collections/range-list.ts';
-import { auditExcludedMax } from '../../../limits.ts';
+import { auditExcludedMax, partTargetMs } from '../../../limits.ts';
 import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
 import {
   acceptedSpansMax,
@@ -18,7 +18,6 @@ import {
 import { wrongMaxOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 
-const batchMs = 1_000;
 const batchItemsMax = 256;
 
 export interface AuditSample {
@@ -74,7 +73,7 @@ export function auditBatchesOf(
       Math.min(
         batchItemsMax,
         Math.ceil(drawn.length / workers),
-        Math.floor(batchMs / (itemMs || 1)),
+        Math.floor(partTargetMs / (itemMs || 1)),
       ),
     ),
   );

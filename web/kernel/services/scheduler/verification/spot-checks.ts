@@ -18,7 +18,7 @@ import { quorumOf } from '../../../protocol/jobs/job-manifest.ts';
 import { Reconciler } from '../../../runtime/reconciler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
-import type { RoundSpan } from '../commit/commit-plan.ts';
+import type { RoundSpan } from '../spans.ts';
 import type { Committer } from '../commit/committer.ts';
 import { hasUndecidedItems } from '../job-predicates.ts';
 import { patienceMs } from '../timing.ts';

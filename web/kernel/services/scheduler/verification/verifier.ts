@@ -54,9 +54,7 @@ export class Verifier {
     for (const job of jobs.values()) {
       if (isAudited(job.manifest) && this.host.mayRun(job.id)) void this.#auditor.tick(job);
       if (!isVoted(job.manifest) || !this.host.mayRun(job.id)) continue;
-      const donors = members.filter(
-        ({ status, offer }) => status === 'alive' && (offer?.sandbox.workersAllowed ?? 0) > 0,
-      );
+      const donors = this.#members.filter(({ offer }) => (offer?.sandbox.workersAllowed ?? 0) > 0);
       void this.#spotChecks.tick(job, [...new Set(donors.map(({ identity }) => identity))]);
     }
   }
