@@ -9,6 +9,12 @@ const fixedSeedWarning = (line: string) =>
   `Lull: \`${line.trim().slice(0, 80)}\` runs once in each worker, so items on different workers may draw the same numbers. Create the ` +
   'generator inside the function, seeded from the item. If it only makes constants, add `export const allowRandomAtLoad = true`.';
 
+const NativeProxy = Proxy;
+
+/** V8 inlines a small function into the item loop, where its own loops take 1.5 times as long. */
+const withoutInlining = (run: Program['run']): Program['run'] =>
+  new NativeProxy(run, Object.create(null) as ProxyHandler<Program['run']>);
+
 /** A log belongs to an item, so the warning waits for the first one. */
 function warningOnce(run: Program['run'], warn: () => void): Program['run'] {
   let hasWarned = false;
@@ -52,7 +58,7 @@ export const js: Engine = {
       throw new LoadError(
         'The code has no default function: it must have `export default (item, task) => ...`.',
       );
-    const run = module.default as Program['run'];
+    const run = withoutInlining(module.default as Program['run']);
     const allowRandomAtLoad = module.allowRandomAtLoad === true;
     const suspect = allowRandomAtLoad ? undefined : fixedSeedLine(code);
     return {
