@@ -22,6 +22,7 @@ export const formats = new Map([
   [12, '8c116dcd'],
   [13, 'cbad8978'],
   [14, '1ee41972'],
+  [15, '3052a4c3'],
 ]);
 
 /** The first format that has each of these. */
