@@ -7,12 +7,9 @@ import type {
 import { isCompiling } from './gate-globals.ts';
 import { isGecko } from './is-gecko.ts';
 import type { PausableClock } from './pausable-clock.ts';
+import { probeStack } from './probe-stack.ts';
 import { sharedCounter, ticketCounter } from './safepoint-counters.ts';
 
-const { apply } = Reflect;
-/** As arguments they take 128 KiB of stack, which is more than blocking needs. */
-const stackReserve = Array.from({ length: 16_384 }, () => 0);
-const nothing = () => undefined;
 /** Only Firefox lets a frame revoke its Worker's URLs. */
 const mayIssueTickets = isGecko();
 
@@ -29,7 +26,7 @@ export function safepointPoll(
   return counter.pollFor(() => {
     try {
       // A stack overflow after the proof would let the code go on.
-      apply(nothing, undefined, stackReserve);
+      probeStack();
     } catch {
       return;
     }
