@@ -17,6 +17,8 @@ export const hull = (ranges: readonly Span[]): [number, number] => [
 export const isAscending = (ranges: readonly Span[]): boolean =>
   ranges.every(([first], i) => i === 0 || first >= ranges[i - 1]![1]);
 
+export const overlap = (a: Span, b: Span): boolean => a[0] < b[1] && b[0] < a[1];
+
 /** Accepts ranges in any order, and merges those that overlap or touch. */
 export function union(ranges: readonly Span[]): RangeList {
   const merged: RangeList = [];

@@ -7,6 +7,7 @@ import type { EventId } from '../../lib/ids.ts';
 import {
   countItems,
   intersect,
+  overlap,
   subtract,
   takeFirst,
   takeLast,
@@ -258,7 +259,7 @@ function outpace(
   const own = requester.leases.flatMap(({ pending }) => pending);
   let plan: ShardPlan | undefined;
   for (const { range } of runs.slice(0, tailEntriesMax)) {
-    const overlaps = ([first, end]: Range) => first < range[1] && range[0] < end;
+    const overlaps = (other: Range) => overlap(other, range);
     const hasItems = ({ pending }: LeaseLoad) => pending.some(overlaps);
     const groups = others.filter(({ leases }) => leases.some(hasItems));
     // A group that reports no slow run of these items has a fast one, or is about to start one.

@@ -1,6 +1,6 @@
 // Judges parts by their age (rule 7). Holders and owners might renew a lease for ever without
 // progress. A donor may lie about its run, so an announcement extends the wait but never ends it. Pure.
-import { countItems, intersect } from '../../../lib/collections/range-list.ts';
+import { countItems, overlap } from '../../../lib/collections/range-list.ts';
 import { partTargetMs } from '../../../limits.ts';
 import { patienceMs } from '../timing.ts';
 import type { PartLoad } from './group-load.ts';
@@ -38,7 +38,7 @@ export function judgeParts(
   const deadlinesOf = (part: AgedPart) => {
     // An item that is long everywhere would otherwise spread to every donor.
     const copies = running.filter(
-      (other) => part.run && other !== part && intersect([other.range], [part.range]).length > 0,
+      (other) => part.run && other !== part && overlap(other.range, part.range),
     );
     return part.ageMs / (4 ** copies.length * deadlineMs(countItems([part.range])));
   };

@@ -3,7 +3,7 @@
 import {
   countItems,
   hull,
-  intersect,
+  overlap,
   subtract,
   type RangeList,
 } from '../../../lib/collections/range-list.ts';
@@ -52,7 +52,7 @@ export function planCopies(load: GroupLoad, summary: JobSummary): CopyPlan {
   const isWorthwhile = (run: LeadingRun) =>
     mayRace &&
     isWorthCopying(run, spareMs[0]!, propagationMs) &&
-    counted.filter(({ range }) => intersect(run.ranges, [range]).length > 0).length <
+    counted.filter(({ range }) => run.ranges.some((own) => overlap(own, range))).length <
       runsPerItemMax;
   const copied: LeadingRun[] = [];
   const stragglers: Straggler[] = [];
@@ -115,11 +115,15 @@ function leadingRuns(
     .toSorted(
       (a, b) => Number(a.reason !== 'slow') - Number(b.reason !== 'slow') || a.itemMs - b.itemMs,
     );
-  let rest = subtract(rangesOf(undecided), rangesOf(parts.filter(({ owner }) => owner === null)));
+  const covered = [
+    ...subtract([[0, Infinity]], rangesOf(undecided)),
+    ...rangesOf(parts.filter(({ owner }) => owner === null)),
+  ];
   return runs
     .flatMap((run) => {
-      const ranges = intersect(rest, [run.range]);
-      rest = subtract(rest, ranges);
+      const nearby = covered.filter((range) => overlap(range, run.range));
+      const ranges = subtract([run.range], nearby);
+      covered.push(run.range);
       return ranges.length > 0 ? [{ ...run, ranges, range: hull(ranges) }] : [];
     })
     .toReversed();
