@@ -2,22 +2,28 @@
 // that concerns the donor or the item itself. What happens to other peers is no such reason.
 import type { JobId, RecordId } from '../../kernel/lib/ids.ts';
 import { longRunMsMin } from '../../kernel/limits.ts';
+import type { Checkpoint } from '../../kernel/protocol/checkpoints/checkpoint.ts';
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { ServiceContext, ServiceFactory } from '../../kernel/service.ts';
+import type { RunRequest } from '../../kernel/services/executor/run.ts';
 import { patienceMs } from '../../kernel/services/scheduler/timing.ts';
 import { abbreviateId } from './queue-checker.ts';
 import type { Violations } from './violations.ts';
 
 type Scheduler = typeof schedulerContract;
+type Found = { readonly checkpoints: readonly Checkpoint[] };
 
 /** A part may be released just as it gets its core. */
 const startingMs = 100;
+/** How far a run may be beyond the state to which it yields. */
+const leadMsMax = 5_000 + startingMs;
 
 interface ObservedRun extends Running {
   readonly ranMs: number;
+  /** `ranMs` when its current item began. */
+  readonly itemSinceMs: number;
   readonly at: number;
 }
 
@@ -34,7 +40,11 @@ export function instrumentScheduler(
           void checker.onStop(record);
       if (operation === 'scheduler moves update')
         checker.moving.add((request as { job: JobId }).job);
-      return context.ask(contract, resource, verb, request, options);
+      if (operation === 'executor runs submit') checker.onRun(request as RunRequest);
+      const reply = context.ask(contract, resource, verb, request, options);
+      if (operation === 'queue checkpoints query' || operation === 'scheduler states query')
+        void reply.then((found) => found.ok && checker.onCheckpoints(found.value.body as Found));
+      return reply;
     };
     const service = factory({ ...context, ask });
     const { items, orphans } = service.handlers;
@@ -69,6 +79,9 @@ class RunChecker {
   readonly moving = new Set<JobId>();
   /** The runs that their job's home does not need. */
   readonly rejected = new Set<RecordId>();
+  readonly #resumed = new Map<RecordId, RunRequest['saved']>();
+  /** The furthest step of each item that this tab has seen from another donor. */
+  readonly #foreignSteps = new Map<`${JobId} ${number}`, number>();
   #runs = new Map<RecordId, ObservedRun>();
   #jobs: readonly JobSummary[] = [];
 
@@ -82,16 +95,32 @@ class RunChecker {
     this.context.watch(executorContract, 'running', ({ running }) => {
       const at = this.context.scope.now();
       this.#runs = new Map(
-        running.map((run) => [run.record, { ...run, ranMs: this.#ranMs(run.record), at }]),
+        running.map((run) => {
+          const [before, ranMs] = [this.#runs.get(run.record), this.#ranMs(run.record)];
+          const itemSinceMs = before && before.item === run.item ? before.itemSinceMs : ranMs;
+          return [run.record, { ...run, ranMs, itemSinceMs, at }];
+        }),
       );
     });
+  }
+
+  onRun({ record, saved }: RunRequest): void {
+    this.#resumed.set(record, saved);
+  }
+
+  onCheckpoints({ checkpoints }: Found): void {
+    for (const { job, item, step, by } of checkpoints) {
+      const key = `${job} ${item}` as const;
+      if (by !== this.context.self.identity)
+        this.#foreignSteps.set(key, Math.max(step, this.#foreignSteps.get(key) ?? 0));
+    }
   }
 
   async onStop(record: RecordId): Promise<void> {
     const run = this.#runs.get(record);
     const ranMs = this.#ranMs(record);
     if (run === undefined || ranMs < startingMs || this.#hasOwnReason(run, ranMs)) return;
-    if (!(await this.#isNeeded(run, ranMs)) || (await this.#isTakenOver(run))) return;
+    if (this.#isOvertaken(run, ranMs) || !(await this.#isNeeded(run, ranMs))) return;
     this.violations.add(
       'S17',
       `${abbreviateId(this.context.self.peer)} stopped item ${run.item} after ${ranMs.toFixed(0)} ms, although it was needed`,
@@ -133,12 +162,9 @@ class RunChecker {
     return finished < items && span?.round === 0 && !span.votes?.split;
   }
 
-  async #isTakenOver({ job, item = 0 }: Running): Promise<boolean> {
-    const reply = await this.context.ask(queueContract, 'checkpoints', 'query', {
-      job,
-      range: [item, item + 1],
-    });
-    const [furthest] = reply.ok ? reply.value.body.checkpoints : [];
-    return furthest !== undefined && furthest.by !== this.context.self.identity;
+  #isOvertaken({ job, record, item = 0, itemSinceMs }: ObservedRun, ranMs: number): boolean {
+    const resumedStep = this.#resumed.get(record)?.find((one) => one.item === item)?.step ?? 0;
+    const foreignStep = this.#foreignSteps.get(`${job} ${item}`) ?? -Infinity;
+    return resumedStep + ranMs - itemSinceMs <= foreignStep + leadMsMax;
   }
 }
