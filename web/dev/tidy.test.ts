@@ -557,7 +557,7 @@ const recorded = {
     queue: 'a59e25f4902143c7',
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
-    scheduler: '56f03028f9c52a6a',
+    scheduler: '64ebd233a4c59ef4',
     signed: '9ebbb3e06286e093',
     usage: '10470af9394ff89e',
   },

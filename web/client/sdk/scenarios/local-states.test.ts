@@ -219,6 +219,21 @@ describe('when two donors run one item', () => {
     await finish();
   });
 
+  test('each copy yields to the run ahead, and its part is not passed on', async () => {
+    const { net, user, job, steps, join, reach, finish } = await begin();
+    for (const name of ['second', 'third', 'fourth']) await join(name);
+    const copy = { job: jobId(job.id), round: 0, ranges: [[0, 1] as [number, number]] };
+    // The second copy resumes from the first donor's latest state, which is 8 s old by then.
+    for (const step of [24, 40]) {
+      await reach(step);
+      await net.settle(queueClient.appendParts(user.kernel.bus, copy));
+    }
+    await finish();
+    const { first, ...copies } = steps;
+    expect(first).toBe(60);
+    expect(Object.values(copies).reduce((sum, count) => sum + count)).toBeLessThan(16);
+  });
+
   test('a further checkpoint without a state stops nothing', async () => {
     const { net, job, steps, join, finish } = await begin();
     const { bus } = (await join('liar', {}, true)).kernel;

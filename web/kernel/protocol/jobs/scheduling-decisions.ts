@@ -35,6 +35,7 @@ const messages = {
   // A donor, during a run
   split: 'queued {items} for others, and continues with the earlier ones',
   moved: 'moved {items} to another donor',
+  overtaken: 'stopped {items}: another donor runs the same item, and is further',
   preempted: 'stopped {items}: another submitter has waited for a minute',
   disallowed: "stopped {items}: the donor's settings exclude the job",
   obsolete: 'stopped {items}: another donor was first, or the job has stopped',

@@ -47,8 +47,8 @@ export class CheckpointManager {
       readonly members: readonly Member[];
       readonly resources: ResourceState | undefined;
     },
-    /** Stops and releases a part, with a head start for `peer`. */
-    private readonly yieldTo: (record: RecordId, peer: PeerId) => void,
+    /** Stops a part for `peer`. `isRival`: that donor already runs the item. */
+    private readonly yieldTo: (record: RecordId, peer: PeerId, isRival: boolean) => void,
   ) {
     const { clock } = context.platform;
     this.#budget = new CheckpointUploadBudget(
@@ -101,7 +101,7 @@ export class CheckpointManager {
         localStates: this.#localStates,
         memberStates,
         roundOf,
-        yieldTo: (peer) => this.#yieldOnce(record, peer),
+        yieldTo: (peer, isRival) => this.#yieldOnce(record, peer, isRival),
         ended: () => this.get(record) === checkpointer && this.#byRecord.delete(record),
       },
       chosen.map((one) => resumePointOf(one, ends, policy !== undefined)),
@@ -150,11 +150,11 @@ export class CheckpointManager {
   }
 
   /** Only once, because the peer may be lying about its state. */
-  #yieldOnce(record: RecordId, peer: PeerId): boolean {
+  #yieldOnce(record: RecordId, peer: PeerId, isRival: boolean): boolean {
     const key = `${record} ${peer}` as const;
     if (this.#yields.has(key)) return false;
     evictOldest(this.#yields.add(key), yieldsRememberedMax);
-    this.yieldTo(record, peer);
+    this.yieldTo(record, peer, isRival);
     return true;
   }
 

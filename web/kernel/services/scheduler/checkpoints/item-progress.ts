@@ -10,8 +10,6 @@ export class ItemProgress {
   localDueMs = 0;
   /** The step of the latest state that was taken. */
   savedStep: number;
-  /** Whether another donor has run the item at the same time. */
-  hadRival = false;
   #earlierMs = 0;
   #runningSince: number | undefined;
 

@@ -54,7 +54,7 @@ interface RunCheckpointerDeps {
   readonly memberStates: MemberStates;
   roundOf(item: number): number | undefined;
   /** Returns whether the run is being stopped for that donor. */
-  yieldTo(peer: PeerId): boolean;
+  yieldTo(peer: PeerId, isRival: boolean): boolean;
   ended(): void;
 }
 
@@ -187,17 +187,14 @@ export class RunCheckpointer {
     this.#isComparing = true;
     const progress = this.#progress;
     const rivals = await memberStates.rivals(progress.item);
-    // A rival does the same, so both compare the same two states, and only one of them yields.
-    if (rivals.length > 0 && !progress.hadRival) {
-      progress.hadRival = true;
-      await this.saveLocally();
-    }
+    // A rival does the same, so that the one behind has a recent state to yield to.
+    if (rivals.length > 0 && progress.ranMs >= progress.localDueMs) await this.saveLocally();
     const found = await Promise.all([memberStates.fetchOf(rivals), memberStates.fetchNew()]);
     for (const { peer, checkpoint } of found.flat()) {
       const isRival = rivals.some((rival) => rival.peer === peer);
       const isBehind = () => this.#isBehind(checkpoint, isRival);
       if (isBehind() && (await memberStates.isReadable(checkpoint)) && isBehind())
-        this.#isOvertaken ||= this.deps.yieldTo(peer);
+        this.#isOvertaken ||= this.deps.yieldTo(peer, isRival);
     }
     this.#isComparing = false;
   }
@@ -207,7 +204,7 @@ export class RunCheckpointer {
     const own = this.#progress;
     if (!own.isRunning || item !== own.item || round !== this.deps.roundOf(item)) return false;
     if (!isRival) return step >= own.step + leadMsMin;
-    const ownStep = Math.max(own.savedStep, own.step - saveEveryMs);
+    const ownStep = Math.max(own.savedStep, own.step - leadMsMin);
     return step > ownStep || (step === ownStep && by < this.bus.self.identity);
   }
 

@@ -22,6 +22,8 @@ export type StopCause =
   | 'obsolete'
   /** Another donor continues from its state. */
   | 'moved'
+  /** Another donor runs its item, and is further. */
+  | 'overtaken'
   /** Another submitter gets its core. */
   | 'preempted';
 

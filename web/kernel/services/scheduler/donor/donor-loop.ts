@@ -98,8 +98,8 @@ export class DonorLoop {
     this.#deferral = new ItemDeferral(context, clock, () => view.members);
     this.#unloadable = new UnloadableReporter(clock, context, this.#committer, this.#backoff);
     this.#pacer = new ClaimPacer(clock, () => this.#plan());
-    this.checkpoints = new CheckpointManager(context, view, (record, peer) =>
-      this.migrator.yieldTo(record, peer),
+    this.checkpoints = new CheckpointManager(context, view, (record, peer, isRival) =>
+      this.migrator.yieldTo(record, peer, isRival ? 'overtaken' : 'moved'),
     );
     this.migrator = new ItemMigrator(
       context,

@@ -74,12 +74,12 @@ export class ItemMigrator {
     void this.#move(part, targets, true);
   }
 
-  /** Stops a running part and returns it to the queue. `target` gets a head start on it. */
-  yieldTo(record: RecordId, target: PeerId | undefined): void {
+  /** Stops a running part. If it is moved, it returns to the queue, and `target` gets a head start. */
+  yieldTo(record: RecordId, target: PeerId | undefined, cause: 'moved' | 'overtaken'): void {
     const part = this.parts.get(record);
     if (part?.state.kind !== 'running') return;
-    part.successor = target;
-    this.parts.stop([part], 'moved');
+    if (cause === 'moved') part.successor = target;
+    this.parts.stop([part], cause);
   }
 
   /**
@@ -115,7 +115,7 @@ export class ItemMigrator {
     this.#moving.delete(part);
     if ((needsTarget && target === undefined) || this.#currentOf(part)?.item !== item) return;
     if (target !== undefined) saver.prepareToMove();
-    this.yieldTo(part.record, target);
+    this.yieldTo(part.record, target, 'moved');
   }
 
   /** An offer does not tell whether its donor would run the job. */

@@ -150,7 +150,8 @@ export class PartRunner {
       partCommit.isComplete &&
       !hasFailures &&
       countSpanItems(part.items) === countSpanItems(owed);
-    if (isComplete) return { kind: 'exhausted' };
+    // In the queue, an overtaken part would only start the next double run.
+    if (isComplete || part.stopCause === 'overtaken') return { kind: 'exhausted' };
     const wasInterrupted =
       ended === 'stopped' &&
       (committed || part.stopCause !== undefined || this.deps.view.workers === 0);
