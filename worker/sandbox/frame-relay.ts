@@ -3,6 +3,7 @@
 // message, and forwards plain bytes to the page. It makes no decisions by timer, because timers
 // stop in hidden frames. Instead the page sends 'ping' and decides.
 import { taskRuntime } from 'virtual:task-runtime';
+import { withoutSleep } from '../../web/kernel/lib/async/without-sleep.ts';
 import {
   chatterBurstMax,
   chatterPerSecondMax,
@@ -46,8 +47,8 @@ function relay(host: MessagePort): void {
   const unblockedClock = new PausableClock(clock.now);
   /** Also stands still while the Worker blocks at a safepoint. */
   const runningClock = new PausableClock(unblockedClock.now);
-  /** For time limits. It also stands still during a throttle. */
-  const itemClock = new PausableClock(runningClock.now);
+  /** For time limits. It also stands still during a throttle or a sleep; each ping reads it. */
+  const itemClock = new PausableClock(withoutSleep(runningClock.now));
   let job: SandboxJob | undefined;
   let urls: string[] = [];
   let cacheWriter: CodeCacheWriter | undefined;

@@ -46,6 +46,8 @@ export interface StartOptions {
   readonly operator?: OperatorClient;
   readonly profileRole?: Platform['profileRole'];
   readonly cores?: number;
+  /** For a tab that freezes. Defaults to the group's. */
+  readonly clock?: Platform['clock'];
   readonly scout?: Platform['machine']['scout'];
   readonly mayGoDormant?: boolean;
   /** Replaces the real services, to simulate a buggy or malicious tab. */
@@ -113,7 +115,7 @@ export class TestGroup extends World {
       },
       cores: options.cores ?? 2,
       scout: options.scout,
-      clock: this.clock,
+      clock: options.clock ?? this.clock,
       random,
       digest: options.digest ?? testDigest,
       storage: options.storage?.(storage) ?? storage,

@@ -1,7 +1,9 @@
 // Checks S17: a scheduler stops a started run only if its results are not needed, or for a reason
 // that concerns the donor or the item itself. What happens to other peers is no such reason.
+import { awakeClock } from '../../kernel/awake-clock.ts';
 import type { JobId, RecordId } from '../../kernel/lib/ids.ts';
 import { longRunMsMin } from '../../kernel/limits.ts';
+import type { Clock } from '../../kernel/platform.ts';
 import type { Checkpoint } from '../../kernel/protocol/checkpoints/checkpoint.ts';
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
@@ -82,18 +84,21 @@ class RunChecker {
   readonly #resumed = new Map<RecordId, RunRequest['saved']>();
   /** The furthest step of each item that this tab has seen from another donor. */
   readonly #foreignSteps = new Map<`${JobId} ${number}`, number>();
+  readonly #clock: Clock;
   #runs = new Map<RecordId, ObservedRun>();
   #jobs: readonly JobSummary[] = [];
 
   constructor(
     private readonly context: ServiceContext<Scheduler>,
     private readonly violations: Violations,
-  ) {}
+  ) {
+    this.#clock = awakeClock(context, context.platform.clock);
+  }
 
   start(): void {
     this.context.watch(ledgerContract, 'jobs', ({ jobs }) => (this.#jobs = jobs));
     this.context.watch(executorContract, 'running', ({ running }) => {
-      const at = this.context.scope.now();
+      const at = this.#clock.now();
       this.#runs = new Map(
         running.map((run) => {
           const [before, ranMs] = [this.#runs.get(run.record), this.#ranMs(run.record)];
@@ -129,7 +134,7 @@ class RunChecker {
 
   #ranMs(record: RecordId): number {
     const run = this.#runs.get(record);
-    return (run?.ranMs ?? 0) + (run?.phase === 'running' ? this.context.scope.now() - run.at : 0);
+    return (run?.ranMs ?? 0) + (run?.phase === 'running' ? this.#clock.now() - run.at : 0);
   }
 
   #hasOwnReason({ job: id, record }: Running, ranMs: number): boolean {

@@ -12,6 +12,7 @@ import { resourcesContract, type Limits } from '../../../kernel/protocol/contrac
 import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
 import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { chainResultOf, scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
+import { TabClock } from '../../../kernel/testing/tab-clock.ts';
 import { TestNetwork, type Tab } from '../testing/test-network.ts';
 
 const chain = { steps: 60, stepMs: 1_000, seed: 7 };
@@ -64,15 +65,16 @@ async function begin(manifest: Partial<JobManifest> = stoppable, items = 1) {
   const join = async (name: string, limits: Partial<Limits> = {}, isPaused = false) => {
     const onStep = () => void (steps[name] = (steps[name] ?? 0) + 1);
     const script = (item: number) => (item === 0 ? { ...chain, onStep } : chain);
-    const sandbox = withLargeStates(scriptedSandbox(net.clock, script));
-    const tab = await net.join(name, false, { sandbox, storage });
+    const clock = new TabClock(net.clock);
+    const sandbox = withLargeStates(scriptedSandbox(clock, script));
+    const tab = await net.join(name, false, { sandbox, storage, clock });
     await net.setLimits([tab], { uploadMiBPerDay, ...limits });
     const ms = isPaused ? 3_600_000 : 0;
     await Promise.all([
       net.donate(tab),
       tab.kernel.bus.ask(resourcesContract, 'pause', 'replace', { ms }),
     ]);
-    return tab;
+    return Object.assign(tab, { clock });
   };
   const user = await net.join('user', false);
   const first = await join('first');
@@ -232,6 +234,20 @@ describe('when two donors run one item', () => {
     const { first, ...copies } = steps;
     expect(first).toBe(60);
     expect(Object.values(copies).reduce((sum, count) => sum + count)).toBeLessThan(16);
+  });
+
+  test('a sleep does not count as progress, even if the clock runs on', async () => {
+    const { net, first, steps, join, finish } = await begin();
+    await join('second');
+    first.clock.freeze();
+    net.network.freeze(first.kernel.self.peer);
+    await net.eventually(() => steps['second'] === 25);
+    first.clock.thaw();
+    net.network.thaw(first.kernel.self.peer);
+    await finish();
+    // It resumed from the upload at 10 s.
+    expect(steps['second']).toBeGreaterThanOrEqual(50);
+    expect(steps['first']).toBeLessThan(30);
   });
 
   test('a further checkpoint without a state stops nothing', async () => {

@@ -1,5 +1,6 @@
 // The executor service: runs claimed parts in sandboxes. It prefetches their input, waits for a
 // worker that the donor allows, and pauses or stops them the moment the donor returns.
+import { awakeClock } from '../../awake-clock.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -111,7 +112,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   };
 
   const deps: RunDeps = {
-    clock,
+    clock: awakeClock(context, clock),
     pool,
     ...jobDataDepsOf(source),
     layers: (job) => layers.get(job),

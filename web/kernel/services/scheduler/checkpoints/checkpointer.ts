@@ -1,7 +1,9 @@
 // The checkpoints of this tab's runs (rule 16): finds the states that a run can resume from, and
 // shares the budgets for uploads and disk writes among the runs.
+import { awakeClock } from '../../../awake-clock.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId, PeerId, RecordId } from '../../../lib/ids.ts';
+import type { Clock } from '../../../platform.ts';
 import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { Running } from '../../../protocol/contracts/executor.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -32,6 +34,7 @@ const withoutCheckpoints: CheckpointedRun = {
 };
 
 export class CheckpointManager {
+  readonly #awakeClock: Clock;
   readonly #budget: CheckpointUploadBudget;
   readonly #handovers: HandoverReporter;
   readonly #localStates: LocalStates;
@@ -51,6 +54,7 @@ export class CheckpointManager {
     private readonly yieldTo: (record: RecordId, peer: PeerId, isRival: boolean) => void,
   ) {
     const { clock } = context.platform;
+    this.#awakeClock = awakeClock(context, clock);
     this.#budget = new CheckpointUploadBudget(
       () => clock.now(),
       () => view.resources?.limits.uploadMiBPerDay ?? 0,
@@ -96,6 +100,7 @@ export class CheckpointManager {
         manifest,
         policy,
         replicated: chosen.filter((one) => !local.includes(one)),
+        awakeClock: this.#awakeClock,
         budget: this.#budget,
         handovers: this.#handovers,
         localStates: this.#localStates,

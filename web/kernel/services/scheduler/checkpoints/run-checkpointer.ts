@@ -7,6 +7,7 @@
 //
 // The page holds the final state, so the sandbox is destroyed before the transfer.
 import type { PeerId } from '../../../lib/ids.ts';
+import type { Clock } from '../../../platform.ts';
 import type { Checkpoint, CheckpointPosition } from '../../../protocol/checkpoints/checkpoint.ts';
 import { executorClient } from '../../../clients/executor.ts';
 import type { Running, SavedState } from '../../../protocol/contracts/executor.ts';
@@ -48,6 +49,7 @@ interface RunCheckpointerDeps {
   readonly policy: ResumePolicy | undefined;
   /** The checkpoints behind `saved`, without the local ones. */
   readonly replicated: readonly Checkpoint[];
+  readonly awakeClock: Clock;
   readonly budget: CheckpointUploadBudget;
   readonly handovers: HandoverReporter;
   readonly localStates: LocalStates;
@@ -273,7 +275,7 @@ export class RunCheckpointer {
     const furthestOf = (points: readonly { item: number; step: number }[]) =>
       points.find((one) => one.item === item)?.step ?? 0;
     return new ItemProgress(
-      this.bus.scope,
+      this.deps.awakeClock,
       item,
       furthestOf(this.saved),
       furthestOf(this.deps.replicated),
