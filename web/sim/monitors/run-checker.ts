@@ -1,13 +1,12 @@
 // Checks S17: a scheduler stops a started run only if its results are not needed, or for a reason
 // that concerns the donor or the item itself. What happens to other peers is no such reason.
-import { awakeClock } from '../../kernel/awake-clock.ts';
 import type { JobId, RecordId } from '../../kernel/lib/ids.ts';
 import { longRunMsMin } from '../../kernel/limits.ts';
-import type { Clock } from '../../kernel/platform.ts';
 import type { Checkpoint } from '../../kernel/protocol/checkpoints/checkpoint.ts';
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
+import { AwakeClock } from '../../kernel/runtime/awake-clock.ts';
 import type { ServiceContext, ServiceFactory } from '../../kernel/service.ts';
 import type { RunRequest } from '../../kernel/services/executor/run.ts';
 import { patienceMs } from '../../kernel/services/scheduler/timing.ts';
@@ -84,7 +83,7 @@ class RunChecker {
   readonly #resumed = new Map<RecordId, RunRequest['saved']>();
   /** The furthest step of each item that this tab has seen from another donor. */
   readonly #foreignSteps = new Map<`${JobId} ${number}`, number>();
-  readonly #clock: Clock;
+  readonly #clock: AwakeClock;
   #runs = new Map<RecordId, ObservedRun>();
   #jobs: readonly JobSummary[] = [];
 
@@ -92,7 +91,7 @@ class RunChecker {
     private readonly context: ServiceContext<Scheduler>,
     private readonly violations: Violations,
   ) {
-    this.#clock = awakeClock(context, context.platform.clock);
+    this.#clock = new AwakeClock(context.scope, () => this.#runs.size > 0);
   }
 
   start(): void {

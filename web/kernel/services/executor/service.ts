@@ -1,6 +1,5 @@
 // The executor service: runs claimed parts in sandboxes. It prefetches their input, waits for a
 // worker that the donor allows, and pauses or stops them the moment the donor returns.
-import { awakeClock } from '../../awake-clock.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -9,6 +8,7 @@ import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type { Pace } from '../../protocol/sandbox/sandbox-types.ts';
+import { AwakeClock } from '../../runtime/awake-clock.ts';
 import { WithBuffers, type ServiceFactory } from '../../service.ts';
 import { MigrationPrefetch } from './migration-prefetch.ts';
 import { runDepsOfCheck } from './check-deps.ts';
@@ -112,7 +112,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   };
 
   const deps: RunDeps = {
-    clock: awakeClock(context, clock),
+    clock: new AwakeClock(clock, () => runs.size > 0),
     pool,
     ...jobDataDepsOf(source),
     layers: (job) => layers.get(job),

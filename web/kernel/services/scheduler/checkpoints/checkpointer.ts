@@ -1,9 +1,7 @@
 // The checkpoints of this tab's runs (rule 16): finds the states that a run can resume from, and
 // shares the budgets for uploads and disk writes among the runs.
-import { awakeClock } from '../../../awake-clock.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId, PeerId, RecordId } from '../../../lib/ids.ts';
-import type { Clock } from '../../../platform.ts';
 import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { Running } from '../../../protocol/contracts/executor.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -13,6 +11,7 @@ import type { ResourceState } from '../../../protocol/contracts/resources.ts';
 import { offeredStatesMax, type schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { hasCheckpoints, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
+import { AwakeClock } from '../../../runtime/awake-clock.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { RoundSpan } from '../spans.ts';
 import { HandoverReporter } from './handover-reporter.ts';
@@ -34,7 +33,7 @@ const withoutCheckpoints: CheckpointedRun = {
 };
 
 export class CheckpointManager {
-  readonly #awakeClock: Clock;
+  readonly #awakeClock: AwakeClock;
   readonly #budget: CheckpointUploadBudget;
   readonly #handovers: HandoverReporter;
   readonly #localStates: LocalStates;
@@ -54,7 +53,7 @@ export class CheckpointManager {
     private readonly yieldTo: (record: RecordId, peer: PeerId, isRival: boolean) => void,
   ) {
     const { clock } = context.platform;
-    this.#awakeClock = awakeClock(context, clock);
+    this.#awakeClock = new AwakeClock(context.scope, () => this.#byRecord.size > 0);
     this.#budget = new CheckpointUploadBudget(
       () => clock.now(),
       () => view.resources?.limits.uploadMiBPerDay ?? 0,
