@@ -1,12 +1,12 @@
 // Checks S17: a scheduler stops a started run only if its results are not needed, or for a reason
 // that concerns the donor or the item itself. What happens to other peers is no such reason.
+import { withoutSleep } from '../../kernel/lib/async/without-sleep.ts';
 import type { JobId, RecordId } from '../../kernel/lib/ids.ts';
 import { longRunMsMin } from '../../kernel/limits.ts';
 import type { Checkpoint } from '../../kernel/protocol/checkpoints/checkpoint.ts';
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
-import { AwakeClock } from '../../kernel/runtime/awake-clock.ts';
 import type { ServiceContext, ServiceFactory } from '../../kernel/service.ts';
 import type { RunRequest } from '../../kernel/services/executor/run.ts';
 import { patienceMs } from '../../kernel/services/scheduler/timing.ts';
@@ -83,7 +83,7 @@ class RunChecker {
   readonly #resumed = new Map<RecordId, RunRequest['saved']>();
   /** The furthest step of each item that this tab has seen from another donor. */
   readonly #foreignSteps = new Map<`${JobId} ${number}`, number>();
-  readonly #clock: AwakeClock;
+  readonly #now: () => number;
   #runs = new Map<RecordId, ObservedRun>();
   #jobs: readonly JobSummary[] = [];
 
@@ -91,13 +91,14 @@ class RunChecker {
     private readonly context: ServiceContext<Scheduler>,
     private readonly violations: Violations,
   ) {
-    this.#clock = new AwakeClock(context.scope, () => this.#runs.size > 0);
+    this.#now = withoutSleep(() => context.scope.now());
   }
 
   start(): void {
+    this.context.scope.every(1_000, this.#now);
     this.context.watch(ledgerContract, 'jobs', ({ jobs }) => (this.#jobs = jobs));
     this.context.watch(executorContract, 'running', ({ running }) => {
-      const at = this.#clock.now();
+      const at = this.#now();
       this.#runs = new Map(
         running.map((run) => {
           const [before, ranMs] = [this.#runs.get(run.record), this.#ranMs(run.record)];
@@ -133,7 +134,7 @@ class RunChecker {
 
   #ranMs(record: RecordId): number {
     const run = this.#runs.get(record);
-    return (run?.ranMs ?? 0) + (run?.phase === 'running' ? this.#clock.now() - run.at : 0);
+    return (run?.ranMs ?? 0) + (run?.phase === 'running' ? this.#now() - run.at : 0);
   }
 
   #hasOwnReason({ job: id, record }: Running, ranMs: number): boolean {
