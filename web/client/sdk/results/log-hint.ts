@@ -1,4 +1,5 @@
 // Prints a console hint when a job's items have written logs.
+import { firstOutputIn } from '../../../kernel/lib/jobs/resume-notice.ts';
 import type { Result } from '../../api/types.ts';
 
 const hinted = new WeakSet<object>();
@@ -12,7 +13,7 @@ export function hintAtLogs(
   { index, logs }: Result,
   remedy = `See "logs" in job.results(), or the job's page.`,
 ): void {
-  if (logs === undefined || hinted.has(job)) return;
+  if (firstOutputIn(logs) === undefined || hinted.has(job)) return;
   hinted.add(job);
   console.warn(`Lull: item ${index} of job ${job.id} wrote warnings or other output. ${remedy}`);
 }

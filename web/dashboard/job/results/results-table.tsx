@@ -1,4 +1,5 @@
 import { useEffect, useReducer, useState, type CSSProperties } from 'react';
+import { firstOutputIn } from '../../../kernel/lib/jobs/resume-notice.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
@@ -198,7 +199,7 @@ export function ResultsTable({
       <LogsNote
         result={indices
           .map((item) => cache.get(item)?.result)
-          .find((result) => result?.logs !== undefined)}
+          .find((result) => firstOutputIn(result?.logs) !== undefined)}
       />
       {open === null ? null : (
         <Detail index={open} row={cache.get(open)} own={own} onClose={() => setOpen(null)} />
@@ -214,7 +215,7 @@ function LogsNote({ result }: { result: ResultRow['result'] | undefined }) {
     <p className="sm mute logs-note">
       Item {count(result.index)} wrote{' '}
       <q>
-        <bdi>{result.logs?.[0]?.slice(0, 160)}</bdi>
+        <bdi>{firstOutputIn(result.logs)?.slice(0, 160)}</bdi>
       </q>
       . Open Logs below to see what all items wrote.
     </p>

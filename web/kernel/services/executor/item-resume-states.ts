@@ -5,6 +5,7 @@
 // scratch. If it fails after resuming, it falls back to the next of these, so no item fails because
 // of a checkpoint.
 import type { ObjectId } from '../../lib/ids.ts';
+import { resumeNotice } from '../../lib/jobs/resume-notice.ts';
 import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
 import type { SandboxSpan, SavedStateChunk } from '../../protocol/sandbox/sandbox-types.ts';
 
@@ -80,7 +81,7 @@ export class ItemStates {
       if (chunks === undefined) continue;
       this.#set({ item, step, chunks, inherited: objects });
       this.receipts.set(item, receipts);
-      this.log(item, `Resumed from a checkpoint after ${history}.`);
+      this.log(item, resumeNotice(history));
     }
     return this.#latest;
   }
