@@ -7,7 +7,7 @@ const messages = {
   // A steward
   unqueued: 'queued {items}',
   failed: 'queued {items} again after a failure',
-  lost: 'queued {items} again: the part was lost with the tabs that stored it',
+  lost: 'queued {items} again: the tabs that held the queue entry are gone',
   unclaimed: 'queued {items} again: idle donors did not claim the part',
   overdue: 'queued {items} again: {donor} is far past the deadline',
   late: 'queued a copy of {items} for a spare worker: {donor} is past the deadline',
