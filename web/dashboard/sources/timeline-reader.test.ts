@@ -57,6 +57,18 @@ function finishedJob(groups: number, rounds: number) {
   };
 }
 
+function readerOf(parts: readonly object[]): TimelineReader {
+  const ask = async (_contract: unknown, _resource: string, _verb: string, { from = 0 }) =>
+    success({
+      body: { parts: parts.slice(from), changes: [], milestones: [], next: parts.length, now: 1e9 },
+    });
+  return new TimelineReader(
+    { ask } as unknown as Bus,
+    jobId('a'.repeat(64)),
+    async () => (range) => range,
+  );
+}
+
 test('10 000 donors are shown by group without a fetch, and one group costs only its own bundles', async () => {
   const { reader, summary, fetched } = finishedJob(400, 20);
   const { groups, serialMs, elapsedMs } = await reader.read(summary, { by: 'group' });
@@ -76,6 +88,13 @@ test('bundles load in steps, and the axis begins after those that are left out',
   expect(fetched).toHaveLength(96);
 });
 
+test('the speed-up includes the work that an item resumed from', async () => {
+  const phases = [{ kind: 'saved', start: -38_000, ms: 20_000, of: 'earlier' }];
+  const parts = [{ by: 'donor', at: 48_000, tookMs: 18_000, range: [0, 1], round: 0, phases }];
+  const { serialMs } = await readerOf(parts).read(finishedJob(1, 1).summary, { by: 'donor' });
+  expect(serialMs).toBe(38_000);
+});
+
 test('a job of very many parts is drawn from its latest ones', async () => {
   const parts = Array.from({ length: 13_000 }, (_, n) => ({
     event: String(n),
@@ -85,15 +104,8 @@ test('a job of very many parts is drawn from its latest ones', async () => {
     range: [n, n + 1],
     round: 0,
   }));
-  const ask = async (_contract: unknown, _resource: string, _verb: string, { from = 0 }) =>
-    success({
-      body: { parts: parts.slice(from), changes: [], milestones: [], next: parts.length, now: 1e9 },
-    });
-  const reader = new TimelineReader(
-    { ask } as unknown as Bus,
-    jobId('a'.repeat(64)),
-    async () => (range) => range,
-  );
-  const { axis, tasks } = await reader.read(finishedJob(1, 13_000).summary, { by: 'donor' });
+  const { axis, tasks } = await readerOf(parts).read(finishedJob(1, 13_000).summary, {
+    by: 'donor',
+  });
   expect([axis, tasks.length]).toEqual([{ start: 10_000, end: 130_000 }, 12_000]);
 });

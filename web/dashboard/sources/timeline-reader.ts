@@ -2,6 +2,7 @@
 // and only the latest.
 import { extentOf, type Interval } from '../../data/timing/intervals.ts';
 import { bundlesMax, isAtRest, JobRecords } from '../../data/timing/job-records.ts';
+import { inheritedMs } from '../../data/timing/predecessors.ts';
 import { timeAccountOf } from '../../data/timing/time-account.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
@@ -85,6 +86,9 @@ export class TimelineReader {
         : task,
     );
     const ofGroups = [...direct.map((task) => ({ ...task, lane: home })), ...leased];
+    const withInherited = partTasks(
+      directParts.map((part) => ({ ...part, tookMs: part.tookMs + inheritedMs(part, createdAt) })),
+    );
     const copies = quorumOf(summary.manifest);
     const by = leased.length > 0 ? view.by : 'donor';
     const isShown = (group: string) => view.by === 'group' || (view.group ?? group) === group;
@@ -121,7 +125,7 @@ export class TimelineReader {
       axis: { start, end: Math.max(end, tasks.at(-1)?.end ?? end) },
       tasks: shown.map((task) => ({ ...task, range: task.range && renumber(task.range) })),
       groups: leased.length === 0 ? [] : [...new Set(ofGroups.map(({ lane }) => lane))],
-      serialMs: serialMs(ofGroups, decided, copies),
+      serialMs: serialMs([...withInherited, ...leased], decided, copies),
       elapsedMs: end - createdAt,
       loading,
       isComplete: isOver && loading === 0,

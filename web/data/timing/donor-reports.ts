@@ -7,6 +7,7 @@ import type { ComputedPart, Milestone } from '../../kernel/protocol/contracts/le
 import type { Phase } from '../../kernel/protocol/jobs/phases.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
 import { clampTo, type Interval } from './intervals.ts';
+import { donorOf, predecessorsOf } from './predecessors.ts';
 import type { TimeUse } from './time-uses.ts';
 
 export type TimedPart = Omit<ComputedPart, 'event' | 'result' | 'team'>;
@@ -51,11 +52,12 @@ export function reportsOf({ bounds, parts, milestones, isChecked }: JobHistory):
   return [
     ...inOrder.flatMap((part) => {
       const use = useOf(part);
-      const phases = credible(part.phases).map((phase) => reportOf(phase, part, byTab));
+      const phases = ownPhases(part).map((phase) => reportOf(phase, part));
       // A retry has few items, so fetching them and storing their errors is most of its cost.
       const asRetry = (one: Report) => (one.use === 'transfer' ? { ...one, use } : one);
       return [...workOf(part, use), ...(use === 'retries' ? phases.map(asRetry) : phases)];
     }),
+    ...earlierRuns(inOrder, byTab),
     ...lastInterruptions(milestones, byTab),
   ]
     .map((one) => ({ ...one, start: clampTo(bounds, one.start), end: clampTo(bounds, one.end) }))
@@ -64,11 +66,8 @@ export function reportsOf({ bounds, parts, milestones, isChecked }: JobHistory):
 
 const tabOf = ({ actor, by }: TimedPart): string => actor ?? by;
 
-/** A run has at most one predecessor. More would let a donor invent any number of others. */
-const credible = (phases: readonly Phase[] = []): Phase[] => [
-  ...phases.filter(({ of }) => of === undefined),
-  ...phases.filter(({ of }) => of !== undefined).slice(0, 1),
-];
+const ownPhases = ({ phases = [] }: TimedPart): Phase[] =>
+  phases.filter(({ of }) => of === undefined);
 
 /** The part's time, counted back from its end, around the phases in which its run stood still. */
 function workOf(part: TimedPart, use: TimeUse): Report[] {
@@ -88,16 +87,36 @@ function workOf(part: TimedPart, use: TimeUse): Report[] {
   }));
 }
 
-function reportOf(
-  { kind, start, ms, of }: Phase,
-  part: TimedPart,
+const reportOf = ({ kind, start, ms }: Phase, part: TimedPart): Report => ({
+  ...phaseUses[kind],
+  tab: tabOf(part),
+  start: part.at + start,
+  end: part.at + start + ms,
+});
+
+/** Saved work is reported by its successor, and also by its own donor if that has a later result. */
+function earlierRuns(
+  parts: readonly TimedPart[],
   byTab: ReadonlyMap<string, readonly TimedPart[]>,
-): Report {
-  const report = { ...phaseUses[kind], start: part.at + start, end: part.at + start + ms };
-  if (of === undefined) return { ...report, tab: tabOf(part) };
-  // A long run commits as it goes, so only what followed its last result is lost.
-  const committed = byTab.get(of)?.findLast(({ range }) => range[1] === part.range[0]);
-  return { ...report, tab: of, start: Math.max(report.start, committed?.at ?? 0) };
+): Report[] {
+  const reportedMs = new Map<string, number>();
+  for (const part of parts)
+    for (const { kind, ms } of ownPhases(part))
+      if (kind === 'saved')
+        reportedMs.set(donorOf(part.by), (reportedMs.get(donorOf(part.by)) ?? 0) + ms);
+  const unreportedMs = (tab: string, ms: number) => {
+    const left = reportedMs.get(donorOf(tab)) ?? 0;
+    reportedMs.set(donorOf(tab), Math.max(0, left - ms));
+    return Math.max(0, ms - left);
+  };
+  return parts.flatMap((part) => {
+    const committedAt = (tab: string) =>
+      byTab.get(tab)?.findLast(({ range }) => range[1] === part.range[0])?.at ?? 0;
+    return predecessorsOf(part, committedAt, unreportedMs).map(({ kind, ...run }) => ({
+      ...phaseUses[kind],
+      ...run,
+    }));
+  });
 }
 
 /** A tab's later result would have reported the interruption among its phases. */

@@ -97,6 +97,38 @@ test('what a vanished donor has committed of its run is not lost', () => {
   expect(spent(parts)).toEqual({ computing: 60_000, lost: 10_000 });
 });
 
+test('of a vanished run, only what followed its checkpoint is lost', () => {
+  const phases: Phase[] = [
+    { kind: 'saved', start: -40_000, ms: 10_000, of: tab('a') },
+    { kind: 'saved', start: -30_000, ms: 10_000, of: tab('b') },
+    { kind: 'lost', start: -38_000, ms: 14_000, of: tab('b', '1') },
+  ];
+  const { segments } = accountOf([part('c', 0, 40_000, 60_000, { phases })]);
+  expect(
+    segments.map(({ donor, use, start, end }) => `${donor[0]} ${use} ${start}-${end}`).toSorted(),
+  ).toEqual([
+    'a computing 12000-22000',
+    'b computing 22000-32000',
+    'b lost 32000-36000',
+    'c computing 40000-60000',
+  ]);
+});
+
+test('saved work counts once, although both its donor and the successor report it', () => {
+  const own: Phase = { kind: 'saved', start: -30_000, ms: 10_000 };
+  const parts = [
+    part('a', 1, 10_000, 30_000, { phases: [own] }),
+    part('b', 0, 20_000, 30_000, { phases: [{ ...own, start: -20_000, of: tab('a') }] }),
+  ];
+  expect(spent(parts)).toEqual({ computing: 40_000 });
+});
+
+test("a check of intervals does not count the checked donor's work again", () => {
+  const phases: Phase[] = [{ kind: 'saved', start: -10_000, ms: 9_000, of: tab('a') }];
+  const parts = [part('a', 0, 0, 10_000), part('b', 0, 9_000, 10_000, { partial: true, phases })];
+  expect(spent(parts, { isChecked: true })).toEqual({ computing: 11_000 });
+});
+
 test('whatever donors claim, each core is counted at most once, within the job', () => {
   const time = fc.oneof(fc.nat(100_000), fc.double({ min: 0, max: 1e300, noNaN: true }));
   const donor = fc.constantFrom('a', 'b');

@@ -10,6 +10,7 @@ import {
 import type { Range } from '../../kernel/protocol/schemas.ts';
 import { reportsOf, type JobHistory, type Report } from './donor-reports.ts';
 import { extentOf, type Interval } from './intervals.ts';
+import { donorOf } from './predecessors.ts';
 import { timeUses, type TimeTotals, type TimeUse } from './time-uses.ts';
 import { workSupplyOf, type WorkSupply } from './work-supply.ts';
 
@@ -24,8 +25,6 @@ const roundingMs = 2;
 const coresMax = 64;
 /** How long after a donor's last work others may still start the items that they had claimed. */
 const claimedMsMin = 2_000;
-/** A peer id begins with this much of its identity. */
-const identityPrefixLength = 32;
 
 export interface Segment extends Interval {
   /** Its identity, or only the start of that if it has no result on record. */
@@ -48,9 +47,8 @@ export function timeAccountOf(history: JobHistory): TimeAccount {
   const reports = reportsOf(history);
   const supply = workSupplyOf(history, reports);
   const { end } = extentOf(reports);
-  const prefixOf = (id: string) => id.slice(0, identityPrefixLength);
-  const identities = new Map(history.parts.map(({ by }) => [prefixOf(by), by]));
-  const segments = [...groupBy(reports, ({ tab }) => prefixOf(tab))].flatMap(([prefix, own]) =>
+  const identities = new Map(history.parts.map(({ by }) => [donorOf(by), by]));
+  const segments = [...groupBy(reports, ({ tab }) => donorOf(tab))].flatMap(([prefix, own]) =>
     segmentsOf(identities.get(prefix) ?? prefix, own, supply, end),
   );
   const covered = union(segments.map(rangeOf));

@@ -24,7 +24,10 @@ const phaseSchema = v.strictObject({
   /** In ms from the end of the event's last item, so mostly negative. */
   start: v.pipe(v.number(), v.safeInteger()),
   ms: natural,
-  /** The tab whose time it was, if not the author's: one that vanished in the middle of a run. */
+  /**
+   * Whose earlier run of the same items it was: a tab that vanished, or with `saved`, the author of a
+   * checkpoint that was resumed from.
+   */
   of: v.optional(peerIdSchema),
 });
 export type Phase = v.InferOutput<typeof phaseSchema>;

@@ -2,8 +2,9 @@
 // next result. So it costs no events of its own, and what follows a donor's last result is not reported.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { subtract, takeLast } from '../../lib/collections/range-list.ts';
-import type { JobId } from '../../lib/ids.ts';
+import { makePeerId, type JobId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
+import { computeTimeByDonor } from '../../protocol/checkpoints/checkpoint.ts';
 import { longestPhases, type AbandonedRun, type Phase } from '../../protocol/jobs/phases.ts';
 import type { CollectedBlob } from './result-collector.ts';
 import type { Run, RunResult } from './run.ts';
@@ -55,6 +56,7 @@ interface JobTimes {
 
 interface RunTimes {
   readonly log: PhaseLog;
+  readonly begunAt: number;
   /** When its sandbox had started. */
   readyAt?: number | undefined;
   /** The part of its `workerMs` that earlier blobs explain. */
@@ -73,18 +75,19 @@ export class PhaseRecorder {
   ) {}
 
   begin(run: Run, abandoned: AbandonedRun | undefined): void {
-    const { job, saved = [] } = run.request;
+    const { job } = run.request;
     const times = this.#jobs.get(job) ?? { log: new PhaseLog(), workersMax: 0 };
     this.#jobs.delete(job);
     evictOldest(this.#jobs.set(job, times), jobsMax);
     const predecessor = abandoned && {
-      kind: saved.length > 0 ? ('saved' as const) : ('lost' as const),
+      kind: 'lost' as const,
       start: this.#now - abandoned.startedAgoMs,
       ms: abandoned.ms,
       of: abandoned.owner,
     };
     this.#runs.set(run, {
       log: new PhaseLog(),
+      begunAt: this.#now,
       reportedMs: 0,
       predecessor: predecessor ? [predecessor] : [],
     });
@@ -129,7 +132,10 @@ export class PhaseRecorder {
       blobs.find(({ endedAt }) => start < endedAt) ?? blobs.at(-1);
     return blobs.map((blob) => ({
       ...blob,
-      phases: longestPhases(phases.filter((phase) => blobOf(phase) === blob)).map((phase) => ({
+      phases: longestPhases([
+        ...phases.filter((phase) => blobOf(phase) === blob),
+        ...inheritedPhases(run, blob, times.begunAt),
+      ]).map((phase) => ({
         ...phase,
         start: phase.start - Math.round(blob.endedAt),
       })),
@@ -177,6 +183,21 @@ export class PhaseRecorder {
 }
 
 const isCheck = ({ request }: Run): boolean => !request.isPausable;
+
+/** The work in the checkpoints that the blob's items resumed from, back to back until `end`. */
+function inheritedPhases({ receipts }: Run, { range }: CollectedBlob, end: number): Phase[] {
+  const shares = [...receipts].flatMap(([item, ends]) =>
+    range[0] <= item && item < range[1] ? computeTimeByDonor(ends) : [],
+  );
+  let start = end;
+  return shares.toReversed().map(({ by, ms: claimedMs }) => {
+    // An absurd claim must not make this tab's result invalid.
+    const ms = Math.min(claimedMs, start);
+    start -= ms;
+    // A checkpoint names its donor, but not the tab.
+    return { kind: 'saved', start, ms, of: makePeerId(by, new Uint8Array(8)) };
+  });
+}
 
 function standstillOf({ activity, phase }: Run): Phase['kind'] | undefined {
   if (activity === 'starting') return 'startup';

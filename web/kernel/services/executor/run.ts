@@ -194,6 +194,11 @@ export class Run {
     return this.#slot.phase;
   }
 
+  /** By item: the receipts for the work that it resumed from. */
+  get receipts(): ItemStates['receipts'] {
+    return this.#states.receipts;
+  }
+
   get hasCrashed(): boolean {
     return this.#slot.hasCrashed;
   }
