@@ -470,8 +470,9 @@ test('the timeline divides the time of a job, and names its largest loss', async
   const job = await net.map(2);
   await net.settle(job.done);
   const card = openPage(net, net.tabs[0]!, `/jobs/${job.id}`).part('region', 'Timeline');
-  await card.shows(/Waiting for the last items took 4\d % of the donors' time/);
-  await card.shows(/computing 5\d\.\d\s%.*waiting for the last items 4\d\.\d\s%/);
+  await card.shows(/Waiting for or copying the last items took 4\d % of the donors' time/);
+  await card.shows(/computing 5\d\.\d\s%.*waiting for or copying the last items 4\d\.\d\s%/);
+  await card.shows(/≤\s9\d(\.\d)?\s%/);
 });
 
 test('a cancelled job offers to compute its missing items', async () => {

@@ -50,6 +50,10 @@ const idleStates: ReadonlySet<TaskState> = new Set(['input', 'tail', 'idle']);
 export const donorIdleShare = ({ tasks }: Lane): number =>
   msOf(tasks.filter(({ state }) => idleStates.has(state))) / Math.max(1, msOf(tasks));
 
+/** A copy that loses is not reported, so its time cannot be told from waiting. */
+export const mayHaveCopied = ({ tasks }: Lane): boolean =>
+  tasks.some(({ state }) => state === 'tail');
+
 export const groupIdleShare = ({ tasks }: Lane, axis: Interval): number =>
   Math.max(0, 1 - msOf(busyPeriods(tasks)) / msOf([axis]));
 

@@ -9,7 +9,7 @@ export const stateLabels: Readonly<Record<TaskState, string>> = {
   retries: 'retries',
   otherJobs: 'other jobs',
   input: 'waiting for input',
-  tail: 'waiting for the last items',
+  tail: 'waiting for or copying the last items',
   idle: 'idle',
   straggler: `straggler (≥ ${stragglerFactor}× the median)`,
   running: 'leased',

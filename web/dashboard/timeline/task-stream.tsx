@@ -7,6 +7,7 @@ import {
   donorIdleShare,
   groupIdleShare,
   lanesOf,
+  mayHaveCopied,
   ticksOf,
   type Lane,
   type Load,
@@ -53,7 +54,9 @@ export function TaskStream({
   const name = by === 'group' ? groupNameOf : nameOf;
   const spanMs = axis.end - axis.start;
   const idle = (of: Lane) =>
-    percent(by === 'group' ? groupIdleShare(of, axis) : donorIdleShare(of));
+    by === 'group'
+      ? percent(groupIdleShare(of, axis))
+      : `${mayHaveCopied(of) ? '≤\u00a0' : ''}${percent(donorIdleShare(of))}`;
   const labelled = lanes.length <= labelledLanesMax ? lanes : [];
   const rated = isComplete ? labelled : [];
   const stragglers = tasks.filter(({ state }) => state === 'straggler').length;
@@ -155,7 +158,7 @@ export function TaskStream({
         <span>
           <i className={by === 'group' ? 'task-idle' : 'task-away'} />
           {by === 'group' ? 'idle' : 'away'}
-          {isComplete ? '' : ' or not reported yet'}
+          {isComplete && by === 'group' ? '' : ` or not reported${isComplete ? '' : ' yet'}`}
         </span>
       </div>
       <p className="sm mute" aria-live="polite">

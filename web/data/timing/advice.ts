@@ -14,12 +14,12 @@ type Loss = Exclude<TimeUse, 'computing' | 'idle'>;
 const losses: Readonly<Record<Loss, readonly [subject: string, remedy: string]>> = {
   startup: ['Start-up', 'Put more items into one job.'],
   transfer: ['Transfers', 'Send and return less data, or compute more for each item.'],
-  paused: ['Pauses', 'Invite donors whose machines are free, or ask for higher limits.'],
+  paused: ['Pauses', 'Invite donors whose machines are not in use.'],
   lost: ['Lost work', 'Split long items, or save checkpoints.'],
   retries: ['Retrying failed items', 'Fix them, or catch their errors.'],
   otherJobs: ['Other jobs', 'Run fewer jobs at once, or invite more donors.'],
   input: ['Waiting for input', 'Submit items sooner, or more of them at a time.'],
-  tail: ['Waiting for the last items', 'Split the longest items, or put them first.'],
+  tail: ['Waiting for or copying the last items', 'Split the longest items, or put them first.'],
 };
 const poolRemedy = 'Keep one pool open, or give it more items.';
 

@@ -8,6 +8,7 @@ export const timeUses = [
   'retries',
   'otherJobs',
   'input',
+  // Includes copies of the last items: one that loses leaves no result, and so no report.
   'tail',
   'idle',
 ] as const;
@@ -24,6 +25,6 @@ export interface JobTiming {
   readonly ms: TimeTotals;
   /** A message that names the largest loss and its remedy; '' if none is worth naming. */
   readonly advice: string;
-  /** False while some records of a sharded job have not arrived. */
+  /** False while items are unfinished, as time is reported with results, or records are on their way. */
   readonly complete: boolean;
 }

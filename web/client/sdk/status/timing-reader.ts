@@ -34,7 +34,7 @@ export class TimingReader {
     if (this.#latest?.key === key && at < this.#latest.at + refreshMs) return this.#latest.timing;
     const latest = (this.#latest = { key, at: Infinity, timing: this.#compute(summary) });
     latest.timing.then(
-      ({ complete }) => (latest.at = complete && key !== 'running' ? Infinity : this.host.now()),
+      ({ complete }) => (latest.at = complete ? Infinity : this.host.now()),
       () => (latest.at = -Infinity),
     );
     return latest.timing;
@@ -55,12 +55,16 @@ export class TimingReader {
     const account = timeAccountOf(
       records.historyOf(summary, [...records.directParts(summary), ...parts]),
     );
-    const complete = missing === 0;
+    const hasRecords = missing === 0;
     // A handle may live long after its job.
-    if (complete && hasEnded(summary)) this.#source = undefined;
+    if (hasRecords && hasEnded(summary)) this.#source = undefined;
     const { open, transient } = summary.manifest;
     const job = { isAtRest: isAtRest(summary), isPool: open === true && transient === true };
-    return { ms: account.totals, advice: complete ? adviceOf(account, job) : '', complete };
+    return {
+      ms: account.totals,
+      advice: hasRecords ? adviceOf(account, job) : '',
+      complete: hasRecords && job.isAtRest,
+    };
   }
 }
 

@@ -1,5 +1,5 @@
 // Each job loses its time in one way, by construction.
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { sumOf, type TimeUse } from '../../../data/timing/time-uses.ts';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import type { Job } from '../../api/types.ts';
@@ -98,11 +98,40 @@ test('the work of a killed donor is named as lost', async () => {
   expect(advice).toMatch(/^Lost work took 4\d %/);
 });
 
+test('a resumed item counts the saved work of all its donors, and what was redone', async () => {
+  let steps = 0;
+  const chain = { steps: 100, stepMs: 1_000, seed: 1, onStep: () => void steps++ };
+  const net = await openGroup('resumed', () => chain, 4);
+  const job = await net.map(1, { checkpoints: true, limits: { itemMs: 600_000 } });
+  for (const killedAt of [28, 56]) {
+    await net.eventually(() => steps >= killedAt);
+    await net.kill(net.tabs.filter(({ started }) => started.length > 0));
+  }
+  const { ms } = await timingOf(net, job);
+  expect(ms.computing).toBeCloseTo(100_000, -3.5);
+  expect(ms.lost).toBeGreaterThan(0);
+  expect(ms.lost).toBeLessThanOrEqual((steps - 100) * 1_000);
+
+  const warn = vi.spyOn(console, 'warn');
+  await net.settle(job.values());
+  expect(warn).not.toHaveBeenCalled();
+  warn.mockRestore();
+});
+
+test('the account is incomplete while an item runs', async () => {
+  const net = await openGroup('running', takes(60_000), 1);
+  const job = await net.map(1, { limits: { itemMs: 600_000 } });
+  await net.clock.advance(30_000);
+  expect((await net.settle(job.timing())).complete).toBe(false);
+  await net.settle(job.done);
+  expect((await net.settle(job.timing())).complete).toBe(true);
+});
+
 test('one long last item is named', async () => {
   const net = await openGroup('tail', (index) => ({ ms: index === 59 ? 40_000 : 500, value: 0 }));
   const { share, advice } = await timingOf(net, await net.map(60));
   expect(share('tail')).toBeGreaterThan(0.4);
-  expect(advice).toMatch(/^Waiting for the last items took/);
+  expect(advice).toMatch(/^Waiting for or copying the last items took/);
 });
 
 test('a slow producer is named', async () => {
