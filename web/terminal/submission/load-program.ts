@@ -137,10 +137,12 @@ const noStackMapping: StackMapper = { mapStack: (stack) => stack, throwSite: () 
 
 const moduleStackMapper = ({ mapStack }: BundledModule): StackMapper => ({
   mapStack,
-  throwSite: (stack) => {
-    const [place] = /\bcode:\d+:\d+/.exec(stack) ?? [];
-    return place && mapStack(place);
-  },
+  // The bundler's own code has no source, so its caller is shown.
+  throwSite: (stack) =>
+    stack
+      .match(/\bcode:\d+:\d+/g)
+      ?.map(mapStack)
+      .find((place) => !place.startsWith('code:')),
 });
 
 /** Python lists the innermost frame last. */

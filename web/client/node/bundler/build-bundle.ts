@@ -145,9 +145,9 @@ function sourceLocator({ map }: OutputChunk, folder: string) {
   return (line: string, column: string) => {
     origins ??= new SourceMap({ ...map!, sourceRoot: '', sourcesContent: [] });
     const found = origins.findEntry(Number(line) - 1, Number(column) - 1);
-    // Generated code has no source.
-    if (!('originalSource' in found) || !found.originalSource) return undefined;
-    if (found.originalSource.includes('lull:')) return undefined;
+    // Generated code has no source. The entry for it is the last one of the module before it.
+    if (!('originalSource' in found) || found.generatedLine !== Number(line) - 1) return undefined;
+    if (!found.originalSource || found.originalSource.includes('lull:')) return undefined;
     return {
       file: join(folder, found.originalSource.replace(/\?.*/, '')),
       line: found.originalLine + 1,
