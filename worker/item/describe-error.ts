@@ -1,5 +1,6 @@
 // Describes an item's error in plain strings. The thrown value is untrusted: it can be anything,
 // and even reading it may throw.
+import { generatedCodeRefusal } from '../../web/data/values/allowed-globals.ts';
 import {
   errorMessageCharsMax,
   errorNameCharsMax,
@@ -52,10 +53,16 @@ const tidied = (stack: string, codeUrl: string) =>
 const isObject = (value: unknown): value is Record<string, unknown> =>
   (typeof value === 'object' && value !== null) || typeof value === 'function';
 
+/** What Chromium, Safari and Firefox say, none of which gives a remedy. */
+const evalRefusal =
+  /(?:Evaluating|Refused to evaluate) a string as JavaScript .*\n?|call to (?:eval|Function)\(\) blocked by CSP/;
+
 function part(read: () => unknown, otherwise: string): string {
   try {
     const value = read();
-    return value === undefined ? otherwise : String(value);
+    return value === undefined
+      ? otherwise
+      : String(value).replace(evalRefusal, generatedCodeRefusal);
   } catch {
     return otherwise;
   }

@@ -20,3 +20,7 @@ export const allowedGlobals: ReadonlySet<PropertyKey> = new Set(
 export const donorGlobals: ReadonlySet<PropertyKey> = new Set([...allowedGlobals, 'Blob', 'File']);
 
 export const existsOnDonors = (name: string): boolean => donorGlobals.has(name);
+
+export const generatedCodeRefusal =
+  'Jobs cannot generate code, as eval and new Function do. Use a build or an option for a strict ' +
+  'Content Security Policy, or generate the code beforehand and import it.';

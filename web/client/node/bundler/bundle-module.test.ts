@@ -17,6 +17,7 @@ beforeAll(async () => {
     fileful: 'const { readFileSync } = require("net"); exports.read = readFileSync;',
     compiler: 'exports.add = new Function("a", "b", "return a + b");',
     sly: 'const make = Function; exports.add = make("return 1");',
+    subtle: 'exports.add = (async () => {}).constructor("return 1");',
     late: 'const root = Function("return this")(); module.exports = (n) => n ? eval("n") : root === globalThis;',
     native: 'module.exports = require("./fast.node");',
   };
@@ -75,6 +76,27 @@ test('a package that generates code only for some items is named by those', asyn
   expect(() => run(1)).toThrow('The package "late" generates code.');
 });
 
+test.each([
+  'Function.apply(null, [body])',
+  'Function.call(null, body)',
+  'Reflect.construct(Function, [body])',
+  'new globalThis.Function(body)',
+])('a package is named if it generates code by %s', async (spelling) => {
+  const source = `module.exports = (body) => body ? ${spelling} : Function.call.call(Math.abs, null, -1);`;
+  await write('node_modules/indirect/index.js', source);
+  const { code } = await sent('indirect.mjs', "export { default } from 'indirect';");
+  const run = await defaultOf(code);
+  expect(run('')).toBe(1);
+  expect(() => run('return 1')).toThrow('The package "indirect" generates code.');
+});
+
+test("a place in the bundler's own code is not attributed to the module before it", async () => {
+  const text = "import fs from 'node:fs'; export default () => fs.rmSync('a');";
+  const { code, mapStack } = await bundleModule(await write('rm.mjs', text), text, { shared: {} });
+  const place = `code:${placeOf(code, 'throw new Error(`Jobs cannot use').join(':')}`;
+  expect(mapStack(place)).toBe(place);
+});
+
 test('a package whose build for browsers needs a page gets its other one', async () => {
   await write('node_modules/dual/package.json', '{ "main": "any.js", "browser": "page.js" }');
   await write('node_modules/dual/any.js', 'module.exports = () => 1;');
@@ -113,6 +135,10 @@ test.each([
   [
     `import { add } from 'sly';`,
     'job.mjs imports "sly", which fails while loading. Jobs cannot generate code',
+  ],
+  [
+    `import { add } from 'subtle';`,
+    'job.mjs imports "subtle", which fails while loading. Jobs cannot generate code',
   ],
   [`import 'careful'; console.log(process.env.SCALE ?? 1);`, 'Jobs cannot read process.env'],
   [`import './lib/none.js';`, 'job.mjs imports "./lib/none.js", which does not exist.'],

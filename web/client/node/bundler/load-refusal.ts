@@ -1,7 +1,6 @@
 // Decides whether an error of the trial load would also happen on donors, and explains it.
-import { existsOnDonors } from '../../../data/values/allowed-globals.ts';
+import { existsOnDonors, generatedCodeRefusal } from '../../../data/values/allowed-globals.ts';
 import { useAnother, type ImportTracker } from './import-tracker.ts';
-import { generatedCodeRefusal } from './source-edits.ts';
 import type { ModuleLoadError } from './trial-load.ts';
 
 /** How the shims' messages begin. A package may wrap them in its own. */

@@ -2,6 +2,7 @@
 // fails with a message that names its package, at the same moment, so that fallbacks still work.
 import { basename } from 'node:path';
 import type { Plugin } from 'rolldown';
+import { generatedCodeRefusal } from '../../../data/values/allowed-globals.ts';
 import { packageOf } from './packages.ts';
 import {
   applyEdits,
@@ -15,11 +16,8 @@ import {
   type Edit,
 } from './syntax.ts';
 
-export const generatedCodeRefusal =
-  'Jobs cannot generate code, as eval and new Function do. Use a build or an option for a strict ' +
-  'Content Security Policy, or generate the code beforehand and import it.';
-
-const mayNeedEdits = /\bFunction\s*\(|\beval\s*[()]|\bcreateRequire\b|\.wasm["']/;
+const mayNeedEdits =
+  /\bFunction(?:\.apply|\.call)?\s*\(|\bconstruct\(\s*Function\b|\beval\s*[()]|\bcreateRequire\b|\.wasm["']/;
 const readsEnvironment = /\bprocess\.(?:env|argv)\b/;
 
 const thrower = (type: string, message: string) =>
@@ -57,18 +55,28 @@ function editsOf(code: string, file: string): Edit[] {
   return edits;
 }
 
+/** For other spellings, such as an alias, the sandbox gives the remedy without the package. */
 function generatedCodeEdit(node: AnyNode, subject: string): Edit | undefined {
   if (node.type !== 'CallExpression' && node.type !== 'NewExpression') return undefined;
   const { callee, arguments: args } = node;
-  const name = nameOf(callee.type === 'SequenceExpression' ? callee.expressions.at(-1) : callee);
-  if (name !== 'Function' && name !== 'eval') return undefined;
+  const target = calledBy(callee, args);
+  const name = nameOf(target.type === 'SequenceExpression' ? target.expressions.at(-1) : target);
+  const [, global] = /^(?:globalThis\.)?(Function|eval)$/.exec(name) ?? [];
+  if (global === undefined) return undefined;
   // The traditional way to find the global object.
-  if (name === 'Function' && args.length === 1 && /^return this;?$/.test(stringOf(args[0]) ?? ''))
+  if (global === 'Function' && args.length === 1 && /^return this;?$/.test(stringOf(args[0]) ?? ''))
     return replace(node, 'Object(() => globalThis)');
   const refuse = thrower('EvalError', `${subject} generates code. ${generatedCodeRefusal}`);
   // The name may be the module's own. A leading parenthesis could continue the previous line.
-  const guarded = `Object(${name} === globalThis.${name} ? ${refuse} : ${name})`;
-  return replace(callee, node.type === 'NewExpression' ? `(${guarded})` : guarded);
+  const guarded = `Object(${name} === globalThis.${global} ? ${refuse} : ${name})`;
+  return replace(target, node.type === 'NewExpression' ? `(${guarded})` : guarded);
+}
+
+/** The function that a call runs, also through `apply`, `call` or `Reflect.construct`. */
+function calledBy(callee: AnyNode, [first]: readonly AnyNode[]): AnyNode {
+  if (nameOf(callee) === 'Reflect.construct') return first ?? callee;
+  const isIndirect = callee.type === 'MemberExpression' && /\.(?:apply|call)$/.test(nameOf(callee));
+  return isIndirect ? callee.object : callee;
 }
 
 /** The bundler follows only calls of a `require` that the module does not declare. */

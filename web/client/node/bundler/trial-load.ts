@@ -15,6 +15,8 @@ for (const name of Reflect.ownKeys(globalThis)) if (typeof name === 'string' && 
 const refuse = () => { throw new EvalError(); };
 Object.assign(globalThis, { self: globalThis, eval: refuse, Function: new Proxy(Function, { apply: refuse, construct: refuse }) });
 Function.prototype.constructor = Function;
+for (const kind of [async function () {}, function* () {}, async function* () {}])
+  Object.defineProperty(kind.constructor.prototype, 'constructor', { value: new Proxy(kind.constructor, { apply: refuse, construct: refuse }) });
 
 const reads = new Map();
 parentPort.on('message', ({ path, bytes }) => {
