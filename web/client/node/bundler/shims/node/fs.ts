@@ -1,8 +1,10 @@
 // `node:fs`, for reading the job's shared files. The working folder is their root.
 import { resolve } from 'node:path';
+import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { sizes } from 'virtual:job-files';
 import { noSuchFile, pathOf, preloaded, readShared } from '../files.ts';
+import { OpenFile } from './open-file.ts';
 import { unavailable } from './unavailable.ts';
 
 type Path = string | URL;
@@ -67,29 +69,86 @@ function contentOf(bytes: Uint8Array, options?: Options): Buffer | string {
   return encoding === undefined ? buffer : buffer.toString(encoding);
 }
 
-function readFileSync(path: Path, options?: Options): Buffer | string {
+function bytesNow(path: Path): Uint8Array {
   const bytes = preloaded.get(sharedPathOf(path));
-  if (bytes !== undefined) return contentOf(bytes, options);
+  if (bytes !== undefined) return bytes;
   if (!sizes.has(sharedPathOf(path))) throw notFound(path);
   throw new Error(
     `Jobs cannot read ${String(path)} synchronously. Use readFile() of node:fs/promises.`,
   );
 }
 
-async function readFile(path: Path, options?: Options): Promise<Buffer | string> {
+async function bytesOf(path: Path): Promise<Uint8Array> {
   const bytes = preloaded.get(sharedPathOf(path)) ?? (await readShared(sharedPathOf(path)));
   if (bytes === undefined) throw notFound(path);
-  return contentOf(bytes, options);
+  return bytes;
 }
 
-function createReadStream(path: Path, options?: Options): Readable {
-  const { start = 0, end = Infinity, highWaterMark = 65_536 } = Object(options ?? {});
+const load = (file: OpenFile) => (file.loading ??= bytesOf(file.path));
+
+function readFileSync(source: Path | number, options?: Options): Buffer | string {
+  if (typeof source !== 'number') return contentOf(bytesNow(source), options);
+  const file = OpenFile.of(source);
+  return contentOf(file.readToEnd(bytesNow(file.path)), options);
+}
+
+async function readFile(source: Path | number, options?: Options): Promise<Buffer | string> {
+  if (typeof source !== 'number') return contentOf(await bytesOf(source), options);
+  const file = OpenFile.of(source);
+  return contentOf(file.readToEnd(await load(file)), options);
+}
+
+function createReadStream(path: Path | null, options?: Options | object): Readable {
+  const { fd, start, end = Infinity, highWaterMark = 65_536, autoClose } = Object(options ?? {});
   async function* chunks() {
-    const bytes = ((await readFile(path)) as Buffer).subarray(start, end + 1);
+    const file = typeof fd === 'number' ? OpenFile.of(fd) : new OpenFile(path!);
+    const all = await load(file).finally(() => {
+      if (file.fd !== fd || autoClose !== false) file.close();
+    });
+    const bytes = (start === undefined ? file.readToEnd(all) : all).subarray(start, end + 1);
     for (let at = 0; at < bytes.length; at += highWaterMark)
-      yield bytes.subarray(at, at + highWaterMark);
+      yield Buffer.from(bytes.subarray(at, at + highWaterMark));
   }
-  return Readable.from(chunks(), { objectMode: false, encoding: encodingOf(options) });
+  return Readable.from(chunks(), { objectMode: false, encoding: encodingOf(options as Options) });
+}
+
+const remedy = 'They can only read shared files. Return data as the result instead.';
+
+function openSync(path: Path, flags?: string | number | null): number {
+  if (!['r', 'rs', 'sr', 0].includes(flags ?? 'r'))
+    throw new Error(`Jobs cannot open ${String(path)} for writing. ${remedy}`);
+  accessSync(path);
+  return new OpenFile(path).fd;
+}
+
+function readSync(fd: number, ...args: unknown[]): number {
+  const file = OpenFile.of(fd);
+  return file.read(bytesNow(file.path), args).bytesRead;
+}
+
+async function read(fd: number, ...args: unknown[]) {
+  const file = OpenFile.of(fd);
+  return file.read(await load(file), args);
+}
+
+const fstatSync = (fd: number) => statSync(OpenFile.of(fd).path);
+const closeSync = (fd: number) => OpenFile.of(fd).close();
+
+async function openHandle(...args: Parameters<typeof openSync>) {
+  const file = OpenFile.of(openSync(...args));
+  const { fd } = file;
+  const stream = (options?: object) => createReadStream(null, { ...options, fd });
+  const close = async () => file.close();
+  return {
+    fd,
+    read: (...rest: unknown[]) => read(fd, ...rest),
+    readFile: (options?: Options) => readFile(fd, options),
+    createReadStream: stream,
+    readLines: (options?: object) => createInterface({ input: stream(options) }),
+    stat: async () => fstatSync(fd),
+    close,
+    [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]: close,
+  };
 }
 
 const reading = {
@@ -100,19 +159,36 @@ const reading = {
   readdir: async (...args: Parameters<typeof readdirSync>) => readdirSync(...args),
 };
 
-const withCallbacks = Object.entries(reading).map(([name, read]) => [
+type Reply = (error: unknown, ...values: unknown[]) => void;
+
+const withCallbacks = Object.entries({
+  ...reading,
+  open: async (...args: Parameters<typeof openSync>) => openSync(...args),
+  fstat: async (fd: number) => fstatSync(fd),
+}).map(([name, run]) => [
   name,
   (...args: unknown[]) => {
-    const reply = args.pop() as (error: unknown, value?: unknown) => void;
-    read(...(args as [Path])).then((value) => reply(null, value), reply);
+    const reply = args.pop() as Reply;
+    run(...(args as [never])).then((value) => reply(null, value), reply);
   },
 ]);
 
-const others = 'writeFile appendFile mkdir mkdtemp rm unlink rename copyFile open';
-const remedy = 'They can only read whole shared files. Return data as the result instead.';
+function readWithCallback(fd: number, ...args: unknown[]): void {
+  const reply = args.pop() as Reply;
+  read(fd, ...args).then(({ bytesRead, buffer }) => reply(null, bytesRead, buffer), reply);
+}
+
+function closeWithCallback(fd: number, reply: Reply = () => undefined): void {
+  const close = async () => closeSync(fd);
+  close().then(() => reply(null), reply);
+}
+
+const writing = 'writeFile appendFile mkdir mkdtemp rm unlink rename copyFile';
 
 export default {
   ...(Object.fromEntries(withCallbacks) as object),
+  read: Object.assign(readWithCallback, { [Symbol.for('nodejs.util.promisify.custom')]: read }),
+  close: closeWithCallback,
   existsSync,
   accessSync,
   statSync,
@@ -120,11 +196,15 @@ export default {
   readdirSync,
   readFileSync,
   createReadStream,
-  constants: { F_OK: 0, R_OK: 4 },
-  promises: { ...reading, ...unavailable('fs', others, remedy) },
+  openSync,
+  readSync,
+  fstatSync,
+  closeSync,
+  constants: { F_OK: 0, R_OK: 4, O_RDONLY: 0, O_WRONLY: 1, O_RDWR: 2 },
+  promises: { ...reading, open: openHandle, ...unavailable('fs', writing, remedy) },
   ...unavailable(
     'fs',
-    `${others} ${others.replaceAll(/\w+/g, '$&Sync')} createWriteStream`,
+    `${writing} ${writing.replaceAll(/\w+/g, '$&Sync')} createWriteStream`,
     remedy,
   ),
 };
