@@ -61,7 +61,7 @@ export class AssetCollector {
   readonly #inlineScripts = new Set<string>();
   /** The files that packages read through `fs`, by their paths in the job. */
   readonly packageFiles = new Map<string, string>();
-  /** Some module calls `readFileSync` for files that are not its own. */
+  /** Some module calls `readFileSync` or `readSync` for files that are not its own. */
   readsSynchronously = false;
   usesFs = false;
   #isFinal = false;
@@ -209,10 +209,10 @@ export class AssetCollector {
   }
 
   async #scan(code: string, module: string): Promise<ModuleScan> {
-    const scan = await scanModule(code, module, jobPathOf(module, this.entry));
+    const scan = await scanModule(code, module, this.entry);
     for (const { file, mention } of scan.cdnFiles)
       this.#add(file, packageFolder + basename(file), mention);
-    for (const file of scan.filesBeside) this.packageFiles.set(jobPathOf(file, this.entry), file);
+    for (const file of scan.filesToRead) this.packageFiles.set(jobPathOf(file, this.entry), file);
     for (const text of scan.inlineScripts) this.#inlineScripts.add(text);
     this.usesFs ||= scan.usesFs;
     this.readsSynchronously ||= scan.readsSynchronously;

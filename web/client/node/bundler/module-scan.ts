@@ -1,13 +1,21 @@
 // What a module's syntax tree says about the files and scripts that it loads at run time.
 import { cdnFilesOf, cdnHosts, type CdnFile } from './cdn-files.ts';
 import { isClassicScript } from './generated-modules.ts';
-import { filesBeside, locationEdits, readsFiles, usesOwnFolder } from './node-paths.ts';
+import {
+  filesBeside,
+  jobPathOf,
+  locationEdits,
+  readsFiles,
+  testsForNode,
+  usesOwnFolder,
+} from './node-paths.ts';
 import { isInNodeModules } from './packages.ts';
+import { mayResolveNames, resolveNames } from './resolved-names.ts';
 import { nameOf, nodesOf, parse, stringOf, type AnyNode, type Edit } from './syntax.ts';
 
 export interface ModuleScan {
   readonly cdnFiles: readonly CdnFile[];
-  readonly filesBeside: readonly string[];
+  readonly filesToRead: readonly string[];
   /** The texts of the Workers that it starts from Blobs. */
   readonly inlineScripts: readonly string[];
   readonly usesFs: boolean;
@@ -19,7 +27,7 @@ export interface ModuleScan {
 
 const mayComputeImport = /\bimport\s*\(\s*(?!["'][^"']*["']\s*\))/;
 
-export async function scanModule(code: string, file: string, jobPath: string): Promise<ModuleScan> {
+export async function scanModule(code: string, file: string, entry: string): Promise<ModuleScan> {
   // Parsing is slow, and most modules do none of this.
   let parsed: AnyNode | undefined;
   const program = () => (parsed ??= parse(code, file));
@@ -27,14 +35,18 @@ export async function scanModule(code: string, file: string, jobPath: string): P
   const isOwn = !isInNodeModules(file);
   const isLocated = usesFs || (isOwn && usesOwnFolder(code));
   const beside = usesFs ? await filesBeside(program(), file) : [];
+  const resolves = mayResolveNames(code) && (isOwn || !testsForNode.test(code));
+  const resolved = resolves ? await resolveNames(program(), file, entry) : { files: [], edits: [] };
+  const located = isLocated ? locationEdits(program(), code, jobPathOf(file, entry)) : [];
   const startsBlobs = code.includes('createObjectURL') && code.includes('Worker');
   return {
     cdnFiles: cdnHosts.test(code) ? await cdnFilesOf(program(), file) : [],
-    filesBeside: beside,
+    filesToRead: [...beside, ...resolved.files],
     inlineScripts: startsBlobs ? inlineScriptsOf(program()) : [],
     usesFs,
-    readsSynchronously: usesFs && code.includes('readFileSync') && (isOwn || beside.length === 0),
-    edits: isLocated ? locationEdits(program(), code, jobPath) : [],
+    readsSynchronously:
+      usesFs && /\bread(?:File)?Sync\b/.test(code) && (isOwn || beside.length === 0),
+    edits: [...located, ...resolved.edits],
     importEdits: mayComputeImport.test(code) ? importEditsOf(program()) : [],
   };
 }

@@ -6,7 +6,7 @@ import { base } from './shims/files.ts';
 import { nameOf, nodesOf, replace, stringOf, type AnyNode, type Edit } from './syntax.ts';
 
 const importsFs = /\b(?:from|import|require)\s*\(?\s*["'](?:node:)?fs(?:\/promises)?["']/;
-const testsForNode =
+export const testsForNode =
   /\btypeof (?:process|window|importScripts|__dirname)\b|\bglobalThis\.process\b/;
 
 /** A module that tests for Node also has a way to load files in a browser, and takes that. */
@@ -25,10 +25,15 @@ export function jobPathOf(file: string, entry: string): string {
   return posix.normalize(`/${path}`).slice(1);
 }
 
+export const jobUrlOf = (jobPath: string): string => new URL(encodeURI(`/${jobPath}`), base).href;
+
+/** Other files of the user's are too likely to be private. */
+export const isOwnAsset = (file: string): boolean => /\.(?:wasm|onnx|ort)$/.test(file);
+
 export function locationEdits(program: AnyNode, code: string, jobPath: string): Edit[] {
   const [file, folder] = [`/${jobPath}`, posix.dirname(`/${jobPath}`)];
   const values = new Map([
-    ['import.meta.url', new URL(encodeURI(file), base).href],
+    ['import.meta.url', jobUrlOf(jobPath)],
     ['import.meta.filename', file],
     ['import.meta.dirname', folder],
   ]);
@@ -50,8 +55,7 @@ export async function filesBeside(program: AnyNode, module: string): Promise<str
     if (path === undefined) continue;
     const file = join(dirname(module), path);
     const stats = await statOf(file);
-    // Other files of the user's are too likely to be private.
-    const isAllowed = root === undefined ? /\.(?:wasm|onnx|ort)$/.test(file) : isIn(root, file);
+    const isAllowed = root === undefined ? isOwnAsset(file) : isIn(root, file);
     if (!isAllowed || stats === undefined) continue;
     if (stats.isFile()) files.push(file);
     else if (root !== undefined && !isIn(file, module)) files.push(...(await filesIn(file)));

@@ -1,11 +1,17 @@
 // Compares the polyfills with Node's own modules and classes.
+import { readFile } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { bundle } from './testing/bundle-project.ts';
 
-async function expectAsInNode(job: string): Promise<void> {
+async function runInNode(job: string): Promise<unknown> {
   const url = `data:text/javascript,${encodeURIComponent(job)}`;
   const inNode = (await import(/* @vite-ignore */ url)) as { default: () => unknown };
-  expect(await (await bundle(job)).run()).toEqual(await inNode.default());
+  return inNode.default();
+}
+
+async function expectAsInNode(job: string): Promise<void> {
+  expect(await (await bundle(job)).run()).toEqual(await runInNode(job));
 }
 
 test("Node's pure modules give Node's answers", () =>
@@ -78,6 +84,82 @@ test('fs and fetch read shared files, also while the module loads, and nothing e
   ]);
   expect(paths).toEqual([]);
 });
+
+test('descriptors read a shared file as in Node', async () => {
+  const job = (path: string) => `import fs from 'node:fs';
+    import { open } from 'node:fs/promises';
+    import { promisify } from 'node:util';
+    const path = ${JSON.stringify(path)};
+    export default async () => {
+      const [fd, buffer, seen] = [fs.openSync(path, 'r'), Buffer.alloc(6, '.'), []];
+      const note = (count) => seen.push(count, String(buffer));
+      note(fs.readSync(fd, buffer, 1, 2, null));
+      note(fs.readSync(fd, buffer, 0, 3, 9n));
+      note(fs.readSync(fd, buffer.subarray(3), { length: 1 }));
+      note(await new Promise((resolve) => fs.read(fd, buffer, 0, 2, -1, (_, count) => resolve(count))));
+      note((await promisify(fs.read)(fd, { buffer, position: 1e9 })).bytesRead);
+      seen.push(fs.fstatSync(fd).size, fs.readFileSync(fd, 'utf8'), fs.readSync(fd, buffer));
+      fs.closeSync(fd);
+      await promisify(fs.close)(await promisify(fs.open)(path));
+      seen.push(await promisify(fs.fstat)(fd).catch(({ code }) => code), await open(path + '.none').catch(({ code }) => code));
+      const handle = await open(path);
+      note((await handle.read(buffer)).bytesRead);
+      seen.push((await handle.stat()).size);
+      for await (const line of handle.readLines()) seen.push(line);
+      await handle.close();
+      return seen;
+    };`;
+  const file = fileURLToPath(import.meta.url);
+  const { run } = await bundle(job('text'), {}, { text: await readFile(file) });
+  expect(await run()).toEqual(await runInNode(job(file)));
+});
+
+test('a package that reads through descriptors finds shared files, and cannot write', async () => {
+  const files = {
+    'node_modules/head/index.js': `const fs = require('fs');
+      module.exports = (flags) => fs.readSync(fs.openSync('a', flags), Buffer.alloc(9));`,
+  };
+  const job = `import head from 'head';
+    export default () => Promise.all(['r', 'r+'].map((flags) => (async () => head(flags))().catch(String)));`;
+  const { run } = await bundle(job, files, { a: 'abc' });
+  expect(await run()).toEqual([3, expect.stringContaining('Jobs cannot open a for writing.')]);
+});
+
+test("resolve() of a constant name gives a package's file, but none that may be private", async () => {
+  const files = {
+    'node_modules/art/package.json':
+      '{ "exports": { "./core": "./dist/core.wasm", "./*": "./*" } }',
+    'node_modules/art/dist/core.wasm': 'core',
+    'node_modules/art/font.ttf': 'font',
+    'node_modules/art/.env': 'private',
+    'node_modules/paths/index.js':
+      "module.exports = [require.resolve('./list.txt'), require.resolve('../../src/own.wasm')];",
+    'node_modules/paths/list.txt': 'list',
+    'src/own.wasm': 'private',
+    'src/model.onnx': 'model',
+    'src/keys.json': 'private',
+  };
+  const job = `import { readFile } from 'node:fs/promises';
+    import { createRequire } from 'node:module';
+    import paths from 'paths';
+    const require = createRequire(import.meta.url), other = createRequire(import.meta.url);
+    const all = [
+      createRequire(import.meta.url).resolve('art/core'), new URL(import.meta.resolve('art/font.ttf')),
+      other.resolve('./model.onnx'), ...paths, require.resolve('./keys.json'), require.resolve('art/.env'),
+    ];
+    export default () => Promise.all(all.map((path) => readFile(path, 'utf8').catch(({ code }) => code)));`;
+  const { paths, run } = await bundle(job, files);
+  expect(await run()).toEqual(['core', 'font', 'model', 'list', 'ENOENT', 'ENOENT', 'ENOENT']);
+  expect(paths).toHaveLength(4);
+});
+
+test.each(["import.meta.resolve('no' + Date.now())", "createRequire('/other/').resolve('none')"])(
+  '%s is refused before the upload',
+  async (call) => {
+    const job = `import { createRequire } from 'node:module'; const path = ${call}; export default () => path;`;
+    await expect(bundle(job)).rejects.toThrow(/Jobs cannot resolve .* share the file/);
+  },
+);
 
 test('a package reads its own files through fs, but none outside itself', async () => {
   const files = {
