@@ -28,7 +28,8 @@ def compare(open_gateway, tmp_path):
         expected = run_python(path).stdout
         path.write_text(source.replace(before, after))
         changed = run_python(path)
-        usual = re.compile("default integer|watch the job at|further jobs are listed")
+        # Whether a job gets advice depends on how long it takes.
+        usual = re.compile("default integer|watch the job at|further jobs are listed|donors' time")
         notices = [line for line in changed.stderr.splitlines() if not usual.search(line)]
         assert (changed.stdout, notices) == (expected, [])
         assert all(job.ended_by for job in open_gateway.jobs)
