@@ -33,21 +33,22 @@ export function planClaims(
     if (job.refusal !== undefined || !mayHaveWork(job.summary, load.waiting > 0)) continue;
     if (saturated.has(manifest.submitter))
       skips.push({ kind: 'skip', job: id, reason: 'at-share' });
-    else if (!job.isAllocated && parts.length > 0)
+    else if (!job.isAllocated && held >= workers)
       skips.push({ kind: 'skip', job: id, reason: 'unallocated' });
     else wanted.push(job);
   }
-  if (wanted.length === 0) return skips;
   // Behind long runs a part would only be shed again.
   const isBlocked = busyMsOf(donor) >= handoffMs;
-  const claims = Array.from({ length }, (_, n): DonorAction => {
+  const claims = Array.from({ length }, (_, n): DonorAction[] => {
     const isAhead = held + n >= workers;
+    const jobs = wanted.filter(({ isAllocated }) => isAllocated || !isAhead);
     const delayMsOf = (job: DonorJob) =>
       Math.max(isAhead && isBlocked ? propagationMs : 0, headStartMs(load, job, isAhead));
-    const delaysMs = new Map(wanted.map((job) => [job.summary.id, delayMsOf(job)]));
-    return { kind: 'claim', reason: isAhead ? 'ahead' : 'free-worker', delaysMs };
+    const delaysMs = new Map(jobs.map((job) => [job.summary.id, delayMsOf(job)]));
+    const reason = isAhead ? 'ahead' : 'free-worker';
+    return jobs.length > 0 ? [{ kind: 'claim', reason, delaysMs }] : [];
   });
-  return [...skips, ...claims];
+  return [...skips, ...claims.flat()];
 }
 
 /**
