@@ -103,7 +103,6 @@ function Caveats({
     axis.end - axis.start < elapsedMs &&
       `The timeline shows the last ${duration(axis.end - axis.start)}.`,
     ended && tasks.length + loading === 0 && 'No work is on record.',
-    ended && tasks.length > 0 && 'Runs that ended without a result may be missing.',
     !ended &&
       (groups.length > 0
         ? 'Work counts once its group has delivered it, up to a minute later.'
