@@ -88,10 +88,9 @@ export class DonorLoop {
         view.jobs.has(id) &&
         isJobActive(view.jobs.get(id)!) &&
         !this.gate.declines(id),
-      ran: (job, { ended, workerMs }) => {
-        this.contribution.addWorkerTime(workerMs);
-        if (ended !== 'no-engine')
-          this.receipts.add(job, { ended, cpuMs: workerMs, items: 0, failed: 0, bytes: 0 });
+      ran: (job, outcome) => {
+        this.contribution.addWorkerTime(outcome.workerMs);
+        this.receipts.add(job, outcome);
       },
     });
     const { clock, storage, report } = context.platform;

@@ -206,14 +206,7 @@ export class PartRunner {
     partCommit: PartCommit,
   ): Promise<void> {
     this.deps.contribution.addWorkerTime(workerMs);
-    if (ended !== 'no-engine')
-      this.deps.receipts.add(job, {
-        ended,
-        cpuMs: workerMs,
-        items: partCommit.items,
-        failed: partCommit.failed,
-        bytes: partCommit.bytes,
-      });
+    this.deps.receipts.add(job, { ended, workerMs }, partCommit);
     const isPreempted = stopCause === 'preempted';
     if (
       interrupted !== null &&

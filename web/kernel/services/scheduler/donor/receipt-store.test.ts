@@ -6,21 +6,22 @@ import { Scope } from '../../../runtime/scope.ts';
 import { hexNumber, manifestOf } from '../../../testing/fake-jobs.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
-import { mergeReceipts, addPartToReceipt, ReceiptStore, receiptsKey } from './receipt-store.ts';
+import { mergeReceipts, receiptOf, ReceiptStore, receiptsKey } from './receipt-store.ts';
 
-const part = { ended: 'finished', items: 5, failed: 1, cpuMs: 100, bytes: 30 } as const;
+const run = { ended: 'finished', workerMs: 100 } as const;
+const committed = { items: 5, failed: 1, bytes: 30 };
+const jobOf = (n: number) => ({ id: jobId(hexNumber(n)), manifest: manifestOf(10) });
 /** A receipt for this many parts, one per millisecond from `at`. */
-function receipt(job: number, parts: number, at: number): Receipt {
-  let made: Receipt | undefined;
-  for (let i = 0; i < parts; i++)
-    made = addPartToReceipt(
-      made,
-      { id: jobId(hexNumber(job)), manifest: manifestOf(10) },
-      part,
-      at + i,
-    );
-  return made!;
-}
+const receipt = (job: number, parts: number, at: number): Receipt => ({
+  ...receiptOf(jobOf(job), run, committed, at),
+  lastAt: at + parts - 1,
+  parts,
+  items: 5 * parts,
+  failed: parts,
+  cpuMs: 100 * parts,
+  bytes: 30 * parts,
+  verdicts: { finished: parts, stopped: 0, unloadable: 0, died: 0, 'no-data': 0 },
+});
 
 test('adds work done before the store opened to the stored receipts, the latest last', () => {
   const before = [receipt(1, 2, 10), receipt(2, 1, 20)];
@@ -46,15 +47,23 @@ test('stores the receipts that are pending when the service stops, and those of 
   const scope = new Scope(clock);
   const storage = memoryStorage(seededRandom('receipts'));
   const store = new ReceiptStore(scope, storage, () => undefined);
-  const job = { id: jobId(hexNumber(1)), manifest: manifestOf(10) };
   const stored = async () => {
     await clock.advance(0);
     return storage.get('meta', receiptsKey);
   };
-  store.add(job, part);
+  store.add(jobOf(1), run, committed);
   expect(await stored()).toEqual({ ok: true, value: undefined });
   await scope.close();
   expect(await stored()).toMatchObject({ value: [{ parts: 1 }] });
-  store.add(job, part);
+  store.add(jobOf(1), run, committed);
   expect(await stored()).toMatchObject({ value: [{ parts: 2 }] });
+});
+
+test('a run that ends while the receipts load adds to the stored receipt of its job', async () => {
+  const storage = memoryStorage(seededRandom('receipts'));
+  await storage.write([{ table: 'meta', key: receiptsKey, value: [receipt(1, 2, 10)] }]);
+  const store = new ReceiptStore(new Scope(new VirtualClock()), storage, () => undefined);
+  void store.load();
+  store.add(jobOf(1), run, committed);
+  expect(await store.list()).toMatchObject([{ firstAt: 10, parts: 3, items: 15, cpuMs: 300 }]);
 });

@@ -13,49 +13,30 @@ export const receiptsKey = 'scheduler/receipts';
 const writeEveryMs = 3_000;
 const storedReceiptsSchema = v.pipe(v.array(receiptSchema), v.maxLength(receiptsMax));
 
-/**
- * The outcome of one part. It counts as a done part if any item was committed. How it ended is
- * counted in any case.
- */
-export interface PartOutcome {
-  readonly ended: Exclude<RunOutcome['ended'], 'no-engine'>;
-  readonly items: number;
-  readonly failed: number;
-  readonly cpuMs: number;
-  readonly bytes: number;
-}
+/** What a run has committed. It counts as a done part if that is any item. */
+type Committed = Pick<Receipt, 'items' | 'failed' | 'bytes'>;
+type ReceiptJob = Pick<JobSummary, 'id' | 'manifest'>;
 
-/** The receipt with one more part in it. Pure. */
-export function addPartToReceipt(
-  before: Receipt | undefined,
-  job: Pick<JobSummary, 'id' | 'manifest'>,
-  part: PartOutcome,
+/** The receipt for one run. Pure. */
+export function receiptOf(
+  { id, manifest: { name, submitter, codeHash } }: ReceiptJob,
+  { ended, workerMs }: { ended: keyof Receipt['verdicts']; workerMs: number },
+  { items, failed, bytes }: Committed,
   wallMs: number,
 ): Receipt {
-  const { id, manifest } = job;
-  const base: Receipt = before ?? {
+  return {
     job: id,
-    name: manifest.name,
-    submitter: manifest.submitter,
-    codeHash: manifest.codeHash,
+    name,
+    submitter,
+    codeHash,
     firstAt: wallMs,
     lastAt: wallMs,
-    parts: 0,
-    items: 0,
-    failed: 0,
-    cpuMs: 0,
-    bytes: 0,
-    verdicts: { finished: 0, stopped: 0, unloadable: 0, died: 0, 'no-data': 0 },
-  };
-  return {
-    ...base,
-    lastAt: wallMs,
-    parts: base.parts + (part.items > 0 ? 1 : 0),
-    items: base.items + part.items,
-    failed: base.failed + part.failed,
-    cpuMs: base.cpuMs + part.cpuMs,
-    bytes: base.bytes + part.bytes,
-    verdicts: { ...base.verdicts, [part.ended]: base.verdicts[part.ended] + 1 },
+    parts: items > 0 ? 1 : 0,
+    items,
+    failed,
+    cpuMs: workerMs,
+    bytes,
+    verdicts: { finished: 0, stopped: 0, unloadable: 0, died: 0, 'no-data': 0, [ended]: 1 },
   };
 }
 
@@ -71,13 +52,15 @@ function receiptsIn(stored: unknown): Receipt[] {
  * dropped if there are too many. Pure.
  */
 export function mergeReceipts(before: unknown, since: unknown): Receipt[] {
-  const byJob = new Map(receiptsIn(before).map((receipt) => [receipt.job, receipt]));
-  for (const recent of receiptsIn(since)) {
-    const old = byJob.get(recent.job);
-    byJob.delete(recent.job);
-    byJob.set(recent.job, old === undefined ? recent : sumOf(old, recent));
-  }
-  return [...byJob.values()].slice(-receiptsMax);
+  const byJob = new Map<string, Receipt>();
+  for (const receipt of [...receiptsIn(before), ...receiptsIn(since)]) addReceipt(byJob, receipt);
+  return [...byJob.values()];
+}
+
+function addReceipt(byJob: Map<string, Receipt>, recent: Receipt): void {
+  const old = byJob.get(recent.job);
+  byJob.delete(recent.job);
+  evictOldest(byJob.set(recent.job, old ? sumOf(old, recent) : recent), receiptsMax);
 }
 
 const sumOf = (old: Receipt, recent: Receipt): Receipt => ({
@@ -99,7 +82,7 @@ const sumOf = (old: Receipt, recent: Receipt): Receipt => ({
 
 export class ReceiptStore {
   /** The least recently changed first. */
-  readonly #byJob = new Map<string, Receipt>();
+  #byJob = new Map<string, Receipt>();
   #isWritePending = false;
   #loaded: Promise<void> | undefined;
 
@@ -115,19 +98,18 @@ export class ReceiptStore {
 
   async #load(): Promise<void> {
     const stored = await this.storage.get('meta', receiptsKey);
-    const since = [...this.#byJob.values()];
-    this.#byJob.clear();
-    for (const receipt of [...receiptsIn(stored.ok ? stored.value : undefined), ...since])
-      this.#byJob.set(receipt.job, receipt);
+    const merged = mergeReceipts(stored.ok ? stored.value : undefined, [...this.#byJob.values()]);
+    this.#byJob = new Map(merged.map((receipt) => [receipt.job, receipt]));
   }
 
-  add(job: Pick<JobSummary, 'id' | 'manifest'>, part: PartOutcome): void {
-    // It was stopped before it began.
-    if (part.cpuMs === 0 && part.items === 0) return;
-    const next = addPartToReceipt(this.#byJob.get(job.id), job, part, this.scope.wall());
-    this.#byJob.delete(job.id);
-    this.#byJob.set(job.id, next);
-    evictOldest(this.#byJob, receiptsMax);
+  add(
+    job: ReceiptJob,
+    { ended, workerMs }: Pick<RunOutcome, 'ended' | 'workerMs'>,
+    committed: Committed = { items: 0, failed: 0, bytes: 0 },
+  ): void {
+    // It never began.
+    if (ended === 'no-engine' || (workerMs === 0 && committed.items === 0)) return;
+    addReceipt(this.#byJob, receiptOf(job, { ended, workerMs }, committed, this.scope.wall()));
     if (this.#isWritePending) return;
     this.#isWritePending = true;
     // Closing the scope ends the sleep, so that no receipt is lost.
