@@ -42,7 +42,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
   let published = '';
   const contribution = () => ({
     ...donor.contribution.read(clock.now()),
-    waitingFor: donor.idleReason().slice(0, 200),
+    waitingFor: donor.gate.idleReason(tracker.waiting > 0).slice(0, 200),
   });
   const publishTimer = new Timer(clock, () => {
     const now = contribution();
@@ -68,9 +68,9 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
     // The donor's own filter overrides an allocation, because the steward cannot know it.
     const allocated = donor.gate.declines(job) ? false : view.allocated(job);
     const status = await localJobStatus(context, job, view.jobs.has(job), allocated, () =>
-      donor.exclusionOf(job),
+      donor.gate.exclusionOf(job, tracker.waiting > 0),
     );
-    const memory = status.excludedBy === 'job-memory' && donor.memoryShortfallOf(job);
+    const memory = status.excludedBy === 'job-memory' && donor.gate.memoryShortfallOf(job);
     return {
       ...status,
       ...(memory && { memory }),

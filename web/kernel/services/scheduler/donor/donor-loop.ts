@@ -1,7 +1,6 @@
 // The donor's loop: after each event, carries out what `planDonor` decides. It hands claimed parts to
 // the part runner, and ends their claims. Claiming continues while other parts run and commit.
 import type { JobId, PeerId } from '../../../lib/ids.ts';
-import type { MemoryShortfall } from '../../../lib/jobs/activity.ts';
 import { unreachable } from '../../../lib/unreachable.ts';
 import { pacedEvery } from '../../../pace.ts';
 import type { MemoryState, Running } from '../../../protocol/contracts/executor.ts';
@@ -10,18 +9,15 @@ import { queueClient } from '../../../clients/queue.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { ResourceState } from '../../../protocol/contracts/resources.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
-import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { CheckpointManager } from '../checkpoints/checkpointer.ts';
 import { Committer } from '../commit/committer.ts';
 import type { DecisionLog } from '../decision-log.ts';
-import { isJobActive, hasUndecidedItems } from '../job-predicates.ts';
+import { isJobActive } from '../job-predicates.ts';
 import type { LoadTracker } from '../load/load-tracker.ts';
 import { needsCore, type DonorAction } from '../planning/donor-state.ts';
 import { planDonor } from '../planning/plan-donor.ts';
 import { backloggedJobOf, FairShare, type FairShareDebit } from '../selection/fair-share.ts';
-import { idleReasonOf } from '../selection/idle-reason.ts';
 import { JobBackoff } from '../selection/job-backoff.ts';
 import { Stopwatch } from '../stopwatch.ts';
 import { queueTimeoutMs, tickMs } from '../timing.ts';
@@ -211,34 +207,6 @@ export class DonorLoop {
     const parts = this.#parts.all().map((part) => part.snapshot(this.context.scope.now()));
     const running = Math.min(parts.filter(needsCore).length, this.view.workers);
     return { claimed: parts.length, running };
-  }
-
-  /** A message for the donor that says why nothing runs here; '' while something does. */
-  idleReason(): string {
-    return idleReasonOf({
-      mayRun: this.view.workers > 0,
-      reason: this.view.resources?.reason.sentence,
-      claimed: this.#parts.size,
-      jobs: [...this.view.jobs.values()],
-      isExcluded: ({ id }) => this.gate.declines(id),
-      backoffReasonOf: (id) => this.#backoff.get(id)?.reason,
-      claimable: this.tracker.waiting,
-    });
-  }
-
-  /** Why nothing of this job runs here, for its submitter. */
-  exclusionOf(id: JobId): ExclusionCode | ReasonCode {
-    const job = this.view.jobs.get(id);
-    if (job === undefined) return 'not-known';
-    const refusal = this.gate.refusalOf(job, hasUndecidedItems(job));
-    if (refusal !== undefined) return refusal.code;
-    if (this.#parts.size > 0) return 'other-jobs';
-    return this.tracker.waiting > 0 ? 'about-to' : 'none-free';
-  }
-
-  memoryShortfallOf(id: JobId): MemoryShortfall | undefined {
-    const job = this.view.jobs.get(id);
-    return job && this.#memory.shortfallOf(job);
   }
 
   #tick(): void {

@@ -1,5 +1,6 @@
-// Gathers what `refusalOf` needs to know of this tab, and so tells which jobs it may run.
+// Gathers what `refusalOf` needs to know of this tab, and so tells which jobs it may run, or why none.
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
+import type { MemoryShortfall } from '../../../lib/jobs/activity.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { hasUndecidedItems, isJobActive } from '../job-predicates.ts';
@@ -41,7 +42,7 @@ export class JobGate {
         this.#longRunners.delete(submitter);
     return active.map((summary) => ({
       summary,
-      refusal: this.refusalOf(summary),
+      refusal: this.#refusalOf(summary),
       partsMax: this.memory.partsMax(summary.id, this.view.workers),
       isAllocated: this.view.allocated(summary.id) !== false,
       hasLongRuns: this.#longRunners.has(summary.manifest.submitter),
@@ -51,12 +52,12 @@ export class JobGate {
   /** Whether the donor has excluded the job, or allows less memory than it needs. */
   declines(id: JobId): boolean {
     const job = this.view.jobs.get(id);
-    return job !== undefined && this.refusalOf(job)?.kind === 'excluded';
+    return job !== undefined && this.#refusalOf(job)?.kind === 'excluded';
   }
 
   /** Whether this tab would take a part of the job that it was given. */
   mayStart(job: JobSummary | undefined): job is JobSummary {
-    return job !== undefined && (this.refusalOf(job)?.kind ?? 'busy') === 'busy';
+    return job !== undefined && (this.#refusalOf(job)?.kind ?? 'busy') === 'busy';
   }
 
   /** Such a part may wait for days, so it must not keep the tab from other submitters' jobs. */
@@ -64,7 +65,40 @@ export class JobGate {
     return state.kind === 'committing' && this.backoff.get(job.id)?.code === 'no-storage';
   }
 
-  refusalOf(job: JobSummary, hasWork = isJobActive(job)): Refusal | undefined {
+  /** Tells the donor why nothing runs here; '' while something does. */
+  idleReason(hasWaitingParts: boolean): string {
+    const { jobs, resources, workers } = this.view;
+    if (workers === 0) return resources?.reason.sentence ?? 'This tab is still starting.';
+    if (this.parts.size > 0) return '';
+    const active = [...jobs.values()].filter(isJobActive);
+    if (active.length === 0)
+      return [...jobs.values()].some(({ state }) => state === 'paused')
+        ? 'All waiting jobs are paused.'
+        : 'No job is waiting.';
+    const allowed = active.filter(({ id }) => !this.declines(id));
+    if (allowed.length === 0) return 'Your settings exclude all waiting jobs.';
+    const backoffs = allowed.filter(hasUndecidedItems).map(({ id }) => this.backoff.get(id));
+    if (backoffs.length === 0) return 'The open jobs are waiting for more input.';
+    if (backoffs.every((backoff) => backoff !== undefined)) return backoffs[0]!.reason;
+    return hasWaitingParts ? 'Requesting a part to work on.' : 'No work is available right now.';
+  }
+
+  /** Tells a submitter why nothing of its job runs here. */
+  exclusionOf(id: JobId, hasWaitingParts: boolean): Refusal['code'] {
+    const job = this.view.jobs.get(id);
+    if (job === undefined) return 'not-known';
+    const refusal = this.#refusalOf(job, hasUndecidedItems(job));
+    if (refusal !== undefined) return refusal.code;
+    if (this.parts.size > 0) return 'other-jobs';
+    return hasWaitingParts ? 'about-to' : 'none-free';
+  }
+
+  memoryShortfallOf(id: JobId): MemoryShortfall | undefined {
+    const job = this.view.jobs.get(id);
+    return job && this.memory.shortfallOf(job);
+  }
+
+  #refusalOf(job: JobSummary, hasWork = isJobActive(job)): Refusal | undefined {
     const { self, scope } = this.bus;
     const { resources, workers } = this.view;
     const stalled = this.parts.all().filter((part) => this.awaitsStorage(part));
