@@ -17,7 +17,7 @@ import { isJobActive } from '../job-predicates.ts';
 import type { LoadTracker } from '../load/load-tracker.ts';
 import { needsCore, type DonorAction } from '../planning/donor-state.ts';
 import { planDonor } from '../planning/plan-donor.ts';
-import { backloggedJobOf, FairShare, type FairShareDebit } from '../selection/fair-share.ts';
+import { FairShare, type FairShareDebit } from '../selection/fair-share.ts';
 import { JobBackoff } from '../selection/job-backoff.ts';
 import { Stopwatch } from '../stopwatch.ts';
 import { queueTimeoutMs, tickMs } from '../timing.ts';
@@ -265,7 +265,7 @@ export class DonorLoop {
 
   async #claim({ reason, delaysMs }: Extract<DonorAction, { kind: 'claim' }>): Promise<void> {
     const preference = this.#fairShare.order(
-      [...delaysMs.keys()].map((id) => backloggedJobOf(this.view.jobs.get(id)!)),
+      [...delaysMs.keys()].map((id) => this.view.jobs.get(id)!),
     );
     const jobs = preference.map(({ id }) => id);
     const request = { jobs, delaysMs: jobs.map((id) => delaysMs.get(id)!) };
@@ -286,7 +286,7 @@ export class DonorLoop {
     this.log.add(job.id, { reason, range: claim.range });
     const { submitter } = job.manifest;
     const skipped = new Set(
-      preference.slice(0, jobs.indexOf(claim.job)).map((backlogged) => backlogged.submitter),
+      preference.slice(0, jobs.indexOf(claim.job)).map(({ manifest }) => manifest.submitter),
     );
     skipped.delete(submitter);
     const debit = this.#fairShare.onPartClaimed(submitter, skipped);

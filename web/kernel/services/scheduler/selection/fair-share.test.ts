@@ -8,9 +8,8 @@ const who = (n: number) => identityId(hex(n));
 const self = who(1);
 const job = (n: number, submitter: IdentityId, priority = 0, createdAt = n): BackloggedJob => ({
   id: jobId(hex(n)),
-  submitter,
   priority,
-  createdAt,
+  manifest: { submitter, createdAt },
 });
 const numbers = (jobs: readonly BackloggedJob[]) => jobs.map(({ id }) => Number.parseInt(id, 16));
 const fresh = () => new FairShare((submitter) => submitter === self);
@@ -47,12 +46,14 @@ function donor(demands: readonly Demand[], workers: number, untilMs: number, sha
     const active = jobs.filter(({ demand }) => demand.fromMs <= now && now < demand.toMs);
     while (active.length > 0 && running.length < workers) {
       const [next] = share.order(active.flatMap(({ own }) => own));
-      const { demand } = active.find(({ demand: { submitter } }) => submitter === next!.submitter)!;
-      const since = Math.max(demand.fromMs, servedAt.get(next!.submitter) ?? 0);
+      const { demand } = active.find(
+        ({ demand: { submitter } }) => submitter === next!.manifest.submitter,
+      )!;
+      const since = Math.max(demand.fromMs, servedAt.get(next!.manifest.submitter) ?? 0);
       longestWaitMs = Math.max(longestWaitMs, now - since);
-      servedAt.set(next!.submitter, now);
+      servedAt.set(next!.manifest.submitter, now);
       running.push({
-        debit: share.onPartClaimed(next!.submitter),
+        debit: share.onPartClaimed(next!.manifest.submitter),
         begunAt: now,
         endsAt: now + demand.partMs,
       });
@@ -141,8 +142,8 @@ describe('worker time', () => {
     const turns = { first: 0, second: 0 };
     for (let n = 0; n < 20; n++) {
       const [next] = share.order(jobs);
-      turns[next!.submitter === who(10) ? 'first' : 'second']++;
-      share.onPartEnded(share.onPartClaimed(next!.submitter), 1_000);
+      turns[next!.manifest.submitter === who(10) ? 'first' : 'second']++;
+      share.onPartEnded(share.onPartClaimed(next!.manifest.submitter), 1_000);
     }
     expect(Math.abs(turns.first - turns.second)).toBeLessThanOrEqual(2);
   });
@@ -152,7 +153,7 @@ describe('worker time', () => {
     const jobs = [job(1, who(10)), job(2, who(20))];
     share.onPartEnded(share.onPartClaimed(who(10)), 60_000); // expected 100 ms
     let turns = 0;
-    for (; share.order(jobs)[0]!.submitter === who(20); turns++)
+    for (; share.order(jobs)[0]!.manifest.submitter === who(20); turns++)
       share.onPartEnded(share.onPartClaimed(who(20)), 1_000);
     expect(turns).toBeGreaterThanOrEqual(59);
     expect(turns).toBeLessThanOrEqual(61);

@@ -2,23 +2,12 @@
 // and Cheng, "Start-time Fair Queueing" (SIGCOMM 1996), in two levels. Each submitter that this
 // donor follows, itself included, has its own share; all others split one share equally, however
 // many jobs they have. A submitter's jobs are ordered by priority, then by age.
-import type { IdentityId, JobId } from '../../../lib/ids.ts';
+import type { IdentityId } from '../../../lib/ids.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 
-export interface BackloggedJob {
-  readonly id: JobId;
-  readonly submitter: IdentityId;
-  readonly priority: number;
-  /** By the submitter's clock, so it only orders that submitter's own jobs. */
-  readonly createdAt: number;
-  /** Such a job yields to its submitter's small ones of the same priority. */
-  readonly isSharded?: boolean;
-}
-
-export function backloggedJobOf({ id, manifest, priority, sharding }: JobSummary): BackloggedJob {
-  const { submitter, createdAt } = manifest;
-  return { id, submitter, priority, createdAt, isSharded: sharding !== undefined };
-}
+export type BackloggedJob = Pick<JobSummary, 'id' | 'priority' | 'sharding'> & {
+  readonly manifest: Pick<JobSummary['manifest'], 'submitter' | 'createdAt'>;
+};
 
 /** What a part is assumed to cost before one of its submitter has ended here. */
 const partMsGuess = 100;
@@ -44,7 +33,7 @@ interface Flow {
 interface Level {
   /** The start tag of the flow that was served last. */
   virtualMs: number;
-  readonly queues: Map<string, Flow>;
+  readonly flows: Map<string, Flow>;
 }
 
 interface Account {
@@ -59,8 +48,8 @@ export interface FairShareDebit {
 }
 
 export class FairShare {
-  readonly #top: Level = { virtualMs: 0, queues: new Map() };
-  readonly #unfollowed: Level = { virtualMs: 0, queues: new Map() };
+  readonly #top: Level = { virtualMs: 0, flows: new Map() };
+  readonly #unfollowed: Level = { virtualMs: 0, flows: new Map() };
   readonly #accounts = new Map<IdentityId, Account>();
   #turn = 0;
 
@@ -76,9 +65,9 @@ export class FairShare {
   order(jobs: readonly BackloggedJob[]): BackloggedJob[] {
     const bySubmitter = new Map<IdentityId, BackloggedJob[]>();
     for (const job of jobs) {
-      const own = bySubmitter.get(job.submitter);
-      if (own === undefined) bySubmitter.set(job.submitter, [job]);
-      else own.push(job);
+      const own = bySubmitter.get(job.manifest.submitter) ?? [];
+      bySubmitter.set(job.manifest.submitter, own);
+      own.push(job);
     }
     const unfollowed = [...bySubmitter.keys()].filter((submitter) => !this.follows(submitter));
     const followed = [...bySubmitter.keys()].filter((submitter) => this.follows(submitter));
@@ -98,14 +87,14 @@ export class FairShare {
     account.claimed++;
     const expectedMs = account.partMs;
     const turn = ++this.#turn;
-    for (const { level, queue } of this.#path(submitter)) {
-      level.virtualMs = Math.max(level.virtualMs, queue.virtualMs);
-      queue.lastTurn = turn;
+    for (const { level, flow } of this.#path(submitter)) {
+      level.virtualMs = Math.max(level.virtualMs, flow.virtualMs);
+      flow.lastTurn = turn;
     }
-    const served = new Set(this.#path(submitter).map(({ queue }) => queue));
+    const served = new Set(this.#path(submitter).map(({ flow }) => flow));
     for (const other of skipped) {
-      for (const { level, queue } of this.#path(other)) {
-        if (!served.has(queue)) queue.virtualMs = Math.max(queue.virtualMs, level.virtualMs);
+      for (const { level, flow } of this.#path(other)) {
+        if (!served.has(flow)) flow.virtualMs = Math.max(flow.virtualMs, level.virtualMs);
       }
     }
     this.#charge(submitter, expectedMs);
@@ -122,15 +111,15 @@ export class FairShare {
   }
 
   #charge(submitter: IdentityId, ms: number): void {
-    for (const { queue } of this.#path(submitter)) queue.virtualMs += ms;
+    for (const { flow } of this.#path(submitter)) flow.virtualMs += ms;
   }
 
   /** The submitter's flow at the top level and, if that is the shared one, its own flow below. */
-  #path(submitter: IdentityId): readonly { readonly level: Level; readonly queue: Flow }[] {
-    if (this.follows(submitter)) return [{ level: this.#top, queue: flowOf(this.#top, submitter) }];
+  #path(submitter: IdentityId): readonly { readonly level: Level; readonly flow: Flow }[] {
+    if (this.follows(submitter)) return [{ level: this.#top, flow: flowOf(this.#top, submitter) }];
     return [
-      { level: this.#top, queue: flowOf(this.#top, othersFlow) },
-      { level: this.#unfollowed, queue: flowOf(this.#unfollowed, submitter) },
+      { level: this.#top, flow: flowOf(this.#top, othersFlow) },
+      { level: this.#unfollowed, flow: flowOf(this.#unfollowed, submitter) },
     ];
   }
 
@@ -146,40 +135,40 @@ export class FairShare {
     for (const [submitter, { claimed }] of this.#accounts) {
       if (this.#accounts.size <= submittersMax) return;
       const level = this.follows(submitter) ? this.#top : this.#unfollowed;
-      if (claimed > 0 || level.queues.get(submitter)?.isBacklogged === true) continue;
+      if (claimed > 0 || level.flows.get(submitter)?.isBacklogged === true) continue;
       this.#accounts.delete(submitter);
-      level.queues.delete(submitter);
+      level.flows.delete(submitter);
     }
   }
 }
 
 function flowOf(level: Level, name: string): Flow {
-  let queue = level.queues.get(name);
-  if (queue === undefined)
-    level.queues.set(
+  let flow = level.flows.get(name);
+  if (flow === undefined)
+    level.flows.set(
       name,
-      (queue = { virtualMs: level.virtualMs, lastTurn: 0, isBacklogged: false }),
+      (flow = { virtualMs: level.virtualMs, lastTurn: 0, isBacklogged: false }),
     );
-  return queue;
+  return flow;
 }
 
 function markBacklogged(level: Level, names: readonly string[]): void {
   const backlogged = new Set(names);
-  for (const [name, queue] of level.queues) {
+  for (const [name, flow] of level.flows) {
     if (backlogged.has(name)) continue;
-    queue.isBacklogged = false;
+    flow.isBacklogged = false;
     // It would start here anyway.
-    if (queue.virtualMs <= level.virtualMs) level.queues.delete(name);
+    if (flow.virtualMs <= level.virtualMs) level.flows.delete(name);
   }
   for (const name of names) {
-    const queue = flowOf(level, name);
-    if (!queue.isBacklogged) queue.virtualMs = Math.max(queue.virtualMs, level.virtualMs);
-    queue.isBacklogged = true;
+    const flow = flowOf(level, name);
+    if (!flow.isBacklogged) flow.virtualMs = Math.max(flow.virtualMs, level.virtualMs);
+    flow.isBacklogged = true;
   }
 }
 
 const serviceOrder = (level: Level) =>
-  [...level.queues]
+  [...level.flows]
     .filter(([, { isBacklogged }]) => isBacklogged)
     .toSorted(
       ([a, x], [b, y]) => x.virtualMs - y.virtualMs || x.lastTurn - y.lastTurn || compare(a, b),
@@ -188,8 +177,9 @@ const serviceOrder = (level: Level) =>
 
 const compare = <T extends string>(a: T, b: T) => (a < b ? -1 : a > b ? 1 : 0);
 
+/** Large jobs yield to small ones. `createdAt` is by the submitter's clock, so only orders its jobs. */
 const byUrgency = (a: BackloggedJob, b: BackloggedJob) =>
   b.priority - a.priority ||
-  Number(a.isSharded ?? false) - Number(b.isSharded ?? false) ||
-  a.createdAt - b.createdAt ||
+  Number(a.sharding !== undefined) - Number(b.sharding !== undefined) ||
+  a.manifest.createdAt - b.manifest.createdAt ||
   compare(a.id, b.id);
