@@ -1,49 +1,32 @@
 // Commits a part's result blobs as its run produces them, and counts what was committed.
+import { countItems } from '../../../lib/collections/range-list.ts';
 import type { RunOutcome } from '../../../protocol/contracts/executor.ts';
 import type { FinishedRun } from './committer.ts';
 
 export type ResultBlobs = RunOutcome['blobs'];
 
-export interface PartCommitHost {
-  /** Whether the job needs no more results. */
-  isOver(): boolean;
-  /** Never rejects; resolves to false on failure. */
-  commit(run: FinishedRun): Promise<boolean>;
-  committed(run: FinishedRun): void;
-}
-
 export class PartCommit {
-  /** Totals of what was committed: blobs, items, failed items, and result bytes. */
-  blobs = 0;
+  /** Totals of what was committed: items, failed items, and result bytes. */
   items = 0;
   failed = 0;
   bytes = 0;
   /** Whether every blob so far was committed. */
   isComplete = true;
 
-  constructor(private readonly host: PartCommitHost) {}
+  /** `commit` never rejects, and resolves to false if the run was not committed. */
+  constructor(private readonly commit: (run: FinishedRun) => Promise<boolean>) {}
 
-  /**
-   * Commits blobs in order, and skips the rest after a failure. The blobs refer to `buffers` by
-   * index.
-   */
+  /** In order, skipping the rest after a failure. The blobs refer to `buffers` by index. */
   async commitBlobs(blobs: ResultBlobs, buffers: readonly Uint8Array[]): Promise<void> {
     for (const { data, ...blob } of blobs) {
       const bytes = buffers[data];
-      if (
-        bytes === undefined ||
-        this.host.isOver() ||
-        !(await this.host.commit({ ...blob, bytes }))
-      ) {
+      if (bytes === undefined || !(await this.commit({ ...blob, bytes }))) {
         this.isComplete = false;
         return;
       }
-      const { range, failed } = blob;
-      this.blobs++;
-      this.items += range[1] - range[0];
-      this.failed += failed.reduce((sum, [first, end]) => sum + end - first, 0);
+      this.items += countItems([blob.range]);
+      this.failed += countItems(blob.failed);
       this.bytes += bytes.length;
-      this.host.committed({ ...blob, bytes });
     }
   }
 }

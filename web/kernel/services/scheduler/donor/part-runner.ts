@@ -134,7 +134,7 @@ export class PartRunner {
     if (!checked || ended === 'finished' || reachedLimit)
       await partCommit.commitBlobs(blobs, reply.value.buffers);
     await handover;
-    const committed = partCommit.blobs > 0;
+    const committed = partCommit.items > 0;
     const hasFailures = partCommit.failed > 0;
     await this.#recordRun(part, reply.value.body, partCommit);
     await this.#updateBackoff(job.id, reply.value.body, partCommit);
@@ -232,28 +232,16 @@ export class PartRunner {
     { ended, message, timedOut, workerMs }: RunOutcome,
     partCommit: PartCommit,
   ): Promise<void> {
+    const { backoff, deferral, unloadable } = this.deps;
     if (timedOut) await this.#onLoadTimeout(job, message, workerMs);
     else if (ended === 'unloadable')
-      await this.deps.unloadable.report(
-        job,
-        message,
-        this.deps.deferral.othersMayTry({ failedBy: [] }),
-      );
-    else if (ended === 'no-engine')
-      this.deps.backoff.backOffFor(job, unloadableBackoffMs, 1, ended, message);
+      await unloadable.report(job, message, deferral.othersMayTry({ failedBy: [] }));
+    else if (ended === 'no-engine') backoff.backOffFor(job, unloadableBackoffMs, 1, ended, message);
     else if (ended === 'no-data')
-      this.deps.backoff.backOff(
-        job,
-        'no-data',
-        message === '' ? 'Waiting for input data from others.' : message,
-      );
+      backoff.backOff(job, ended, message || 'Waiting for input data from others.');
     else if (ended === 'died')
-      this.deps.backoff.backOff(
-        job,
-        'broken',
-        message === '' ? 'The last part crashed its sandbox.' : message,
-      );
-    else if (partCommit.items > partCommit.failed) this.deps.backoff.reset(job);
+      backoff.backOff(job, 'broken', message || 'The last part crashed its sandbox.');
+    else if (partCommit.items > partCommit.failed) backoff.reset(job);
   }
 
   /**
@@ -272,18 +260,17 @@ export class PartRunner {
 
   #createPartCommit(part: ClaimedPart, resumePolicy: CheckedResumePolicy | undefined): PartCommit {
     const { claim, job } = part;
-    const partCommit: PartCommit = new PartCommit({
-      isOver: () => this.deps.view.hasEnded(job.id),
-      commit: (run) =>
-        resumePolicy
-          ? this.deps.verifier.commitReveal.submit(job, claim.record, run, part.items, resumePolicy)
-          : this.deps.committer.commit(job.id, job.manifest, claim.record, run, part.items),
-      committed: ({ range }) => {
-        const items = range[1] - range[0];
-        if (partCommit.blobs === 1) this.deps.contribution.addPart();
-        this.#hasCommitted = true;
-        this.deps.contribution.addItems(this.context.platform.clock.now(), items);
-      },
+    const { committer, contribution, verifier, view } = this.deps;
+    const partCommit: PartCommit = new PartCommit(async (run) => {
+      if (view.hasEnded(job.id)) return false;
+      const committing = resumePolicy
+        ? verifier.commitReveal.submit(job, claim.record, run, part.items, resumePolicy)
+        : committer.commit(job.id, job.manifest, claim.record, run, part.items);
+      if (!(await committing)) return false;
+      this.#hasCommitted = true;
+      if (partCommit.items === 0) contribution.addPart();
+      contribution.addItems(this.context.scope.now(), countSpanItems([run]));
+      return true;
     });
     return partCommit;
   }
