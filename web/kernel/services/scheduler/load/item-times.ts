@@ -18,6 +18,17 @@ export const timingsMax = 16;
 /** Differences between shorter times are mostly noise, and shedding balances such items. */
 const resolutionMs = 50;
 
+export const totalOf = (parts: readonly PartTiming[]): PartTiming => ({
+  items: parts.reduce((sum, { items }) => sum + items, 0),
+  tookMs: parts.reduce((sum, { tookMs }) => sum + tookMs, 0),
+});
+
+/** 0 without any part. */
+export function meanItemMs(parts: readonly PartTiming[]): number {
+  const { items, tookMs } = totalOf(parts);
+  return tookMs / Math.max(1, items);
+}
+
 export class ItemTimes {
   /** The group's latest parts, latest last. */
   recent: readonly PartTiming[] = [];

@@ -7,27 +7,21 @@ import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import { timingsMax, type PartTiming } from '../load/item-times.ts';
-import type { RoundSpan, UndecidedRange } from '../spans.ts';
+import type { GroupLoad, JobLoad } from '../load/group-load.ts';
+import { countSpanItems, type RoundSpan } from '../spans.ts';
 import { nextPartSize, batchEnd } from './part-sizing.ts';
 
-export interface AppendPlanInputs {
+export interface AppendPlanInputs
+  extends Pick<GroupLoad, 'workers' | 'rttMs'>, Pick<JobLoad, 'undecided' | 'partItemsMin'> {
   /** The batches that hold the undecided items, in ascending order. */
   readonly batches: readonly InputBatch[];
-  /** In ascending order. */
-  readonly undecided: readonly UndecidedRange[];
   /** The ranges of all records that are not lost, in any order. */
   readonly queued: readonly Range[];
   /** How many of those are unclaimed. */
   readonly waiting: number;
-  /** How many workers all members together may run. */
-  readonly workers: number;
-  /** The round trip between members. */
-  readonly rttMs: number;
   readonly recent: readonly PartTiming[];
   /** Default `partTargetMs`. */
   readonly partMs?: number;
-  /** Smaller parts would fill the ledger before the job ends. */
-  readonly partItemsMin?: number;
 }
 
 export interface PlannedPart extends RoundSpan {
@@ -58,26 +52,21 @@ export const partsAhead = (workers: number, measured: number) =>
  * come in batches.
  */
 export function planAppends(inputs: AppendPlanInputs): PlannedPart[] {
-  const ahead = partsAhead(inputs.workers, inputs.recent.length);
-  if (2 * inputs.waiting >= ahead) return [];
+  const { batches, waiting, workers, rttMs, recent, partMs, partItemsMin } = inputs;
+  const ahead = partsAhead(workers, recent.length);
+  if (2 * waiting >= ahead) return [];
   const open = uncovered(inputs.undecided, inputs.queued);
-  let remaining = open.reduce((sum, { range: [first, end] }) => sum + end - first, 0);
+  let remaining = countSpanItems(open);
   const parts: PlannedPart[] = [];
   for (const { range, round, failedBy, votes } of open) {
     let first = range[0];
-    while (first < range[1] && inputs.waiting + parts.length < ahead) {
-      const timed = nextPartSize(
-        inputs.recent,
-        remaining,
-        inputs.workers,
-        inputs.rttMs,
-        inputs.partMs,
-      );
-      const sized = inputs.recent.length === 0 ? timed : Math.max(timed, inputs.partItemsMin ?? 1);
+    while (first < range[1] && waiting + parts.length < ahead) {
+      const timed = nextPartSize(recent, remaining, workers, rttMs, partMs);
+      const sized = recent.length === 0 ? timed : Math.max(timed, partItemsMin);
       const items = failedBy.length > 0 ? Math.min(sized, retryItems) : sized;
       const end =
         votes === undefined
-          ? Math.min(range[1], first + items, Math.max(first + 1, batchEnd(inputs.batches, first)))
+          ? Math.min(range[1], first + items, Math.max(first + 1, batchEnd(batches, first)))
           : range[1];
       parts.push({ range: [first, end], round, hasFailed: failedBy.length > 0 });
       remaining -= end - first;

@@ -133,6 +133,7 @@ describe('the size of a part', () => {
       waiting: 0,
       workers: 1,
       rttMs: 0,
+      partItemsMin: 1,
       recent,
     });
     expect(rangesOf(plan)).toEqual([
@@ -152,6 +153,7 @@ describe('the steward', () => {
     waiting: 0,
     workers: 2,
     rttMs: 0,
+    partItemsMin: 1,
     recent: [{ items: 10, tookMs: 1_000 }],
     ...more,
   });

@@ -1,7 +1,7 @@
 // Sizes parts so that each takes about `partTargetMs`. Pure.
 import { partBytesMax, partTargetMs, recordItemsMax, segmentBytes } from '../../../limits.ts';
 import type { InputBatch, JobInput } from '../../../protocol/jobs/job-manifest.ts';
-import { timingsMax, type PartTiming } from '../load/item-times.ts';
+import { meanItemMs, totalOf, type PartTiming } from '../load/item-times.ts';
 
 /**
  * What an item costs besides its own time, to be packed, hashed and stored. This limits parts whose
@@ -37,33 +37,17 @@ export function nextPartSize(
 ): number {
   // A single worker has no others to wait for.
   const share = Math.max(1, Math.ceil(remaining / (workers === 1 ? 1 : 2 * Math.max(1, workers))));
-  const timings = recent.slice(-timingsMax).filter(({ items }) => items > 0);
   // An unmeasured item may take an hour.
-  if (timings.length === 0) return 1;
+  if (recent.length === 0) return 1;
   // The longer of the two averages: parts that are too small cost little, but one that is too large
   // keeps everybody waiting for the last worker.
-  const itemMs = Math.max(meanMs(timings), meanMs(timings.slice(-recentTimings))) + itemOverheadMs;
-  const seen = totalOf(timings.slice(-growthTimings));
+  const itemMs =
+    Math.max(meanItemMs(recent), meanItemMs(recent.slice(-recentTimings))) + itemOverheadMs;
+  const seen = totalOf(recent.slice(-growthTimings));
   const growth = seen.tookMs < partOverheadMs ? briefGrowth : normalGrowth;
   const target = Math.min(partMs / itemMs, seen.items * growth, recordItemsMax);
-  return Math.max(
-    1,
-    Math.floor(
-      Math.min(target, Math.max(share, Math.max(partOverheadMs, tailRoundTrips * rttMs) / itemMs)),
-    ),
-  );
-}
-
-function totalOf(measured: readonly PartTiming[]): PartTiming {
-  return measured.reduce(
-    (sum, one) => ({ items: sum.items + one.items, tookMs: sum.tookMs + one.tookMs }),
-    { items: 0, tookMs: 0 },
-  );
-}
-
-function meanMs(measured: readonly PartTiming[]): number {
-  const { items, tookMs } = totalOf(measured);
-  return tookMs / items;
+  const itemsMin = Math.max(partOverheadMs, tailRoundTrips * rttMs) / itemMs;
+  return Math.max(1, Math.floor(Math.min(target, Math.max(share, itemsMin))));
 }
 
 /**

@@ -5,6 +5,7 @@ import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { longRunMsMin } from '../../../limits.ts';
 import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import { otherMembers, type GroupLoad } from '../load/group-load.ts';
+import { meanItemMs } from '../load/item-times.ts';
 import { propagationMs } from '../timing.ts';
 import {
   busyMsOf,
@@ -87,6 +88,6 @@ function itemMsOf(part: OwnPart, load: GroupLoad, { parts }: DonorState): number
   const observed = runs.flatMap(({ phase, ranMs, finished }) =>
     phase === 'running' ? [ranMs / Math.max(1, finished)] : [],
   );
-  const latest = part.finished === 0 ? load.job(part.job.id).times.recent.at(-1) : undefined;
-  return Math.max(latest === undefined ? 0 : latest.tookMs / latest.items, ...observed);
+  const latest = part.finished === 0 ? load.job(part.job.id).times.recent.slice(-1) : [];
+  return Math.max(meanItemMs(latest), ...observed);
 }
