@@ -5,7 +5,7 @@
 //                      ^------- raised -------------+
 //
 // A constraint applies immediately, and is lifted after its clear time. If it returns soon after
-// that, its clear time doubles.
+// that, its clear time doubles, except that of pressure.
 import { workerMiB, type Limits, type MachineSignals } from '../../protocol/contracts/resources.ts';
 import type { ReasonCode } from '../../protocol/donors/idle-reasons.ts';
 import { scheduleStatusAt } from './weekly-schedule.ts';
@@ -86,12 +86,11 @@ export function evaluateConstraints(
   const pressedAtMs = pressed ? (before.pressedAtMs ?? nowMs) : null;
   const opening = scheduleStatusAt(limits.schedule, facts.localMs);
   const raised = raisedNow(before, facts, opening.open, pressedAtMs);
-  const defaultMs = Math.max(clearMsMin, Math.min(clearMsDefault, limits.idleAfterSeconds * 1_000));
   const by: Partial<Record<ReasonCode, ConstraintState>> = {};
   const held: ActiveConstraint[] = [];
   const waits: number[] = [];
   for (const code of precedence) {
-    const hold = nextState(before.by[code], raised.has(code), nowMs, defaultMs);
+    const hold = nextState(before.by[code], raised.has(code), nowMs, backoffOf(code, limits));
     if (hold === undefined) continue;
     by[code] = hold;
     const leftMs = remainingMsOf(hold, nowMs);
@@ -150,17 +149,32 @@ function isUnderPressure(
   return pressure === 'critical' && !isWorking;
 }
 
+interface Backoff {
+  readonly firstMs: number;
+  readonly maxMs: number;
+}
+
+/**
+ * Pressure comes in bursts, such as a submission from this machine. It need not back off, because
+ * foreign-load-monitor.ts throttles workers within a second if it returns.
+ */
+function backoffOf(code: ReasonCode, { idleAfterSeconds }: Limits): Backoff {
+  const quietMs = Math.max(clearMsMin, idleAfterSeconds * 1_000);
+  const maxMs = code === 'pressure' ? pressureDelayMs : clearMsMax;
+  return { firstMs: Math.min(quietMs, clearMsDefault, maxMs), maxMs };
+}
+
 function nextState(
   hold: ConstraintState | undefined,
   raised: boolean,
   nowMs: number,
-  defaultMs: number,
+  { firstMs, maxMs }: Backoff,
 ): ConstraintState | undefined {
-  if (hold === undefined) return raised ? { clearedAtMs: null, clearMs: defaultMs } : undefined;
+  if (hold === undefined) return raised ? { clearedAtMs: null, clearMs: firstMs } : undefined;
   const { clearedAtMs, clearMs } = hold;
   if (raised) {
     const again = clearedAtMs !== null && nowMs - clearedAtMs >= clearMs;
-    return { clearedAtMs: null, clearMs: again ? Math.min(clearMsMax, clearMs * 2) : clearMs };
+    return { clearedAtMs: null, clearMs: again ? Math.min(maxMs, clearMs * 2) : clearMs };
   }
   if (clearedAtMs === null) return { clearedAtMs: nowMs, clearMs };
   return nowMs - clearedAtMs < clearMs + resetAfterMs ? hold : undefined;

@@ -331,12 +331,27 @@ describe('constraints', () => {
       later.memory,
       facts({ ...signals({ pressure: 'fair' }), nowMs: 1_010_000 }),
     );
-    expect(eased.state).toMatchObject({ state: 'constrained', resumesInMs: 15_000 });
+    expect(eased.state).toMatchObject({ state: 'constrained', resumesInMs: pressureDelayMs });
     const own = decideWorkers(
       first.memory,
       facts({ ...pressed, nowMs: 1_000_000 + pressureDelayMs, isWorking: true }),
     );
     expect(own.state.state).toBe('idle');
+  });
+
+  test('work resumes 3 s after each burst of pressure, however often it returns', () => {
+    let memory: PolicyMemory = initialPolicyMemory;
+    const at = (nowMs: number, pressure: 'critical' | 'nominal') => {
+      const decided = decideWorkers(memory, facts({ nowMs, ...signals({ pressure }) }));
+      memory = decided.memory;
+      return decided.state.state;
+    };
+    for (const start of [0, 20_000, 40_000, 60_000]) {
+      at(start, 'critical');
+      expect(at(start + 5_000, 'critical')).toBe('constrained');
+      expect(at(start + 6_000, 'nominal')).toBe('constrained');
+      expect(at(start + 9_000, 'nominal')).toBe('idle');
+    }
   });
 
   test('competing programs reduce the workers, down to none', () => {
