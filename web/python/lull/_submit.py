@@ -13,6 +13,7 @@ from lull._errors import LullError, notify, warn
 from lull._file import File
 from lull._files.file_rules import FILE_OPTIONS, FileRules
 from lull._files.job_outputs import JobOutputs
+from lull._function_names import function_name
 from lull._gateway import Gateway, current_gateway
 from lull._inputs import Inputs
 from lull._job import Job
@@ -61,7 +62,7 @@ def prepare_function(
         bundle.code += outputs.CODE
     if trusts_donors:
         bundle.code += f"\n{PICKLING_CODE}"
-    spec = function_spec(gateway, getattr(function, "__name__", "map").strip("<>"), bundle, options)
+    spec = function_spec(gateway, function_name(function, "map").strip("<>"), bundle, options)
     spec["inputs"] = inputs.description or [{ENCODED_VALUE: item} for item in bundle.items]
     if "args" in options:
         spec["args"] = {ENCODED_VALUE: bundle.args}

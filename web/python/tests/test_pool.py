@@ -1,6 +1,7 @@
 """What lull.Pool does where a network differs from local processes."""
 
 import _thread
+import functools
 import itertools
 import multiprocessing
 import subprocess
@@ -39,6 +40,17 @@ def test_join_computes_what_nobody_reads(manual, monkeypatch, pyodide):
     pool.close()
     pool.join()
     assert (manual.jobs[0].size, manual.jobs[0].ended_by) == (5, "close")
+
+
+def test_a_job_is_named_after_the_function_in_a_partial(open_gateway):
+    def scale(x, factor):
+        return x * factor
+
+    double = functools.partial(scale, factor=2)
+    with lull.Pool() as pool:
+        assert pool.map(double, [1]) == [2]
+    assert list(lull.map(double, [2])) == [4]
+    assert [job.spec["name"] for job in open_gateway.jobs] == ["scale", "scale"]
 
 
 def test_a_program_does_not_wait_for_its_pool_at_exit(manual):

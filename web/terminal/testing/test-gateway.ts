@@ -172,9 +172,9 @@ export class TestGateway {
     return new Response('', { status: this.#sitePackages.includes(name) ? 200 : 404 });
   }
 
-  #withLog(job: Job, { code, limits, inputs }: JobSpec): Job {
+  #withLog(job: Job, { name, code, limits, inputs }: JobSpec): Job {
     const batches = [sizeOf(inputs)];
-    const log: JobLog = { id: job.id, spec: { code, limits }, batches, endedBy: null };
+    const log: JobLog = { id: job.id, spec: { name, code, limits }, batches, endedBy: null };
     this.#jobs.push(log);
     const append = job.append.bind(job);
     job.append = async (more) => {

@@ -11,6 +11,7 @@ from typing import Any, Callable, NamedTuple
 from lull._calls.outcomes import OutcomeDecoder
 from lull._errors import LullError, warn
 from lull._files.file_session import FileSession
+from lull._function_names import function_name
 from lull._logging_config import export_logging
 from lull._resume.keys import digest_of
 from lull._revision import revision_check
@@ -36,7 +37,7 @@ class Invocation(NamedTuple):
 
     @property
     def name(self) -> str:
-        return str(getattr(self.function, "__name__", "")).strip("<>") or "call"
+        return function_name(self.function, "").strip("<>") or "call"
 
 
 class PathOrigins:

@@ -22,6 +22,7 @@ from lull._checking.cross_check import LocalTask, run_of_module
 from lull._checking.isolation import Isolation, hide_unaudited_libraries
 from lull._checking.repeatability import Repeatability, Unrepeatable
 from lull._checking.snapshots import snapshot, stable_part
+from lull._function_names import function_name
 from lull._shipping.bundle import JobContents
 from lull._shipping.loader import Loader
 from lull._values.budget import Budget
@@ -96,7 +97,7 @@ class _LocalJob:
         function, args, kwargs = _last_call(*item)
         texts = [shortener.repr(one) for one in args]
         texts += [f"{name}={shortener.repr(one)}" for name, one in kwargs.items()]
-        return f"{getattr(function, '__name__', 'call')}({', '.join(texts):.200})"
+        return f"{function_name(function, 'call')}({', '.join(texts):.200})"
 
 
 def _awaited(value: Any) -> Any:
