@@ -14,7 +14,7 @@ type Loss = Exclude<TimeUse, 'computing' | 'idle'>;
 const losses: Readonly<Record<Loss, readonly [subject: string, remedy: string]>> = {
   startup: ['Start-up', 'Put more items into one job.'],
   transfer: ['Transfers', 'Send and return less data, or compute more for each item.'],
-  paused: ['Pauses', 'Invite donors whose machines are not in use.'],
+  paused: ['Pauses', 'Invite donors whose machines have nothing else to do.'],
   lost: ['Lost work', 'Split long items, or save checkpoints.'],
   retries: ['Retrying failed items', 'Fix them, or catch their errors.'],
   otherJobs: ['Other jobs', 'Run fewer jobs at once, or invite more donors.'],
