@@ -138,7 +138,7 @@ export const ItemsGrid = memo(function ItemsGrid({
         <span className="mute" aria-live="polite">
           {shown === undefined
             ? cells.length < end - first
-              ? `Each cell covers about ${plural((end - first) / cells.length, 'item')}.`
+              ? `Each cell covers up to ${plural(Math.ceil((end - first) / cells.length), 'item')}.`
               : ''
             : describeCell(shown, first)}
         </span>
