@@ -6,6 +6,7 @@ import joblib
 import numpy as np
 import pytest
 import sklearn.utils
+from joblib.externals.loky import get_reusable_executor
 from library_cases import AT, GRID, N_JOBS, POINTS, RESULTS, X, Y, arguments, call_pair
 from scipy import spatial
 from sklearn import linear_model, multioutput, neighbors, svm
@@ -134,6 +135,8 @@ def address(number):
 
 def test_a_parallel_whose_result_cannot_return_goes_on_locally(open_gateway, script, capsys):
     main = script(LOGGED)
+    # joblib reuses its processes, which stay in the working folder of an earlier test.
+    get_reusable_executor().shutdown()
     _notify_once.cache_clear()
     with joblib.parallel_config(backend="lull", outputs=["calls.log"]):
         results = joblib.Parallel(2)(joblib.delayed(main.address)(n) for n in range(6))
