@@ -52,7 +52,10 @@ export interface Wrapped<Args extends readonly unknown[], Value> {
   close(): Promise<void>;
 }
 
-/** What your data occupies in the stores within reach. All `bytes` include the copies. */
+/**
+ * What your data occupies in the stores within reach. All `bytes` include the copies. Data that
+ * several jobs share is stored once, but counts for each.
+ */
 export interface StorageUse {
   readonly bytes: number;
   /** The bytes of each of `jobs()`, by its id. */

@@ -155,7 +155,8 @@ function Toolbar({
   return (
     <div className="table-tools">
       <span className="mute sm">
-        {stored && `These jobs occupy ${bytes(total)}, with all copies.`}
+        {stored &&
+          `These jobs occupy ${bytes(total)} with all copies, or less if they share files.`}
       </span>
       <button
         type="button"
