@@ -1,4 +1,4 @@
-// Notices misspelt options and settings. web/python/lull/_unknown_names.py does so in Python, and
+// Notices misspelt options and settings. web/python/lull/_base/unknown_names.py does so in Python, and
 // both pass the cases in unknown-names.json.
 
 export interface NameRules {

@@ -18,31 +18,33 @@ from __future__ import annotations
 
 import os
 import pathlib
+import sys
 from collections.abc import Iterable
 from typing import Any, Callable
 
-from lull._app import App, app_request
-from lull._calls.dask_scheduler import register_with_dask
-from lull._calls.executor import Executor
-from lull._calls.import_hooks import when_imported
-from lull._calls.joblib_backend import register_with_joblib
-from lull._calls.pool import Pool
+from lull._base.errors import ItemError, LullError, LullWarning, warn
+from lull._base.file import File
+from lull._base.secrets import Sensitive
 from lull._checking.sample_check import CheckOptions
-from lull._display import show_expiry, showing_uploads
-from lull._errors import ItemError, LullError, LullWarning, warn
-from lull._file import File
 from lull._files.job_outputs import JobOutputs
-from lull._gateway import DefaultSite, current_gateway
-from lull._inputs import Inputs
-from lull._job import Job
-from lull._job_links import show_link
-from lull._results import Results
-from lull._resume.resumable_job import ResumableJob
+from lull._front_ends.app import App, app_request
+from lull._front_ends.dask_scheduler import register_with_dask
+from lull._front_ends.executor import Executor
+from lull._front_ends.import_hooks import when_imported
+from lull._front_ends.joblib_backend import register_with_joblib
+from lull._front_ends.pool import Pool
+from lull._jobs.job import Job
+from lull._jobs.results import Results
+from lull._jobs.resumable_job import ResumableJob
+from lull._jobs.submit import submit_command, submit_function
+from lull._options.inputs import Inputs
+from lull._options.unpickling import take_unpickle_option
+from lull._progress.display import show_expiry, showing_uploads
+from lull._progress.job_links import show_link
+from lull._progress.resume_suggestion import resume_suggestion
 from lull._resume.saved_results import take_resume_option
-from lull._resume.suggestion import resume_suggestion
-from lull._sole_copies import watch_copies
-from lull._submit import submit_command, submit_function
-from lull._unpickling import take_unpickle_option
+from lull._transport.gateway import DefaultSite, current_gateway
+from lull._transport.sole_copies import watch_copies
 
 __all__ = ["map", "submit", "run", "job", "put", "get", "delete_file", "storage"]
 __all__ += ["host", "app", "apps"]
@@ -52,6 +54,11 @@ __all__ += ["ItemError", "LullError", "LullWarning"]
 site: str = os.environ.get("LULL_URL") or DefaultSite("http://localhost:8787")
 #: Whether a gateway that the client starts also computes on this machine, like `--local`.
 local: bool = False
+
+# Pickles of 0.4.0 and earlier name the modules in which these classes were then.
+for _class in (App, DefaultSite, File, Job, LullError, Results, Sensitive):
+    if (_module := _class.__module__) != __name__:
+        sys.modules[f"{__name__}._{_module.rpartition('.')[2]}"] = sys.modules[_module]
 
 when_imported("joblib", register_with_joblib)
 when_imported("dask.base", register_with_dask)

@@ -13,14 +13,14 @@ import sys
 import warnings
 from typing import Any, Callable
 
-from lull._calls.effects import WITH_EFFECTS, WORKSPACE_FILE, split_effects
+from lull._base.errors import LullError, LullWarning
 from lull._checking.cross_check import mismatches, run_of_module
-from lull._errors import LullError, LullWarning
-from lull._files.caller_platform import PLATFORM_REVISION, platform_files
 from lull._files.job_outputs import JobOutputs
-from lull._revision import revision_check
+from lull._protocol.caller_platform import PLATFORM_REVISION, platform_files
+from lull._protocol.effects import WITH_EFFECTS, WORKSPACE_FILE, split_effects
+from lull._protocol.revision import revision_check
 from lull._shipping.local_packages import local_wheels
-from lull._typed_json import load_typed
+from lull._transport.typed_json import load_typed
 from lull._values.decoder import Decoder
 
 Send = Callable[[dict[str, Any]], None]

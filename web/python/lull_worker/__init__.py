@@ -17,14 +17,14 @@ from collections.abc import Iterable, Sequence
 from types import FrameType
 from typing import Any, Callable
 
-from lull._calls.effects import SKIPPED, WORKSPACE_FILE
-from lull._calls.increments import split_code
-from lull._calls.use_chain import UseChain
-from lull._modules import is_installed
-from lull._revision import REVISION
+from lull._base.modules import is_installed
+from lull._protocol.effects import SKIPPED, WORKSPACE_FILE
+from lull._protocol.increments import split_code
+from lull._protocol.revision import REVISION
+from lull._protocol.use_chain import UseChain
+from lull._protocol.warning_filters import ignore_pyodide_warnings, import_filters
 from lull._shipping.loader import Loader
 from lull._values.registry import Reduced
-from lull._warning_filters import ignore_pyodide_warnings, import_filters
 from lull_worker.blocking_loop import run_blocking
 from lull_worker.call_files import CallFiles
 from lull_worker.caller_emulation import emulate_caller, take_job_file

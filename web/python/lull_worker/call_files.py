@@ -16,9 +16,9 @@ import weakref
 from collections.abc import Iterator
 from typing import Any, Callable
 
-from lull._calls.effects import NO_EFFECTS, PATH_CHARS_MAX, Effects
-from lull._calls.use_chain import UseChain
-from lull._files.paths import is_within
+from lull._base.paths import is_within
+from lull._protocol.effects import NO_EFFECTS, PATH_CHARS_MAX, Effects
+from lull._protocol.use_chain import UseChain
 from lull_worker.memory_maps import replace_mmap, save_mappings
 from lull_worker.notices import log_once
 

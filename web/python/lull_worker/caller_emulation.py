@@ -9,8 +9,8 @@ import os
 import pathlib
 from typing import Callable
 
-from lull._errors import warn
-from lull._files.caller_platform import PLATFORM_FILE, CallerPlatform
+from lull._base.errors import warn
+from lull._protocol.caller_platform import PLATFORM_FILE, CallerPlatform
 from lull_worker.text_files import use_text_defaults
 from lull_worker.windows_paths import PathMapping, use_windows_paths
 

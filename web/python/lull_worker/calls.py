@@ -9,8 +9,8 @@ import pickle
 import types
 from typing import Any, Callable
 
-from lull._calls.report import RAISED, Report
-from lull._generators import default_generators, generator_state
+from lull._base.generators import default_generators, generator_state
+from lull._protocol.report import RAISED, Report
 from lull._shipping.loader import Loader
 from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue

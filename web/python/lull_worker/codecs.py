@@ -12,10 +12,10 @@ import math
 import types
 from typing import Any, Callable, NamedTuple
 
-from lull._calls.effects import WITH_EFFECTS, has_only
-from lull._calls.report import RAISED, Report
-from lull._errors import warn
-from lull._modules import is_own_module, is_standard_module
+from lull._base.errors import warn
+from lull._base.modules import is_own_module, is_standard_module
+from lull._protocol.effects import WITH_EFFECTS, has_only
+from lull._protocol.report import RAISED, Report
 from lull._shipping.loader import Loader
 from lull._values.budget import Budget
 from lull._values.data_objects import reduce_data_object

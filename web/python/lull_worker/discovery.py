@@ -9,8 +9,8 @@ import types
 from collections.abc import Container, Iterable, Iterator
 from typing import Any, Callable
 
-from lull._generators import is_generator
-from lull._modules import is_own_module
+from lull._base.generators import is_generator
+from lull._base.modules import is_own_module
 from lull._values.instances import attributes_of
 from lull_worker.seedings import Seedings
 

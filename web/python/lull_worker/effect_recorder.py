@@ -9,8 +9,8 @@ from collections.abc import Container
 from io import TextIOWrapper
 from typing import Any, NamedTuple
 
-from lull._calls.effects import NO_EFFECTS, Effects
-from lull._files.notices import LEFT_NOTICE, LISTED_NOTICE, MISSING_NOTICE
+from lull._protocol.effects import NO_EFFECTS, Effects
+from lull._protocol.notices import LEFT_NOTICE, LISTED_NOTICE, MISSING_NOTICE
 from lull_worker.call_files import CallFiles
 
 # For each interpreter, since a part's log has room for only so much.

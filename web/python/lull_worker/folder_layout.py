@@ -6,7 +6,7 @@ import contextlib
 import os
 from collections.abc import Iterable
 
-from lull._files.paths import is_within
+from lull._base.paths import is_within
 
 
 def mirror_folders(

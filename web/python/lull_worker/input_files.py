@@ -6,7 +6,7 @@ import builtins
 import os
 import pathlib
 
-from lull._file import File
+from lull._base.file import File
 from lull_worker.call_files import CallFiles
 
 

@@ -1,11 +1,11 @@
-"""Keeps an interpreter's code at what each call needs (lull/_calls/job_code.py)."""
+"""Keeps an interpreter's code at what each call needs (lull/_jobs/job_code.py)."""
 
 from __future__ import annotations
 
 import sys
 from typing import Callable
 
-from lull._calls.increments import CodeLoadError, Increment, increments_in
+from lull._protocol.increments import CodeLoadError, Increment, increments_in
 from lull._shipping.loader import Loader
 
 

@@ -10,7 +10,7 @@ import hashlib
 import os
 from typing import Any, Callable
 
-from lull._generators import (
+from lull._base.generators import (
     default_generators,
     generator_state,
     seed_generator,

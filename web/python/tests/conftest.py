@@ -16,12 +16,12 @@ from open_gateway import OpenGateway
 from stub_gateway import StubGateway
 
 import lull
-from lull._calls.open_job import job_registry
 from lull._checking import sample_check
 from lull._checking.sample_check import sample_checks
-from lull._resume.suggestion import resume_suggestion
+from lull._jobs.open_job import job_registry
+from lull._progress.resume_suggestion import resume_suggestion
 from lull._shipping.local_packages import _LocalPackage
-from lull._typed_json import dump_fields
+from lull._transport.typed_json import dump_fields
 
 pytest_plugins = ["step_records"]
 
@@ -46,9 +46,9 @@ def no_pip_for_the_environments_packages(monkeypatch):
 @pytest.fixture(autouse=True)
 def no_reports_of_earlier_tests(monkeypatch):
     monkeypatch.setattr(resume_suggestion, "_began_at", None)
-    monkeypatch.setattr(lull._sole_copies, "_uncollected", {})
+    monkeypatch.setattr(lull._transport.sole_copies, "_uncollected", {})
     # As in a script that has shown all of its links.
-    monkeypatch.setattr(lull._job_links, "_numbers", itertools.count(100))
+    monkeypatch.setattr(lull._progress.job_links, "_numbers", itertools.count(100))
 
 
 @pytest.fixture(autouse=True)
@@ -101,14 +101,14 @@ def with_wheels(pyodide):
 def use_gateway(monkeypatch, url):
     monkeypatch.setenv("LULL_GATEWAY", url)
     monkeypatch.delenv("LULL_URL", raising=False)
-    monkeypatch.setattr(lull._gateway, "_gateways", {})
+    monkeypatch.setattr(lull._transport.gateway, "_gateways", {})
 
 
 @pytest.fixture
 def network(pyodide, monkeypatch):
     stub = StubGateway(pyodide)
     use_gateway(monkeypatch, "stub")
-    monkeypatch.setattr(lull._gateway, "_send", stub.send)
+    monkeypatch.setattr(lull._transport.gateway, "_send", stub.send)
     return stub
 
 

@@ -26,8 +26,8 @@ from sklearn import tree as trees
 from tripwires import NUMBERS, OBJECTS, WIRED, OpenEnum, Pair, function, method
 
 import lull
-from lull._calls.effects import WITH_EFFECTS
-from lull._calls.report import RAISED
+from lull._protocol.effects import WITH_EFFECTS
+from lull._protocol.report import RAISED
 from lull._values.data_objects import reduce_data_object
 from lull._values.encoder import DICT, LIST, TUPLE, Encoder
 from lull._values.msgpack import unpack

@@ -3,7 +3,7 @@
 import json
 import threading
 
-from lull._typed_json import load_typed, to_typed
+from lull._transport.typed_json import load_typed, to_typed
 from lull._values.encoder import Encoder
 
 STEP_MS = 20

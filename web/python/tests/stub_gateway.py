@@ -7,7 +7,7 @@ import base64
 import io
 import json
 
-from lull._typed_json import load_typed
+from lull._transport.typed_json import load_typed
 
 INFO = {
     "site": "http://localhost",
@@ -26,7 +26,7 @@ class StubGateway:
         self.site_packages = set()
 
     def send(self, _address, method, path, body=None, *_, **__):
-        """Replaces `lull._gateway._send`."""
+        """Replaces `lull._transport.gateway._send`."""
         lines = self._respond(method, path.partition("?")[0].split("/")[1:], body)
         return io.BytesIO("".join(json.dumps(line) + "\n" for line in lines).encode())
 

@@ -3,8 +3,8 @@
 import pytest
 
 import lull
-from lull import _advice
-from lull._gateway import Gateway
+from lull._progress import advice as _advice
+from lull._transport.gateway import Gateway
 
 ADVICE = "Start-up took {} % of the donors' time. Keep one pool open, or give it more items."
 

@@ -8,8 +8,8 @@ import pytest
 from open_gateway import encoded, sent
 
 import lull
-from lull._calls.effects import WITH_EFFECTS
 from lull._files.output_writer import OutputWriter
+from lull._protocol.effects import WITH_EFFECTS
 
 SCRIPT = """
 import configparser, glob, logging, os, pathlib, shutil, sqlite3, tempfile, zipfile

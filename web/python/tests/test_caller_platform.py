@@ -10,8 +10,9 @@ import windows_cases
 from windows_cases import ANSWERS, OUTPUTS, evaluate
 
 import lull
-from lull._files import caller_platform, paths
-from lull._files.caller_platform import CallerPlatform
+from lull._base import paths
+from lull._protocol import caller_platform
+from lull._protocol.caller_platform import CallerPlatform
 
 
 @pytest.fixture

@@ -16,11 +16,11 @@ import pytest
 from open_gateway import encoded, sent
 
 import lull
-from lull import _display
-from lull._calls import dispatcher, open_job
-from lull._calls.report import RAISED
-from lull._files.notices import LEFT_NOTICE
-from lull._typed_json import to_typed
+from lull._jobs import dispatcher, open_job
+from lull._progress import display as _display
+from lull._protocol.notices import LEFT_NOTICE
+from lull._protocol.report import RAISED
+from lull._transport.typed_json import to_typed
 
 
 @pytest.fixture

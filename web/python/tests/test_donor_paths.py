@@ -9,9 +9,9 @@ import pytest
 from open_gateway import OpenGateway, encoded, sent
 
 import lull
-from lull._calls.effects import WITH_EFFECTS
-from lull._calls.report import RAISED
-from lull._files import paths
+from lull._base import paths
+from lull._protocol.effects import WITH_EFFECTS
+from lull._protocol.report import RAISED
 
 SECRET = "not for donors"
 

@@ -501,7 +501,7 @@ def test_finds_the_source_of_real_code():
 
 def test_parsing_does_not_silence_the_warnings_of_other_threads(monkeypatch):
     def warn_meanwhile(_source):
-        thread = threading.Thread(target=lull._errors.warn, args=["from another job"])
+        thread = threading.Thread(target=lull._base.errors.warn, args=["from another job"])
         thread.start()
         thread.join()
 

@@ -36,12 +36,12 @@ from forgeries import (
     tree_of,
 )
 
-from lull._calls.outcomes import OutcomeDecoder
-from lull._calls.report import RAISED
 from lull._checking.cross_check import mismatches
 from lull._checking.snapshots import snapshot
-from lull._result_decoder import ResultDecoder
-from lull._results import Results
+from lull._jobs.results import Results
+from lull._protocol.report import RAISED
+from lull._receiving.outcomes import OutcomeDecoder
+from lull._receiving.result_decoder import ResultDecoder
 from lull._values.decoder import ENCODED_VALUE, Decoder
 from lull._values.encoder import DICT, LIST, TUPLE
 from lull._values.msgpack import pack

@@ -5,7 +5,7 @@ import itertools
 import pytest
 
 import lull
-from lull import _job_links
+from lull._progress import job_links as _job_links
 
 
 @pytest.fixture(autouse=True)

@@ -12,8 +12,8 @@ from scipy import spatial
 from sklearn import linear_model, multioutput, neighbors, svm
 
 import lull
-from lull._calls.local_fallback import _notify_once
-from lull._revision import revision_check
+from lull._front_ends.local_fallback import _notify_once
+from lull._protocol.revision import revision_check
 from lull._shipping.narrowed_state import set_compiled_state
 from lull._shipping.pickler import JobPickler
 from lull._values.data_objects import _ESTIMATORS

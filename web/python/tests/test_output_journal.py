@@ -7,9 +7,9 @@ import threading
 
 import pytest
 
-from lull._calls.effects import Effects
 from lull._files.job_outputs import JobOutputs
 from lull._files.output_writer import OutputWriter
+from lull._protocol.effects import Effects
 
 
 @pytest.fixture

@@ -13,8 +13,8 @@ import pytest
 from open_gateway import encoded, sent
 
 import lull
-from lull._calls import pool_results
-from lull._calls.effects import WITH_EFFECTS
+from lull._front_ends import pool_results
+from lull._protocol.effects import WITH_EFFECTS
 
 
 def test_endless_input_is_read_a_bounded_way_ahead(manual, monkeypatch):

@@ -190,7 +190,7 @@ def test_a_package_installed_beside_the_script_is_a_library(script):
         "mine.py": "",
     }
     script("import mine, units", files)
-    assert [lull._modules.is_own_module(name) for name in ("mine", "units")] == [True, False]
+    assert [lull._base.modules.is_own_module(name) for name in ("mine", "units")] == [True, False]
 
 
 def test_a_crash_while_an_item_loads_never_becomes_a_result(network, script):

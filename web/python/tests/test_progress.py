@@ -11,8 +11,8 @@ from unittest import mock
 from jupyter_client.manager import run_kernel
 
 from lull import LullError, _display
-from lull._display import _progress_of
-from lull._progress_bars import NotebookBar, TerminalBar
+from lull._progress.bars import NotebookBar, TerminalBar
+from lull._progress.display import _progress_of
 
 WAITS = """
 import lull

@@ -10,7 +10,7 @@ import pytest
 from open_gateway import sent
 
 import lull
-from lull import _lines
+from lull._transport import lines as _lines
 
 
 def result(index):
@@ -70,7 +70,7 @@ def test_only_cuts_in_quick_succession_fail_a_call(manual, monkeypatch, is_stabl
 
 def outage(gateway, monkeypatch, seconds):
     """Cuts the stream, and breaks each request until the client has slept for that long."""
-    send, slept = lull._gateway._send, []
+    send, slept = lull._transport.gateway._send, []
 
     def through_proxy(*request, **options):
         if sum(slept) < seconds:
@@ -79,7 +79,7 @@ def outage(gateway, monkeypatch, seconds):
 
     await_streams(gateway, 1)
     monkeypatch.setattr(_lines, "time", mock.Mock(wraps=time, sleep=slept.append))
-    monkeypatch.setattr(lull._gateway, "_send", through_proxy)
+    monkeypatch.setattr(lull._transport.gateway, "_send", through_proxy)
     cut(gateway)
 
 
@@ -113,8 +113,8 @@ def test_a_pool_that_returns_too_late_learns_why_its_job_was_cancelled(manual, m
 
 
 def test_a_call_that_is_being_sent_survives_the_cut_of_an_idle_job(manual, monkeypatch):
-    post = lull._calls.open_job.post_fields
-    monkeypatch.setattr(lull._calls.open_job, "post_fields", lambda *a: cut(manual) or post(*a))
+    post = lull._jobs.open_job.post_fields
+    monkeypatch.setattr(lull._jobs.open_job, "post_fields", lambda *a: cut(manual) or post(*a))
     with lull.Pool() as pool:
         for n in range(2):
             call = pool.apply_async(abs, [n])
@@ -134,7 +134,7 @@ def test_the_job_of_a_killed_pool_is_cancelled_and_released(manual):
 def test_the_job_of_a_pool_that_is_killed_before_it_reads_results_is_cancelled(manual):
     code = """if True:
         import lull, os
-        lull._calls.open_job.OpenJob._read = lambda _: os._exit(9)
+        lull._jobs.open_job.OpenJob._read = lambda _: os._exit(9)
         lull.Pool().apply(abs, [0])"""
     assert subprocess.run([sys.executable, "-B", "-c", code]).returncode == 9
     [job] = manual.jobs

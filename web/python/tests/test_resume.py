@@ -15,15 +15,16 @@ import pytest
 from open_gateway import encoded, sent
 
 import lull
-from lull._calls.effects import WITH_EFFECTS
-from lull._calls.report import RAISED
 from lull._files.file_session import FileSession
-from lull._resume import saved_results, suggestion
+from lull._progress import resume_suggestion as suggestion
+from lull._protocol.effects import WITH_EFFECTS
+from lull._protocol.report import RAISED
+from lull._resume import saved_results
 from lull._resume.file_state import FileState
 from lull._resume.journal import Journal
 from lull._shipping.local_packages import _make_wheel
 from lull._shipping.unseeded import is_unseeded
-from lull._typed_json import to_typed
+from lull._transport.typed_json import to_typed
 from lull._values.msgpack import pack
 
 
@@ -55,7 +56,7 @@ def donor(open_gateway):
 
 def restart():
     saved_results._resume_folders.clear()
-    lull._gateway._gateways.clear()
+    lull._transport.gateway._gateways.clear()
 
 
 def with_executor(function, items, **options):

@@ -36,7 +36,9 @@ def test_ctrl_c_stops_a_map_and_names_the_call_that_returns_its_results(manual, 
 
 def test_only_the_submitter_acknowledges_a_job_and_only_after_all_of_it(echo):
     job = lull.submit(abs, [0, 1])
-    with mock.patch.object(lull._gateway, "_send", wraps=lull._gateway._send) as send:
+    with mock.patch.object(
+        lull._transport.gateway, "_send", wraps=lull._transport.gateway._send
+    ) as send:
         assert lull.job(job.id).results() == list(pickle.loads(pickle.dumps(job))) == [0, 1]
         assert next(iter(job)) == 0
     assert {call.args[1] for call in send.mock_calls} == {"GET"}
@@ -97,9 +99,9 @@ def test_a_script_is_told_that_only_its_gateway_has_its_job(manual):
 
 
 def test_a_script_without_a_site_is_told_of_a_job_that_it_has_not_read(echo, monkeypatch, capsys):
-    monkeypatch.setattr(lull._gateway.Gateway, "is_temporary", lambda _: True)
+    monkeypatch.setattr(lull._transport.gateway.Gateway, "is_temporary", lambda _: True)
     read, unread = lull.submit(abs, [0]), lull.submit(abs, [1])
     read.results()
-    lull._sole_copies._report_sole_copies()
+    lull._transport.sole_copies._report_sole_copies()
     shown = capsys.readouterr().err
     assert f"{unread.id} ends with this script" in shown and read.id not in shown

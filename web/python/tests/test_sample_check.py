@@ -13,10 +13,10 @@ import pandas as pd
 import pytest
 
 import lull
-from lull._calls.dispatcher import Dispatcher
 from lull._checking import check_process, sample_check
 from lull._checking.sample_check import sample_checks, sample_positions
 from lull._checking.snapshots import first_difference, snapshot
+from lull._jobs.dispatcher import Dispatcher
 
 # Wraps on donors, whose pointers have 32 bits.
 OVERFLOW = """

@@ -9,7 +9,8 @@ from unittest import mock
 import pytest
 
 import lull
-from lull import _gateway, _secrets
+from lull._base import secrets as _secrets
+from lull._transport import gateway as _gateway
 
 KEY, TOKEN, CREDENTIAL = "ab" * 32, "t0ken" * 6, f"lullkey_{'cd' * 32}"
 SITE = "http://localhost:1"

@@ -9,8 +9,8 @@ import pytest
 from open_gateway import sent
 
 import lull
-from lull._calls import job_code, open_job, pieces
-from lull._gateway import Gateway
+from lull._jobs import job_code, open_job, pieces
+from lull._transport.gateway import Gateway
 
 DATA = random.Random(0).randbytes(100_000)
 

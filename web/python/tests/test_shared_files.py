@@ -9,10 +9,10 @@ import pytest
 
 import lull
 from lull import LullError, _shared_files
-from lull._calls.effects import WORKSPACE_FILE
-from lull._request_body import job_with_files
-from lull._shared_files import expand_folders
-from lull._typed_json import Attachments
+from lull._files.shared_files import expand_folders
+from lull._protocol.effects import WORKSPACE_FILE
+from lull._transport.request_body import job_with_files
+from lull._transport.typed_json import Attachments
 
 
 @pytest.fixture
@@ -87,8 +87,8 @@ def lay_out(folder):
 
 @pytest.mark.parametrize(("trait", "submit"), ENTRY_POINTS.values(), ids=ENTRY_POINTS)
 def test_the_cases_that_every_client_passes(manual, tmp_path, monkeypatch, trait, submit):
-    monkeypatch.setattr(lull._submit, "post_fields", lambda _, path, *body: intercept(*body))
-    monkeypatch.setattr(lull._app, "dump_fields", intercept)
+    monkeypatch.setattr(lull._jobs.submit, "post_fields", lambda _, path, *body: intercept(*body))
+    monkeypatch.setattr(lull._front_ends.app, "dump_fields", intercept)
     for case in TABLE["cases"]:
         if case.get("if", trait) != trait or case.get("unless") == trait:
             continue

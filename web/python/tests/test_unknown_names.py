@@ -6,8 +6,8 @@ import joblib
 import pytest
 
 import lull
-from lull._gateway import DefaultSite, current_gateway
-from lull._unknown_names import nearest_name
+from lull._base.unknown_names import nearest_name
+from lull._transport.gateway import DefaultSite, current_gateway
 
 CASES = pathlib.Path(__file__).parents[2] / "kernel/lib/unknown-names.json"
 

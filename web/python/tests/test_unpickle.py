@@ -7,7 +7,7 @@ import pytest
 from open_gateway import sent
 
 import lull
-from lull._typed_json import to_typed
+from lull._transport.typed_json import to_typed
 from lull._values.msgpack import pack
 
 SCRIPT = """

@@ -1,5 +1,5 @@
 // Lines of typed JSON whose large byte strings travel raw, as attachments ahead of their line
-// (docs/reference/http.md). Read by web/python/lull/_lines.py.
+// (docs/reference/http.md). Read by web/python/lull/_transport/lines.py.
 import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
 import { base64Of } from '../../data/text/json/plain-json.ts';
 import { createTypedJsonReplacer } from '../../data/text/json/typed-json.ts';

@@ -1,4 +1,4 @@
-// Reads what Python items report about files (web/python/lull/_files/notices.py).
+// Reads what Python items report about files (web/python/lull/_protocol/notices.py).
 import { existsSync } from 'node:fs';
 
 const missingNotice =

@@ -1,4 +1,4 @@
-// Reads the items and results of a Python pool's job (web/python/lull/_calls), once they have been
+// Reads the items and results of a Python pool's job (web/python/lull/_protocol), once they have been
 // converted to JavaScript. Donors write the results, so any shape must be expected.
 
 /** The only key of a result that also has printed output or files. */

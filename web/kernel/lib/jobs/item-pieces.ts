@@ -1,6 +1,6 @@
 // An item that is stored in pieces, so that data which a job's items share is stored only once.
 // Each piece is in the item itself, or named by its hash and the item that carries it.
-// The writer is web/python/lull/_calls/pieces.py.
+// The writer is web/python/lull/_jobs/pieces.py.
 import * as v from 'valibot';
 import { concatBytes, equalBytes, hexOf } from '../bytes/bytes.ts';
 import { pythonExtension } from '../encoding/encoded-python-value.ts';

@@ -18,7 +18,7 @@ from collections import deque
 from collections.abc import Iterator, Mapping
 from typing import Any, Callable
 
-from lull._errors import warn
+from lull._base.errors import warn
 from lull._values.instances import attributes_of
 
 # Wide enough for float32, and for sums in another order.

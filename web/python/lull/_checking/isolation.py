@@ -16,7 +16,7 @@ import sys
 from collections.abc import Iterable
 from typing import Any, Callable
 
-from lull._modules import is_standard_module, is_standard_path
+from lull._base.modules import is_standard_module, is_standard_path
 from lull._shipping.local_packages import depends_on
 
 # Compiled code raises no audit events. These libraries leave opening files to Python.

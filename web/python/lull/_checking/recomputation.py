@@ -18,11 +18,11 @@ import warnings
 from collections.abc import Iterator
 from typing import Any, Callable, NamedTuple, NoReturn
 
+from lull._base.function_names import function_name
 from lull._checking.cross_check import LocalTask, run_of_module
 from lull._checking.isolation import Isolation, hide_unaudited_libraries
 from lull._checking.repeatability import Repeatability, Unrepeatable
 from lull._checking.snapshots import snapshot, stable_part
-from lull._function_names import function_name
 from lull._shipping.bundle import JobContents
 from lull._shipping.loader import Loader
 from lull._values.budget import Budget

@@ -16,7 +16,7 @@ import sys
 from collections.abc import Collection
 from typing import Any, Callable
 
-from lull._generators import default_generators, is_generator
+from lull._base.generators import default_generators, is_generator
 
 _ENTROPY_SOURCE = re.compile(r"<built-in method \w+\.(urandom|getrandom)>")
 # Libraries use these for logs and timeouts, so they count only in the user's own code.

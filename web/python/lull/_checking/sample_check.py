@@ -15,13 +15,13 @@ import time
 from collections.abc import Hashable, Iterable
 from typing import Any, Callable
 
+from lull._base.errors import LullError, notify
+from lull._base.interruptible import wait_interruptibly
 from lull._checking.check_process import CheckProcess
 from lull._checking.cross_check import spread
 from lull._checking.recomputation import CHECK_SECONDS_MAX, CheckRequest, LocalOutcome
 from lull._checking.snapshots import first_difference, snapshot
-from lull._display import printable
-from lull._errors import LullError, notify
-from lull._interruptible import wait_interruptibly
+from lull._progress.display import printable
 
 SAMPLE_SIZE_MAX = 16
 _CHECKS_AT_ONCE_MAX = 2

@@ -21,7 +21,7 @@ import types
 from collections.abc import Iterator
 from typing import Any
 
-from lull._modules import is_own_module
+from lull._base.modules import is_own_module
 from lull._values.instances import attributes_of
 
 _PARTS_MAX = 20_000

@@ -9,13 +9,13 @@ import contextlib
 import os
 from collections.abc import Iterator, Sequence
 
-from lull._calls.effects import Effects
-from lull._display import printable
-from lull._errors import LullError, warn
+from lull._base.errors import LullError, warn
+from lull._base.paths import JOURNAL_FOLDER, is_safe_to_look_up
+from lull._files.hidden_files import CREDENTIAL_PATH
 from lull._files.output_writer import BeginAppend, OutputWriter
-from lull._files.paths import JOURNAL_FOLDER, is_safe_to_look_up
 from lull._files.workspace import Workspace
-from lull._hidden_files import CREDENTIAL_PATH
+from lull._progress.display import printable
+from lull._protocol.effects import Effects
 
 _NOT_SHARED = (
     "looked for {}, which exists here but not on donors. If it needs it, use shared=, "

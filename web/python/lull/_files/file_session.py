@@ -10,11 +10,11 @@ import pathlib
 import sys
 from typing import Any
 
-from lull._calls.effects import Effects
 from lull._files.file_effects import FileEffects, is_outdated
-from lull._files.file_rules import FileRules
 from lull._files.workspace import Workspace
-from lull._revision import revision_check
+from lull._options.file_rules import FileRules
+from lull._protocol.effects import Effects
+from lull._protocol.revision import revision_check
 
 
 class FileSession:

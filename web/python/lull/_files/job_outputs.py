@@ -7,11 +7,11 @@ import json
 import os
 from typing import Any
 
-from lull._calls.effects import WORKSPACE_FILE, Effects
-from lull._errors import LullError
+from lull._base.errors import LullError
 from lull._files.file_session import FileSession
 from lull._files.output_journal import OutputJournal
-from lull._revision import revision_check
+from lull._protocol.effects import WORKSPACE_FILE, Effects
+from lull._protocol.revision import revision_check
 
 
 class JobOutputs:

@@ -15,7 +15,7 @@ import time
 from collections.abc import Iterator
 from typing import BinaryIO
 
-from lull._errors import warn
+from lull._base.errors import warn
 
 # Longer than any job's results are retained.
 _JOURNAL_SECONDS = 92 * 24 * 3600

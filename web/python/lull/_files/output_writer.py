@@ -10,8 +10,8 @@ import sys
 from collections.abc import Sequence
 from typing import Any, Callable
 
-from lull._errors import LullError, warn
-from lull._files.paths import is_link, is_within
+from lull._base.errors import LullError, warn
+from lull._base.paths import is_link, is_within
 from lull._files.quarantine import Quarantine, quarantined_path
 from lull._values.registry import require_type
 

@@ -12,7 +12,7 @@ import sys
 import unicodedata
 from collections.abc import Iterable
 
-from lull._files.paths import JOURNAL_MARKER, is_within
+from lull._base.paths import JOURNAL_MARKER, is_within
 
 # Tools look for these by name, in whichever folder they are started.
 _SOFTWARE_FOLDER = re.compile(

@@ -7,10 +7,10 @@ import os
 import pathlib
 from typing import Any
 
-from lull._errors import LullError
-from lull._files.file_rules import FileRules
-from lull._files.paths import JOURNAL_FOLDER, drive_of, is_within, relative_path
-from lull._shared_files import expand_folders, files_by_name
+from lull._base.errors import LullError
+from lull._base.paths import JOURNAL_FOLDER, drive_of, is_within, relative_path
+from lull._files.shared_files import expand_folders, files_by_name
+from lull._options.file_rules import FileRules
 
 
 class Workspace:

@@ -11,12 +11,12 @@ import functools
 import os
 from typing import Any
 
-from lull._calls.effects import Effects
-from lull._calls.use_chain import CHAIN_START, link_digest
-from lull._files.paths import is_safe_to_look_up, is_within, relative_path
+from lull._base.digests import content_digest, digest_of
+from lull._base.paths import is_safe_to_look_up, is_within, relative_path
 from lull._files.workspace import Workspace
+from lull._protocol.effects import Effects
+from lull._protocol.use_chain import CHAIN_START, link_digest
 from lull._resume.journal import Journal
-from lull._resume.keys import content_digest, digest_of
 
 _FOLDER_ENTRY = "folder"
 _WRITES_PREFIX = "uses:"

@@ -15,9 +15,9 @@ import time
 import zlib
 from typing import Any
 
-from lull._errors import LullError, notify
-from lull._files.paths import JOURNAL_MARKER
-from lull._typed_json import load_typed, to_typed
+from lull._base.errors import LullError, notify
+from lull._base.paths import JOURNAL_MARKER
+from lull._transport.typed_json import load_typed, to_typed
 
 _MARKER_TEXT = "Lull saves results here for resume=. Delete this folder to start over.\n"
 

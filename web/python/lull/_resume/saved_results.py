@@ -10,15 +10,15 @@ import os
 import threading
 from typing import Any, NamedTuple
 
-from lull._calls.effects import Effects
-from lull._calls.use_chain import link_digest
-from lull._errors import LullError, notify
+from lull._base.digests import digest_of
+from lull._base.errors import LullError, notify
 from lull._files.file_effects import FileEffects
 from lull._files.output_journal import OutputJournal
 from lull._files.workspace import Workspace
+from lull._protocol.effects import Effects
+from lull._protocol.use_chain import link_digest
 from lull._resume.file_state import FileState, FileUses, OutputChanges
 from lull._resume.journal import Journal
-from lull._resume.keys import digest_of
 
 
 class ResultKey(NamedTuple):

@@ -12,22 +12,22 @@ import sys
 from collections.abc import Sequence
 from typing import Any, Callable, NamedTuple
 
+from lull._base.digests import digest_of, files_digest
+from lull._base.errors import LullError, notify, warn
+from lull._base.modules import is_own_module
 from lull._checking.cross_check import LocalRun, run_of_module
-from lull._diagnostics.mutations import method_behind
-from lull._errors import LullError, notify, warn
 from lull._files.file_session import FileSession
-from lull._modules import is_own_module
-from lull._resume.keys import digest_of, files_digest
-from lull._revision import revision_check
+from lull._protocol.revision import revision_check
+from lull._protocol.warning_filters import export_filters
 from lull._shipping.analysis import imported_modules
 from lull._shipping.items import ItemEncoder
 from lull._shipping.library_settings import library_settings
+from lull._shipping.mutations import method_behind
 from lull._shipping.ordering import Variable
 from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step
 from lull._shipping.unseeded import is_unseeded
 from lull._values.registry import UnsupportedValue
-from lull._warning_filters import export_filters
 
 _INLINE_BYTES_MAX = 32 * 1024
 PICKLE_FILE = ".lull/function.pickle"

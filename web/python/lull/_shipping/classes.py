@@ -13,7 +13,7 @@ import types
 import typing
 from typing import Any, Callable
 
-from lull._modules import is_standard_module
+from lull._base.modules import is_standard_module
 from lull._shipping.steps import Step
 from lull._values.registry import UnsupportedValue
 

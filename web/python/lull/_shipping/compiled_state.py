@@ -14,7 +14,7 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from lull._modules import is_standard_module
+from lull._base.modules import is_standard_module
 from lull._shipping.narrowed_state import kd_node_layout
 from lull._shipping.requirements import Requirements
 from lull._shipping.steps import Step

@@ -10,8 +10,8 @@ import pickle
 from collections.abc import Iterable
 from typing import Any, Callable
 
-from lull._errors import warn
-from lull._generators import is_generator
+from lull._base.errors import warn
+from lull._base.generators import is_generator
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
 from lull._shipping.sorted_sets import SortedSets, sorted_elements

@@ -19,8 +19,8 @@ import types
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from lull._errors import is_lull_module, warn
-from lull._modules import is_own_module, is_standard_module
+from lull._base.errors import is_lull_module, warn
+from lull._base.modules import is_own_module, is_standard_module
 from lull._shipping.analysis import Usage, callee_of, words_in
 from lull._shipping.definition import parse_if_valid
 from lull._shipping.local_packages import depends_on

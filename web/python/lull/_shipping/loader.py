@@ -21,8 +21,8 @@ import types
 from collections.abc import Sequence
 from typing import Any
 
-from lull._errors import ItemError, LullError, LullWarning, warn
-from lull._file import File
+from lull._base.errors import ItemError, LullError, LullWarning, warn
+from lull._base.file import File
 from lull._shipping.class_loader import ClassLoader
 from lull._shipping.definition import Definition, compile_definition
 from lull._shipping.narrowed_state import set_compiled_state, set_kd_tree_state

@@ -14,8 +14,8 @@ import zoneinfo
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Callable
 
-from lull._errors import warn
-from lull._modules import is_standard_module
+from lull._base.errors import warn
+from lull._base.modules import is_standard_module
 from lull._shipping.published_wheels import COMPILED_FILE, WheelError, published_wheel
 
 # RECORD and direct_url.json are left out: they name folders of this machine.

@@ -18,9 +18,9 @@ import types
 from collections.abc import Iterable, Mapping
 from typing import Any, Callable
 
-from lull._errors import LullError, is_lull_module, warn
-from lull._generators import default_generators
-from lull._modules import is_own_module, is_own_path
+from lull._base.errors import LullError, is_lull_module, warn
+from lull._base.generators import default_generators
+from lull._base.modules import is_own_module, is_own_path
 from lull._shipping.analysis import Usage, imported_modules
 from lull._shipping.ordering import LoadOrder
 from lull._shipping.requirements import Requirements

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from typing import Any
 
-from lull._errors import LullError
+from lull._base.errors import LullError
 
 
 def set_compiled_state(instance: Any, state: Any) -> None:

@@ -11,7 +11,7 @@ import itertools
 import types
 from typing import Any, NamedTuple
 
-from lull._modules import is_own_module
+from lull._base.modules import is_own_module
 from lull._shipping.steps import Lazy, Step
 
 CachedFunction = type(functools.cache(len))

@@ -15,9 +15,8 @@ import types
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
-from lull._diagnostics.mutations import accumulated_objects, lasting_updates
-from lull._errors import is_lull_module, warn
-from lull._generators import is_generator
+from lull._base.errors import is_lull_module, warn
+from lull._base.generators import is_generator
 from lull._shipping.analysis import Usage, called_in_formulas, global_names, words_in
 from lull._shipping.classes import (
     annotations_of,
@@ -30,6 +29,7 @@ from lull._shipping.classes import (
 )
 from lull._shipping.compiled_state import import_name, reduce_compiled
 from lull._shipping.definition import parse_definition, parse_quietly
+from lull._shipping.mutations import accumulated_objects, lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.requirements import Requirements

@@ -19,7 +19,7 @@ import zipfile
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
-from lull._secrets import redact
+from lull._base.secrets import redact
 
 DONOR_PYTHON, DONOR_PLATFORM = "3.14", "pyemscripten_2026_0_wasm32"
 COMPILED_FILE = re.compile(r"\.(so(\.\d+)*|pyd|dll|dylib)$")

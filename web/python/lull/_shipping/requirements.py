@@ -9,10 +9,10 @@ import time
 import zlib
 import zoneinfo
 
-from lull._errors import is_lull_module
-from lull._files.caller_platform import PLATFORM_REVISION, platform_files
-from lull._modules import is_installed, is_standard_module
-from lull._revision import revision_check
+from lull._base.errors import is_lull_module
+from lull._base.modules import is_installed, is_standard_module
+from lull._protocol.caller_platform import PLATFORM_REVISION, platform_files
+from lull._protocol.revision import revision_check
 from lull._shipping.local_packages import local_version
 from lull._values.numpy_values import has_builtin_equivalent
 from lull._values.registry import Reduced

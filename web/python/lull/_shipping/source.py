@@ -13,7 +13,7 @@ import types
 from collections.abc import Iterator
 from typing import Any
 
-from lull._errors import LullError
+from lull._base.errors import LullError
 from lull._shipping.definition import Definition, compile_definition, parse_if_valid
 from lull._values.registry import UnsupportedValue
 

@@ -13,8 +13,8 @@ import typing
 from collections.abc import Iterator
 from typing import Any
 
-from lull._errors import warn
-from lull._modules import is_own_module
+from lull._base.errors import warn
+from lull._base.modules import is_own_module
 from lull._shipping.ordering import CachedFunction
 from lull._shipping.steps import Step
 from lull._values.instances import aliased_dict, attributes_of

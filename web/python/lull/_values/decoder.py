@@ -9,8 +9,8 @@ import types
 from collections.abc import Iterator, Mapping
 from typing import Any, Callable
 
-from lull._errors import LullError, warn
-from lull._modules import is_own_module
+from lull._base.errors import LullError, warn
+from lull._base.modules import is_own_module
 from lull._values.budget import Budget, cpu_seconds_max, expansion_max
 from lull._values.data_objects import register_data_objects
 from lull._values.instances import (

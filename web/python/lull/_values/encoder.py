@@ -9,7 +9,7 @@ import types
 from collections.abc import Iterable, Iterator, Mapping, MappingView
 from typing import Any
 
-from lull._modules import is_own_module
+from lull._base.modules import is_own_module
 from lull._values.instances import aliased_dict, attributes_of, class_kind, content_of, field_names
 from lull._values.msgpack import FloatBuffer, pack
 from lull._values.nans import nan_key

@@ -17,8 +17,8 @@ import types
 import typing
 from typing import Any, Callable
 
-from lull._errors import warn
-from lull._modules import is_own_module
+from lull._base.errors import warn
+from lull._base.modules import is_own_module
 from lull._values.registry import require_subclass, require_type
 from lull._values.shapes import NoneType
 

@@ -8,8 +8,8 @@ import re
 import sys
 from typing import Any
 
-from lull._errors import warn
-from lull._modules import is_installed
+from lull._base.errors import warn
+from lull._base.modules import is_installed
 from lull._values.budget import Budget
 from lull._values.instances import sequence_of
 from lull._values.msgpack import FloatBuffer

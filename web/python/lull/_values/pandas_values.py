@@ -7,8 +7,8 @@ import re
 import sys
 from typing import Any, Callable
 
-from lull._errors import warn
-from lull._modules import is_installed
+from lull._base.errors import warn
+from lull._base.modules import is_installed
 from lull._values.budget import Budget
 from lull._values.numpy_values import OBJECT_ARRAY, PLAIN_ARRAY, PLAIN_VIEW, array_of, charge_arrays
 from lull._values.registry import (

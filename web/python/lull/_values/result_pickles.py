@@ -8,7 +8,7 @@ import pickle
 from collections.abc import Mapping
 from typing import Any, Callable
 
-from lull._file import File
+from lull._base.file import File
 from lull._values.encoder import reduce_library_value
 from lull._values.msgpack import FloatBuffer
 from lull._values.registry import UnsupportedValue, build

@@ -16,7 +16,7 @@ import types
 import uuid
 from typing import Any, Callable
 
-from lull._file import File
+from lull._base.file import File
 from lull._values.instances import without_hooks
 from lull._values.msgpack import FloatBuffer
 from lull._values.registry import (

@@ -9,7 +9,7 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from lull._generators import generator_state
+from lull._base.generators import generator_state
 from lull_worker.discovery import find_generators
 from lull_worker.notices import log_once
 from lull_worker.seedings import Seedings

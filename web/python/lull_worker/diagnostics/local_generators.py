@@ -11,8 +11,8 @@ from collections.abc import Iterable, Iterator
 from types import FrameType
 from typing import Any
 
-from lull._generators import generator_state
-from lull._modules import is_own_module
+from lull._base.generators import generator_state
+from lull._base.modules import is_own_module
 from lull._values.encoder import Encoder
 from lull_worker.discovery import generators_in
 

@@ -10,8 +10,8 @@ import functools
 from types import CodeType, FrameType
 from typing import Any
 
-from lull._generators import generator_state
-from lull._modules import is_own_module
+from lull._base.generators import generator_state
+from lull._base.modules import is_own_module
 from lull_worker.discovery import Snapshot
 from lull_worker.notices import log_once
 from lull_worker.streams import same_state

@@ -1,0 +1,1 @@
+"""Errors and small helpers that every stage uses."""

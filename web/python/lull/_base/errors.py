@@ -1,0 +1,89 @@
+"""The exceptions and the warning that callers see."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+import warnings
+from typing import Any
+
+from lull._base.secrets import redact
+
+UNPICKLE_REMEDY = "On your own cores or in a private network, unpickle=True accepts more types."
+
+
+class LullError(Exception):
+    """A request was refused or could not be completed. `code` identifies the cause."""
+
+    def __init__(self, message: str, code: str = "bad-input") -> None:
+        super().__init__(redact(message) if isinstance(message, str) else message)
+        self.code = code
+        self.results: list[Any] | None = None
+        """If a job ended early: its results, with an ItemError for each unfinished item."""
+
+
+class ItemError(Exception):
+    """An item failed for good. `results` has all results, with an ItemError for each failure."""
+
+    def __init__(self, index: int, error: dict[str, Any] | None = None) -> None:
+        if error is None:
+            # pickle passes the message alone, and then sets the attributes.
+            super().__init__(index)
+            return
+        super().__init__(f"Item {index}: {describe_failure(error)}")
+        self.index, self.name = index, error["name"]
+        self.input = error.get("input")
+        self.results: list[Any] | None = None
+        self.__cause__ = RemoteTraceback(error["stack"])
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), self.args[:1], {**vars(self), "__cause__": self.__cause__}
+
+
+def describe_failure(error: dict[str, Any]) -> str:
+    name, message = error["name"], error["message"]
+    if name == "TimeoutError" and message.startswith("The item took"):
+        message += ' Allow more with limits={"itemMs": ...}.'
+    elif name == "ResultError" and " is a" in message and not message.endswith(")."):
+        message += f" Return plain values or arrays instead. {UNPICKLE_REMEDY}"
+    return f"{name}: {message}"
+
+
+class RemoteTraceback(Exception):
+    def __str__(self) -> str:
+        return f'\n"""\n{self.args[0]}\n"""'
+
+
+class LullWarning(UserWarning):
+    """Something was left out or approximated, so results may differ from a local run."""
+
+
+PACKAGE = __name__.removesuffix("._base.errors")
+_thread_warnings: dict[Any, Any] = {}
+
+
+def is_lull_module(name: str) -> bool:
+    return f"{name}.".startswith(f"{PACKAGE}.")
+
+
+def _is_internal(name: str) -> bool:
+    # Executor inherits `map`.
+    return is_lull_module(name) or name == "concurrent.futures._base"
+
+
+def warn(message: str) -> None:
+    """Attributes the warning to the first caller outside this package."""
+    frame, level = sys._getframe(), 1
+    while frame.f_back is not None and _is_internal(frame.f_globals.get("__name__", "")):
+        frame, level = frame.f_back, level + 1
+    if frame.f_globals.get("__name__") == "threading":
+        # One of this package's threads has no such caller.
+        warnings.warn_explicit(message, LullWarning, PACKAGE, 0, registry=_thread_warnings)
+    else:
+        warnings.warn(message, LullWarning, stacklevel=level)
+
+
+def notify(message: str) -> None:
+    """Unlike a warning, this is never silenced and never raises, even on a broken pipe."""
+    with contextlib.suppress(OSError, ValueError):
+        print(f"lull: {message}", file=sys.stderr, flush=True)

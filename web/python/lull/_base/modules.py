@@ -1,0 +1,71 @@
+"""Tells the user's own modules, which travel with a job, from libraries, which donors import."""
+
+from __future__ import annotations
+
+import functools
+import importlib.util
+import os
+import pathlib
+import re
+import sys
+
+from lull._base.errors import is_lull_module
+
+_LIBRARY_FOLDERS = {"site-packages", "dist-packages"}
+
+
+@functools.cache
+def is_installed(name: str) -> bool:
+    return importlib.util.find_spec(name) is not None
+
+
+def is_own_module(name: str) -> bool:
+    if is_lull_module(name):
+        return False
+    module = sys.modules.get(name)
+    if name == "__main__" or module is None:
+        return True
+    file = getattr(module, "__file__", None)
+    if file is None:
+        return any(is_own_path(folder) for folder in getattr(module, "__path__", ()))
+    return file.endswith(".py") and is_own_path(file)
+
+
+@functools.cache
+def is_own_path(path: str) -> bool:
+    if sys.platform == "emscripten":
+        # A look at the disk would be reported as the job's own.
+        return not path.startswith("/lib/python")
+    return not _is_package_path(path) and not is_standard_path(path)
+
+
+def is_standard_module(name: str) -> bool:
+    top = name.partition(".")[0]
+    file = getattr(sys.modules.get(top), "__file__", None)
+    if file is not None and is_standard_path(file):
+        return True
+    known = getattr(sys, "stdlib_module_names", sys.builtin_module_names)
+    return top in known and (file is None or not file.endswith(".py"))
+
+
+def _is_package_path(path: str) -> bool:
+    file = pathlib.Path(path)
+    return not _LIBRARY_FOLDERS.isdisjoint(file.parts) or any(
+        file.relative_to(folder).parts[0] in _installed_in(folder)
+        for folder in file.parents
+        if str(folder) in sys.path
+    )
+
+
+@functools.cache
+def _installed_in(folder: pathlib.Path) -> set[str]:
+    """The top-level names from `pip install --target`, which may stand beside the user's own."""
+    files = [*folder.glob("*.dist-info/RECORD"), *folder.glob("*.dist-info/top_level.txt")]
+    records = (file.read_text("utf-8") for file in files)
+    return {name for record in records for name in re.findall(r"(?m)^[^/,\n]+", record)}
+
+
+@functools.cache
+def is_standard_path(path: str) -> bool:
+    library = os.path.dirname(os.path.realpath(functools.__file__))
+    return os.path.realpath(path).startswith(library + os.sep) and not _is_package_path(path)

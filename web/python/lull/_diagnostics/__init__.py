@@ -1,1 +1,0 @@
-"""Checks that guess, before submission, where a job would differ from a local run."""

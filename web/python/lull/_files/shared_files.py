@@ -1,0 +1,72 @@
+"""Names the files that a job shares, by the same rule as web/client/node/shared-files.ts."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import pathlib
+import posixpath
+from collections.abc import Iterator
+from typing import Any, Callable
+
+from lull._base.errors import LullError
+from lull._base.paths import JOURNAL_FOLDER, is_link
+from lull._files.hidden_files import report_links, screen_hidden_files, skips_hidden_files
+
+_SHARED_FILES_MAX = 100_000
+
+
+def expand_folders(shared: dict[str, Any], hidden_default: str = "send") -> dict[str, Any]:
+    """Replaces each folder with the files below it."""
+    files: dict[str, Any] = {}
+    for name, source in shared.items():
+        if isinstance(source, bytes) or not os.path.isdir(source):
+            files[name] = source
+            continue
+        walk = _files_below(source, "", not skips_hidden_files(hidden_default))
+        found = dict(itertools.islice(walk, _SHARED_FILES_MAX + 1))
+        # This only cuts the walk short. The gateway checks the total.
+        if len(found) > _SHARED_FILES_MAX:
+            raise LullError(f"A job may share at most {_SHARED_FILES_MAX} files.", "too-large")
+        folder = os.path.abspath(source)
+        # A link may lead out of the folder.
+        report_links(folder, [path for path in found if _is_link(found[path])])
+        for path in screen_hidden_files(folder, [p for p in found if not _is_link(found[p])]):
+            files[posixpath.normpath(posixpath.join(name, path))] = found[path].path
+    return files
+
+
+def _files_below(
+    folder: str, name: str, with_hidden: bool
+) -> Iterator[tuple[str, os.DirEntry[str]]]:
+    for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
+        if entry.name == JOURNAL_FOLDER or (entry.name.startswith(".") and not with_hidden):
+            continue
+        path = posixpath.join(name, entry.name)
+        if entry.is_dir(follow_symlinks=False) and not _is_link(entry):
+            yield from _files_below(entry.path, path, with_hidden)
+        elif _is_link(entry) or entry.is_file():
+            yield path, entry
+
+
+def _is_link(entry: os.DirEntry[str]) -> bool:
+    return entry.is_symlink() or (os.name == "nt" and is_link(entry.stat(follow_symlinks=False)))
+
+
+def _shared_name(path: pathlib.Path) -> str:
+    name = posixpath.normpath(path.as_posix())
+    is_outside = path.anchor or name.split("/")[0] == ".."
+    return os.path.basename(os.path.abspath(path)) if is_outside else name
+
+
+def files_by_name(
+    files: Any, name_of: Callable[[pathlib.Path], str] = _shared_name
+) -> dict[str, Any]:
+    if isinstance(files, dict):
+        return files
+    named: dict[str, pathlib.Path] = {}
+    for file in [files] if isinstance(files, (str, os.PathLike)) else files:
+        path = pathlib.Path(file)
+        if named.setdefault(name_of(path), path) != path:
+            raise LullError(f"Two shared files are named {name_of(path)}. Pass {{name: path}}.")
+    return named

@@ -1,0 +1,121 @@
+"""`dask.compute(..., scheduler="lull")`.
+
+Dask's local scheduler walks the graph here, and donors run the user's functions without Dask.
+"""
+
+from __future__ import annotations
+
+import concurrent.futures
+import functools
+import operator
+import sys
+import types
+from typing import Any
+
+from lull._base.errors import LullError
+from lull._base.unknown_names import notice_near_misses
+from lull._jobs.dispatcher import Dispatcher
+from lull._options.options import CALL_OPTIONS
+from lull._shipping.call_bundle import Invocation
+
+# These only rearrange values, which is not worth a round trip.
+_STRUCTURAL_FUNCTIONS = (operator.getitem, tuple, list, set, dict, slice)
+_STRUCTURAL_DASK_MODULES = ("dask.delayed", "dask.graph_manipulation")
+_STRUCTURAL_DASK_NAMES = ("_identity_cast", "identity")
+_LOCAL_POOL_OPTIONS = ("num_workers", "chunksize", "pool")
+
+
+def _dask_get(graph: Any, keys: Any, **given: Any) -> Any:
+    import dask.local
+
+    if "dask._task_spec" not in sys.modules:
+        raise LullError("The scheduler needs Dask 2025.1 or later.")
+    notice_near_misses(given, CALL_OPTIONS, "option")
+    options = {name: given.pop(name) for name in CALL_OPTIONS if name in given}
+    settings = {name: value for name, value in given.items() if name not in _LOCAL_POOL_OPTIONS}
+    dispatcher = Dispatcher(
+        options, shares_jobs=True, watches_arguments=True, shares_memory_maps=True
+    )
+    tasks = sys.modules["dask._task_spec"].convert_legacy_graph(
+        graph.__dask_graph__() if hasattr(graph, "__dask_graph__") else graph
+    )
+    try:
+        _declare_functions(dispatcher, tasks)
+        submit = functools.partial(_submit_task, dispatcher)
+        return dask.local.get_async(submit, sys.maxsize, tasks, keys, chunksize=1, **settings)
+    finally:
+        dispatcher.cancel_all()
+        dispatcher.wait()
+
+
+def _declare_functions(dispatcher: Dispatcher, tasks: dict[Any, Any]) -> None:
+    """In a fixed order, so that a similar graph has the same code, and `resume=` the same keys."""
+    functions = {id(task.func): task.func for task in tasks.values() if hasattr(task, "func")}
+    own = [f for f in functions.values() if isinstance(f, types.FunctionType) and not _in_dask(f)]
+    for function in sorted(own, key=lambda f: (f.__code__.co_filename, f.__code__.co_firstlineno)):
+        dispatcher.declare(function)
+    if any(isinstance(f, sys.modules["dask.utils"].methodcaller) for f in functions.values()):
+        dispatcher.declare(operator.methodcaller)
+
+
+def _submit_task(
+    dispatcher: Dispatcher, _execute: Any, chunk: list[Any]
+) -> concurrent.futures.Future[Any]:
+    """The future has what `dask.local.batch_execute_tasks` would return for the chunk."""
+    key, (task, dependencies), *_ = chunk[0]
+    outer: concurrent.futures.Future[Any] = concurrent.futures.Future()
+
+    def finish(value: Any) -> None:
+        outer.set_result([(key, (value, None), False)])
+
+    def on_done(future: concurrent.futures.Future[Any]) -> None:
+        if future.cancelled():
+            return
+        if (error := future.exception()) is not None:
+            outer.set_exception(error)
+        else:
+            finish(future.result())
+
+    call = _invocation_of(task, dependencies)
+    if _is_structural(call.function):
+        finish(call.function(*call.args, **(call.kwargs or {})))
+    else:
+        dispatcher.submit(call).add_done_callback(on_done)
+    return outer
+
+
+def _invocation_of(task: Any, dependencies: dict[Any, Any]) -> Invocation:
+    """With the arguments filled in, and without Dask's wrappers around the function."""
+    utils, plain_task = sys.modules["dask.utils"], sys.modules["dask._task_spec"].Task
+    if type(task) is not plain_task:
+        return Invocation(operator.getitem, ([task(dependencies)], 0), {})
+    collect = plain_task(None, lambda *args, **kwargs: (args, kwargs), *task.args, **task.kwargs)
+    function, (args, kwargs) = task.func, collect(dependencies)
+    while function is utils.apply:
+        function, args, kwargs = args[0], tuple(args[1]), dict(*filter(None, args[2:]))
+    if isinstance(function, utils.methodcaller):
+        return Invocation(operator.methodcaller(function.method, *args[1:], **kwargs), args[:1], {})
+    if isinstance(function, functools.partial) and _in_dask(function.func, "_swap"):
+        return Invocation(function.args[0], args[::-1], {})
+    return Invocation(function, args, kwargs)
+
+
+def _in_dask(function: Any, name: str | None = None) -> bool:
+    is_named = name is None or getattr(function, "__name__", None) == name
+    return is_named and str(getattr(function, "__module__", "")).partition(".")[0] == "dask"
+
+
+def _is_structural(function: Any) -> bool:
+    if not _in_dask(function):
+        return any(function is known for known in _STRUCTURAL_FUNCTIONS)
+    name = getattr(function, "__name__", type(function).__name__)
+    if function.__module__ in _STRUCTURAL_DASK_MODULES or name in _STRUCTURAL_DASK_NAMES:
+        return True
+    raise LullError(
+        f"The graph calls {function.__module__}.{name}, but Lull runs only dask.delayed graphs. "
+        "Use another scheduler for arrays, bags and data frames."
+    )
+
+
+def register_with_dask(base: Any) -> None:
+    base.named_schedulers["lull"] = _dask_get

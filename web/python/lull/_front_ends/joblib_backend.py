@@ -1,0 +1,115 @@
+"""`joblib.parallel_config(backend="lull")`."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import functools
+import threading
+from typing import Any, Callable
+
+from lull._base.unknown_names import notice_near_misses
+from lull._front_ends.local_fallback import LocalFallback
+from lull._jobs.dispatcher import Dispatcher
+from lull._options.options import CALL_OPTIONS
+from lull._shipping.call_bundle import Invocation
+
+_DEFAULT_PRE_DISPATCH = "2 * n_jobs"
+_CALLS_IN_FLIGHT = 10_000
+_PROCESS_OPTIONS = ("initargs", "initializer", "max_nbytes", "mmap_mode", "temp_folder")
+
+
+class _JoblibBackend:
+    """Mixed into joblib's base class, which can be imported only if joblib is installed."""
+
+    default_n_jobs = -1
+    supports_retrieve_callback = True
+    nesting_level: int | None
+
+    def __init__(self, **options: Any) -> None:
+        super().__init__(nesting_level=options.pop("nesting_level", None))  # type: ignore[call-arg]
+        self._defaults = self._settings = options
+        self._lock = threading.Lock()
+        self._active_calls = 0
+
+    def configure(self, n_jobs: int | None = 1, parallel: Any = None, **given: Any) -> int:
+        from joblib.parallel import FallbackToBackend, ThreadingBackend, get_active_backend
+
+        # Such calls are short or change their arguments, as when scikit-learn fits a forest.
+        # `Parallel(backend="lull")` still overrides the hint.
+        if given.get("prefer") == "threads" and get_active_backend()[0] is self:
+            raise FallbackToBackend(ThreadingBackend(nesting_level=self.nesting_level))
+        notice_near_misses(given, CALL_OPTIONS, "option")
+        known = given.keys() & {"initializer", "initargs", *CALL_OPTIONS}
+        self._settings = {**self._defaults, **{name: given[name] for name in known}}
+        # By default joblib would keep only a few donors busy.
+        if getattr(parallel, "pre_dispatch", None) == _DEFAULT_PRE_DISPATCH:
+            parallel.pre_dispatch = _CALLS_IN_FLIGHT
+        count = self.effective_n_jobs(n_jobs)
+        options = {k: v for k, v in {**self._defaults, **given}.items() if k in _PROCESS_OPTIONS}
+        self._start_processes = functools.partial(_local_backend, count, parallel, options)
+        return count
+
+    def effective_n_jobs(self, n_jobs: int | None) -> int:
+        """As for local processes, because scripts split their data by it. 1 means no backend."""
+        import joblib
+
+        if n_jobs == 0:
+            raise ValueError("n_jobs == 0 in Parallel has no meaning")
+        n_jobs = self.default_n_jobs if n_jobs is None else n_jobs
+        return n_jobs if n_jobs > 0 else max(int(joblib.cpu_count()) + 1 + n_jobs, 2)
+
+    def start_call(self) -> None:
+        """Calls overlap if they return generators, and joblib does not say whose a batch is."""
+        with self._lock:
+            if self._active_calls:
+                self._calls.dispatcher.renew()
+            else:
+                options = dict(self._settings)
+                start = options.pop("initializer", None), options.pop("initargs", ())
+                self._calls: LocalFallback = LocalFallback(
+                    Dispatcher(options, *start, shares_jobs=True, shares_memory_maps=True),
+                    self._start_processes,
+                    bool(options.get("unpickle")),
+                )
+            self._active_calls += 1
+
+    def stop_call(self) -> None:
+        """Also follows an error or an abandoned generator."""
+        with self._lock:
+            self._active_calls -= 1
+            calls = None if self._active_calls else self._calls
+        if calls is not None:
+            calls.stop()
+
+    def submit(self, batch: Any, callback: Callable[[Any], None]) -> Any:
+        """Sends the batch's calls one by one, so that donors need no joblib."""
+        futures = [self._calls.submit(Invocation(*call)) for call in batch.items]
+        countdown = iter(range(len(futures) - 1, -1, -1))
+
+        def on_done(_: concurrent.futures.Future[Any]) -> None:
+            if next(countdown) == 0:
+                callback(futures)
+
+        for future in futures:
+            future.add_done_callback(on_done)
+        return futures
+
+    # Its name before joblib 1.5.
+    apply_async = submit
+
+    def retrieve_result_callback(self, futures: list[concurrent.futures.Future[Any]]) -> list[Any]:
+        return [future.result() for future in futures]
+
+
+def _local_backend(n_jobs: int, parallel: Any, options: dict[str, Any]) -> Any:
+    import joblib
+
+    backend = joblib.parallel.LokyBackend(nesting_level=0)
+    # With one process, it would refuse to start.
+    backend.configure(max(min(n_jobs, joblib.cpu_count()), 2), parallel, **options)
+    return backend
+
+
+def register_with_joblib(joblib: Any) -> None:
+    bases = _JoblibBackend, joblib.parallel.ParallelBackendBase
+    joblib.register_parallel_backend("lull", type("LullBackend", bases, {}))

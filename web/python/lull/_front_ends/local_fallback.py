@@ -1,0 +1,136 @@
+"""Moves a joblib `Parallel` to local processes if its results cannot come from strangers.
+
+No call takes effect twice: its output and files arrive only with a result that is accepted.
+"""
+
+from __future__ import annotations
+
+import concurrent.futures
+import functools
+import threading
+from typing import Any, Callable
+
+from lull._base.errors import ItemError, LullError, notify
+from lull._jobs.dispatcher import Dispatcher
+from lull._shipping.call_bundle import Invocation
+from lull._values.data_objects import is_returnable_estimator
+
+# scikit-learn's tasks that return the estimator that they fit.
+_FITTING_TASKS = (
+    *("_fit_binary", "_fit_estimator", "_fit_one", "_fit_ovo_binary", "_fit_single_estimator"),
+    *("_fit_transform_one", "_parallel_build_estimators"),
+)
+
+
+class LocalFallback:
+    """`start_processes` returns joblib's own backend, configured."""
+
+    def __init__(
+        self, dispatcher: Dispatcher, start_processes: Callable[[], Any], unpickles: bool
+    ) -> None:
+        self.dispatcher, self._start_processes = dispatcher, start_processes
+        self._unpickles = unpickles
+        self._is_local = self._is_stopped = False
+        # Guards the processes.
+        self._lock = threading.Lock()
+        self._processes: Any = None
+        self._running: set[concurrent.futures.Future[Any]] = set()
+
+    def submit(self, call: Invocation) -> concurrent.futures.Future[Any]:
+        outcome: concurrent.futures.Future[Any] = concurrent.futures.Future()
+        if not (self._is_local or self._unpickles) and (name := _unreturnable_estimator(call)):
+            self._go_local(f"A fitted {name} cannot be returned safely.")
+        if self._is_local:
+            self._run_locally(call, outcome)
+        else:
+            on_done = functools.partial(self._on_remote_done, call, outcome)
+            self.dispatcher.submit(call).add_done_callback(on_done)
+        return outcome
+
+    def stop(self) -> None:
+        with self._lock:
+            self._is_stopped = True
+        self.dispatcher.cancel_all()
+        self.dispatcher.wait()
+        if self._processes is not None:
+            if self._running:
+                self._processes.abort_everything(ensure_ready=False)
+            self._processes.terminate()
+
+    def _on_remote_done(self, call: Invocation, outcome: Any, future: Any) -> None:
+        if future.cancelled():
+            if self._is_local:
+                self._run_locally(call, outcome)
+        elif _is_refused_result(error := future.exception()):
+            self._go_local(str(error))
+            self._run_locally(call, outcome)
+        else:
+            _copy_outcome(outcome, future)
+
+    def _go_local(self, reason: str) -> None:
+        if not self._is_local:
+            self._is_local = True
+            _notify_once(f"this Parallel runs on your own machine. {reason}")
+            self.dispatcher.cancel_all()
+
+    def _run_locally(self, call: Invocation, outcome: Any) -> None:
+        from joblib.parallel import BatchedCalls
+
+        try:
+            with self._lock:
+                if self._is_stopped:
+                    return
+                backend = self._processes = self._processes or self._start_processes()
+                # Its name before joblib 1.5.
+                submit = getattr(backend, "submit", None) or backend.apply_async
+                future = submit(BatchedCalls([tuple(call)], backend.get_nested_backend()))
+                self._running.add(future)
+        except Exception as error:
+            outcome.set_exception(error)
+        else:
+            future.add_done_callback(self._running.discard)
+            future.add_done_callback(lambda done: _copy_outcome(outcome, done, is_batch=True))
+
+
+def _copy_outcome(outcome: Any, done: Any, is_batch: bool = False) -> None:
+    if done.cancelled():
+        outcome.set_exception(concurrent.futures.CancelledError())
+    elif (error := done.exception()) is not None:
+        outcome.set_exception(error)
+    else:
+        outcome.set_result(done.result()[0] if is_batch else done.result())
+
+
+def _is_refused_result(error: BaseException | None) -> bool:
+    """By the donor or by the decoder. An exception that the call raised has a cause."""
+    if type(error) is LullError:
+        return error.__cause__ is None and error.code == "unreadable"
+    return type(error) is ItemError and vars(error).get("name") == "ResultError"
+
+
+def _unreturnable_estimator(call: Invocation) -> str | None:
+    """Known before anything is computed. Other results show it only when the first has been."""
+    if not str(getattr(call.function, "__module__", "")).startswith("sklearn."):
+        return None
+    if call.name == "_fit_classifier_calibrator_pair":
+        return "calibrator"
+    keywords = call.kwargs or {}
+    if call.name not in _FITTING_TASKS and not keywords.get("return_estimator"):
+        return None
+    for argument in (*call.args, *keywords.values()):
+        if call.name == "_parallel_build_estimators":
+            argument = getattr(argument, "estimator_", None)
+        if _is_estimator(argument):
+            for part in (argument, *argument.get_params().values()):
+                if _is_estimator(part) and not is_returnable_estimator(type(part)):
+                    return type(part).__name__
+    return None
+
+
+def _is_estimator(value: Any) -> bool:
+    return hasattr(type(value), "get_params")
+
+
+@functools.cache
+def _notify_once(message: str) -> None:
+    notify(message)

@@ -1,0 +1,1 @@
+"""Takes calls to donors: all at once in a closed job, or as they come in an open one."""

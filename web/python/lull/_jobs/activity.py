@@ -1,0 +1,44 @@
+"""Shows the progress and the output of a dispatcher's calls."""
+
+from __future__ import annotations
+
+import threading
+import time
+from typing import Any
+
+from lull._jobs.call import CallFuture
+from lull._jobs.open_job import OpenJob
+from lull._progress.display import Display, activity_kind
+from lull._transport.gateway import Gateway
+
+
+class Activity:
+    """The time from a call until none is unsettled."""
+
+    def __init__(self, unsettled: set[CallFuture], has_bar: bool, gateway: Gateway) -> None:
+        self.submitted = self.replayed = self.failed = 0
+        self.finished = threading.Event()
+        self.current: OpenJob | None = None
+        self.jobs: list[OpenJob] = []
+        """Those with pending calls."""
+        self._unsettled = unsettled
+        self._gateway = gateway
+        self._began_at = time.monotonic()
+        self.display = Display(self._status, has_bar)
+        self.display.logs_caveat = "; a pool keeps it only with expiresAt="
+
+    def _status(self) -> Any:
+        """That of the oldest job, with the progress of all calls."""
+        jobs = self.jobs
+        status: Any = jobs[0].status() if jobs else {"state": "queued", "reason": ""}
+        if activity_kind(status) == "awaiting-input":
+            status["reason"] = ""
+        if self.current is None and not status["reason"]:
+            status["reason"] = " ".join(self._gateway.uploads())
+        left = len(self._unsettled)
+        done = self.submitted - left
+        rate = max(0, done - self.replayed) / (time.monotonic() - self._began_at)
+        failed = min(self.failed, done)
+        counts = {"items": self.submitted, "committed": done - failed, "failed": failed}
+        pace = {"ratePerSecond": rate, "etaSeconds": left / rate if rate else None}
+        return {**status, "progress": {**status.get("progress", {}), **counts, **pace}}

@@ -1,0 +1,137 @@
+"""Decides whether an open job can run other code than it was submitted with, and what it lacks."""
+
+from __future__ import annotations
+
+import functools
+import re
+from typing import Any, NamedTuple
+
+from lull._base.errors import LullError
+from lull._jobs.pieces import ItemPart, Piece
+from lull._protocol.increments import OWN_CODE, CodeLoadError, Increment, code_header
+from lull._shipping.bundle import PICKLE_FILE
+from lull._shipping.call_bundle import CodeSnapshot
+from lull._shipping.local_packages import local_version
+from lull._transport.gateway import Gateway
+from lull._values.msgpack import pack
+
+# A donor copies all increments for each call. Beyond these limits, a new job costs less.
+_INCREMENTS_MAX = 100
+_INCREMENT_BYTES_MAX = 12 * 2**20
+_COPIED_BYTES_MAX = 2**31
+# Loading an increment, with its imports, counts towards the time of a call.
+_CALL_MS_MIN = 5 * 60_000
+
+
+class JobKey(NamedTuple):
+    """What calls need of a job."""
+
+    gateway: Gateway
+    owner: object
+    spec: dict[str, Any]
+    code: CodeSnapshot
+    context: object
+    """What else must be equal: the start of its code, its given name, and its files' versions."""
+
+    def setup(self) -> object:
+        """All that cannot change in an open job, except for its packages."""
+        spec = {**self.spec, "code": None, "name": None, "packages": None}
+        spec["shared"] = {
+            path: file for path, file in spec["shared"].items() if path != PICKLE_FILE
+        }
+        return self.gateway, self.owner, spec, self.context, self.code.epilogue
+
+
+class JobCode:
+    def __init__(self, key: JobKey, job_id: str) -> None:
+        self._own = self._latest = key
+        self._job_id = job_id
+        self._increments: list[ItemPart] = [OWN_CODE]
+        self._settings = key.code.library_settings
+        self._copied_bytes = 0
+
+    def is_current(self, key: JobKey) -> bool:
+        return key == self._latest
+
+    def can_run(self, key: JobKey, calls: int, is_idle: bool) -> bool:
+        return self._increments_for(key, calls, is_idle) is not None
+
+    def adopt(self, key: JobKey, calls: int, is_idle: bool) -> list[ItemPart] | None:
+        """What each of the calls must begin with. None if they need another job."""
+        if (increments := self._increments_for(key, calls, is_idle)) is None:
+            return None
+        self._latest, self._increments = key, increments
+        self._settings |= key.code.library_settings
+        if increments == [OWN_CODE]:
+            return []
+        sizes = [len(increment) for increment in increments]
+        self._copied_bytes += calls * sum(sizes)
+        return [code_header(sizes), *increments]
+
+    def _increments_for(self, key: JobKey, calls: int, is_idle: bool) -> list[ItemPart] | None:
+        increments = self._increments if self.is_current(key) else self._changed_to(key, is_idle)
+        if increments is None or increments == [OWN_CODE]:
+            return increments
+        size = sum(len(increment) for increment in increments)
+        is_cheap = size <= _INCREMENT_BYTES_MAX and len(increments) <= _INCREMENTS_MAX
+        is_cheap &= self._copied_bytes + calls * size <= _COPIED_BYTES_MAX
+        return increments if is_cheap else None
+
+    def _changed_to(self, key: JobKey, is_idle: bool) -> list[ItemPart] | None:
+        own, latest, code = self._own.code, self._latest.code, key.code
+        if not (self._takes_increments() and key.setup() == self._own.setup()):
+            return None
+        if not self._has_packages_for(key):
+            return None
+        if code.continues(latest):
+            return [*self._increments, *_increment(code, latest)]
+        # Donors discard the earlier functions and globals, but not what was done to libraries.
+        if not is_idle or code.has_initializer or not self._settings <= code.library_settings:
+            return None
+        return [OWN_CODE, *_increment(code, own)] if code.continues(own) else _increment(code, None)
+
+    def _takes_increments(self) -> bool:
+        spec = self._own.spec
+        # The results of a checked job must not depend on what an interpreter has yet to load.
+        is_unchecked = spec.get("redundancy", 1) == 1
+        has_time = spec["limits"]["itemMs"] >= _CALL_MS_MIN
+        return is_unchecked and has_time and self._own.gateway.has("itemPieces")
+
+    def _has_packages_for(self, key: JobKey) -> bool:
+        wheels, own = key.spec.get("packages", {}), self._own
+        if not wheels.items() <= own.spec.get("packages", {}).items():
+            return False
+        try:
+            # The job may have a library because another depends on it.
+            return all(
+                _normalized((local_version(module) or (module,))[0]) in self._packages
+                for module, _ in key.code.imports - own.code.imports
+            )
+        except LullError:
+            return False
+
+    @functools.cached_property
+    def _packages(self) -> set[str]:
+        source = self._own.gateway.request("GET", f"/jobs/{self._job_id}/source")
+        return {_normalized(wheel.partition("-")[0]) for wheel in source.get("packages", ())}
+
+
+def is_load_failure(line: dict[str, Any]) -> bool:
+    return bool(line.get("error", {}).get("name") == CodeLoadError.__name__)
+
+
+def _normalized(package: str) -> str:
+    return re.sub(r"[-_.]+", "_", package).lower()
+
+
+def _increment(code: CodeSnapshot, earlier: CodeSnapshot | None) -> list[ItemPart]:
+    """Empty if nothing is new."""
+    if code == earlier:
+        return []
+    increment = Increment(
+        code.declaration,
+        code.sources[len(earlier.sources) if earlier else 0 :],
+        code.pickles[len(earlier.pickles) if earlier else 0 :],
+        code.first_lines[len(earlier.first_lines) if earlier else 0 :],
+    )
+    return [Piece(pack(list(increment)))]

@@ -1,0 +1,258 @@
+"""A job that calls are appended to. Donors keep its interpreter running between them."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import json
+import os
+import threading
+import time
+from typing import Any
+
+from lull._base.errors import LullError
+from lull._jobs.call import Call, CallThread, fail_all
+from lull._jobs.job_code import JobCode, JobKey
+from lull._jobs.pieces import Carriers, ItemPart, SplitItem
+from lull._jobs.submit import post_job
+from lull._progress.resume_suggestion import resume_suggestion
+from lull._transport.lines import follow_results
+from lull._transport.request_body import post_fields
+from lull._values.decoder import ENCODED_VALUE
+
+CALLS_PER_JOB_MAX = 100_000
+# A job accepts 2 000, but each append searches the earlier ones.
+_APPENDS_MAX = 500
+# Well before the job expires.
+_OPEN_SECONDS_MAX = 24 * 3600
+_IDLE_JOBS_MAX = 4
+_RELEASE_DELAY_SECONDS = 0.25
+# A smaller call can be sent again if its files change.
+_KEPT_ITEM_BYTES_MAX = 16 * 1024
+
+
+class OpenJob:
+    def __init__(self, key: JobKey, calls: list[Call]) -> None:
+        self.key = key
+        self._gateway = key.gateway
+        spec = key.spec
+        if key.gateway.has("transientJobs"):
+            spec = {**spec, "transient": True}
+        # An attached job ends even if this process is killed.
+        path = "/jobs?attached=on" if key.gateway.has("attachedJobs") else "/jobs"
+        self._carriers = Carriers()
+        self._appends = self._size = 0
+        items = self._encode(calls, [])
+        self.id = post_job(key.gateway, {**spec, "open": True, "inputs": items}, path)
+        self.code = JobCode(key, self.id)
+        self._closes_at = time.time() + _OPEN_SECONDS_MAX
+        self._is_open, self._has_ended = True, False
+        self._pending: dict[int, Call] = {}
+        self._appending = threading.Lock()
+        self._sent_bytes = self._returned_bytes = 0
+        self._released: list[tuple[int, int]] | None = None
+        self._is_release_due = False
+        self._expect(0, calls)
+        job_registry.add(self)
+        # Makes this process the job's caller, before it appends anything.
+        self._try_to_release()
+        CallThread(target=self._read, name="lull-results", daemon=True).start()
+
+    @property
+    def has_pending(self) -> bool:
+        return bool(self._pending) and not self._has_ended
+
+    @property
+    def pending_bytes(self) -> int:
+        return self._sent_bytes - self._returned_bytes
+
+    @property
+    def is_abandoned(self) -> bool:
+        """Whether donors compute nothing but cancelled calls."""
+        calls = list(self._pending.values())
+        return bool(calls) and all(call.future.cancelled() for call in calls)
+
+    def can_run(self, key: JobKey, calls: int) -> bool:
+        return self._is_open and self.code.can_run(key, calls, not self.has_pending)
+
+    def append(self, key: JobKey, calls: list[Call]) -> bool:
+        """False if the calls need another job. It is safe to run them twice."""
+        with self._appending:
+            is_full = self._appends >= _APPENDS_MAX or self._size + len(calls) > CALLS_PER_JOB_MAX
+            if not self._is_open or is_full or time.time() > self._closes_at:
+                return False
+            if (code := self.code.adopt(key, len(calls), not self.has_pending)) is None:
+                return False
+            inputs = {"items": self._encode(calls, code)}
+            try:
+                first = post_fields(self._gateway, f"/jobs/{self.id}/inputs", inputs, {})
+            except LullError:
+                return False
+            self._appends += 1
+            self._expect(first, calls)
+            return True
+
+    def status(self) -> Any:
+        return self._gateway.request("GET", f"/jobs/{self.id}")
+
+    def close(self) -> None:
+        """Pending calls still get their results."""
+        self._carriers.forget()
+        self._try_to_release()
+        if self._is_open:
+            self._end("close")
+
+    def cancel(self) -> None:
+        self._has_ended = True
+        self._end("cancel")
+
+    def _end(self, action: str) -> None:
+        self._is_open = False
+        # A job that cannot be reached expires by itself.
+        with contextlib.suppress(LullError):
+            self._gateway.request("POST", f"/jobs/{self.id}/{action}")
+
+    def _encode(self, calls: list[Call], code: list[ItemPart]) -> list[Any]:
+        items = []
+        for index, call in enumerate(calls, self._size):
+            item = self._carriers.encode(index, [*code, *call.item.parts])
+            call.sent_bytes = len(item)
+            items.append({ENCODED_VALUE: item})
+        self._carriers.trim()
+        return items
+
+    def _expect(self, first: int, calls: list[Call]) -> None:
+        for index, call in enumerate(calls, first):
+            self._pending[index] = call
+            self._sent_bytes += call.sent_bytes
+            if call.item.size > _KEPT_ITEM_BYTES_MAX:
+                call.item = SplitItem((), 0)
+            call.future.is_sent = True
+        self._size = first + len(calls)
+
+    def _read(self) -> None:
+        failure: BaseException = LullError("The job ended before the call finished.", "job-ended")
+        delivering: list[Call] = []
+        try:
+            query = "&attached=on" if self._gateway.has("attachedResults") else ""
+            path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
+            for line in follow_results(self._gateway, path, self._is_pending, self._before_retry):
+                delivering.append(self._pending.pop(line["index"]))
+                self._deliver(delivering[0], line)
+                delivering.clear()
+            self._try_to_release()
+        except BaseException as error:
+            failure = error
+        with self._appending:
+            self._is_open, self._has_ended = False, True
+        job_registry.discard(self)
+        fail_all([call.future for call in (*delivering, *self._pending.values())], failure)
+
+    def _deliver(self, call: Call, line: dict[str, Any]) -> None:
+        self._returned_bytes += call.sent_bytes
+        self._carriers.on_return(line["index"])
+        if not self._is_release_due:
+            self._is_release_due = True
+            timer = threading.Timer(_RELEASE_DELAY_SECONDS, self._try_to_release)
+            timer.daemon = True
+            # Python 3.12 may refuse threads at exit. Closing the job then sends the rest.
+            with contextlib.suppress(RuntimeError):
+                timer.start()
+        call.on_result(call, self.id, line)
+
+    def _is_pending(self, index: int) -> bool:
+        if index >= self._size:
+            # A result can overtake the response that tells the indexes of its append.
+            with self._appending:
+                pass
+        return index in self._pending and not self._has_ended
+
+    def _before_retry(self) -> None:
+        # An append may be under way.
+        with self._appending:
+            if not self.has_pending:
+                self._is_open = False
+                raise LullError("An idle job is not worth a new gateway.", "job-ended")
+            # The old gateway may have had the last copy.
+            self._carriers.forget()
+        # A new gateway must not wait for the results that were released.
+        self._released = None
+        self._release()
+
+    def _try_to_release(self) -> None:
+        """A failure needs no retry, because each release repeats the earlier ones."""
+        with contextlib.suppress(LullError):
+            self._release()
+
+    def _release(self) -> None:
+        """Tells the gateway which calls have returned, so that donors can drop their data."""
+        self._is_release_due, size = False, self._size
+        # An append may add more meanwhile.
+        kept = {*self._pending.copy(), *self._carriers.kept()}
+        gaps = [-1, *sorted(index for index in kept if index < size), size]
+        ranges = [(gap + 1, end) for gap, end in zip(gaps, gaps[1:]) if gap + 1 < end]
+        if ranges != self._released and self._gateway.has("releases"):
+            self._gateway.request("POST", f"/jobs/{self.id}/release", json.dumps(ranges).encode())
+            self._released = ranges
+
+
+class _JobRegistry:
+    """The unfinished jobs of this process. Idle ones wait here for further calls."""
+
+    def __init__(self) -> None:
+        self.clear()
+
+    def clear(self) -> None:
+        self._lock = threading.Lock()
+        self._all: set[OpenJob] = set()
+        self._idle: list[OpenJob] = []
+
+    def add(self, job: OpenJob) -> None:
+        with self._lock:
+            self._all.add(job)
+            # Exit handlers run in reverse order, and this one needs the job's gateway.
+            atexit.unregister(self._end_all)
+            atexit.register(self._end_all)
+
+    def discard(self, job: OpenJob) -> None:
+        with self._lock:
+            self._all.discard(job)
+
+    def park(self, job: OpenJob) -> None:
+        with self._lock:
+            self._idle.append(job)
+            evicted = self._idle.pop(0) if len(self._idle) > _IDLE_JOBS_MAX else None
+        if evicted is not None:
+            evicted.close()
+
+    def take(self, key: JobKey, calls: int) -> OpenJob | None:
+        """Prefers a job whose donors have loaded this very code."""
+        for job in sorted(self._idle[::-1], key=lambda job: not job.code.is_current(key)):
+            # Outside the lock, because it may ask the gateway.
+            if job.can_run(key, calls):
+                with self._lock:
+                    if job in self._idle:
+                        self._idle.remove(job)
+                        return job
+        return None
+
+    def close_idle(self, owner: object) -> None:
+        with self._lock:
+            own = [job for job in self._idle if job.key.owner is owner]
+            self._idle = [job for job in self._idle if job not in own]
+        for job in own:
+            job.close()
+
+    def _end_all(self) -> None:
+        for job in list(self._all):
+            if job.has_pending:
+                job.cancel()
+                resume_suggestion.on_interruption()
+            else:
+                job.close()
+
+
+job_registry = _JobRegistry()
+if hasattr(os, "register_at_fork"):
+    # A child has none of the threads that read these jobs.
+    os.register_at_fork(after_in_child=job_registry.clear)

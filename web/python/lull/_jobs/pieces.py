@@ -1,0 +1,119 @@
+"""Sends large data once per job: later items name it by its hash and the item that carries it.
+
+A donor's kernel joins the pieces (web/kernel/lib/jobs/item-pieces.ts) before Python decodes the
+item, so each call still gets its own copy.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import threading
+import weakref
+from collections.abc import Iterable, Sequence
+from typing import Union
+
+from lull._jobs.boundaries import boundaries_in
+from lull._values.msgpack import pack
+
+PIECE_BYTES_MIN = 16 * 1024
+# Donors keep this much for calls that have yet to be made.
+_IDLE_CARRIERS_MAX = 16
+_IDLE_CARRIER_BYTES_MAX = 32 * 2**20
+
+
+class Piece:
+    def __init__(self, data: bytes) -> None:
+        self.data, self.digest = data, hashlib.sha256(data).digest()
+
+    def __len__(self) -> int:
+        return len(self.data)
+
+
+ItemPart = Union[bytes, Piece]
+
+
+class SplitItem:
+    """An encoded call. Its `weight` omits the pieces that other waiting calls have too."""
+
+    def __init__(self, parts: Sequence[ItemPart], weight: int) -> None:
+        self.parts, self.weight = parts, weight
+        self.size = sum(len(part) for part in parts)
+
+    def joined(self) -> bytes:
+        return b"".join(part if isinstance(part, bytes) else part.data for part in self.parts)
+
+
+class ItemSplitter:
+    """Equal pieces of waiting calls are one object, so they also take up memory only once."""
+
+    def __init__(self) -> None:
+        self._pieces: weakref.WeakValueDictionary[bytes, Piece] = weakref.WeakValueDictionary()
+
+    def split(self, item: bytes, has_pieces: bool) -> SplitItem:
+        weight = len(item)
+        if weight < PIECE_BYTES_MIN or not has_pieces:
+            return SplitItem([item], weight)
+        cuts = boundaries_in(item, PIECE_BYTES_MIN)
+        parts: list[ItemPart] = []
+        for start, end in zip(cuts, cuts[1:]):
+            if len(data := item[start:end]) >= PIECE_BYTES_MIN:
+                piece = Piece(data)
+                parts.append(self._pieces.setdefault(piece.digest, piece))
+                weight -= 0 if parts[-1] is piece else len(piece)
+            else:
+                parts.append(data)
+        return SplitItem(parts, weight)
+
+
+class Carriers:
+    """The items of one job that have pieces for others. They must not be released."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._by_digest: dict[bytes, int] = {}
+        self._recent: dict[int, int] = {}
+        """The size of those that later calls may refer to, least recently used first."""
+        self._needed_by: dict[int, set[int]] = {}
+        """By the index of a call that has not returned."""
+
+    def encode(self, index: int, parts: Sequence[ItemPart]) -> bytes:
+        """The item with this index. It carries the pieces that no other item does."""
+        if len(parts) == 1 and isinstance(parts[0], bytes):
+            return parts[0]
+        with self._lock:
+            needed = self._needed_by[index] = set()
+            nodes = [self._node(index, part, needed) for part in parts]
+            item = pack(["pieces", nodes])
+            for carrier in needed:
+                self._recent[carrier] = self._recent.pop(carrier, len(item))
+            return item
+
+    def trim(self) -> None:
+        """Forgets the least recently used, so that data which never repeats does not pile up."""
+        with self._lock:
+            recent = self._recent
+            size = sum(recent.values())
+            for carrier in list(recent)[:-1]:
+                if len(recent) > _IDLE_CARRIERS_MAX or size > _IDLE_CARRIER_BYTES_MAX:
+                    size -= recent.pop(carrier)
+            self._by_digest = {key: at for key, at in self._by_digest.items() if at in recent}
+
+    def forget(self) -> None:
+        """Later calls send their pieces again."""
+        with self._lock:
+            self._by_digest, self._recent = {}, {}
+
+    def on_return(self, index: int) -> None:
+        with self._lock:
+            self._needed_by.pop(index, None)
+
+    def kept(self) -> Iterable[int]:
+        with self._lock:
+            return set(self._recent).union(*self._needed_by.values())
+
+    def _node(self, index: int, part: ItemPart, needed: set[int]) -> object:
+        if isinstance(part, bytes):
+            return part
+        is_sent = part.digest in self._by_digest
+        needed.add(carrier := self._by_digest.setdefault(part.digest, index))
+        return [part.digest, carrier, len(part)] if is_sent else [part.digest, part.data]

@@ -1,0 +1,94 @@
+"""The list that `map` returns."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Iterable
+from typing import Any
+
+from lull._base.errors import ItemError, LullError
+from lull._checking.cross_check import mismatches, spread
+
+
+class Results(list[Any]):
+    """The function's return values, in input order."""
+
+    def __init__(self, values: Iterable[Any] = (), job: Any = None, labelled: Any = None) -> None:
+        super().__init__(values)
+        self.job = job
+        self._labelled = labelled
+        self._original = tuple(self)
+
+    def cross_check(self, count: int = 3) -> Results:
+        """Computes `count` items again in this process, and raises LullError if a result differs.
+
+        Donors run a 32-bit Python, with their own versions of libraries. Returns this list.
+        """
+        if count < 1:
+            raise LullError("cross_check() needs at least one item.")
+        finished = [at for at, one in enumerate(self._original) if not isinstance(one, ItemError)]
+        if not finished:
+            return self
+        bundle = getattr(self.job, "bundle", None)
+        if bundle is None:
+            raise LullError("Only the process that submitted a function can cross-check it.")
+        if self.job.outputs is not None:
+            raise LullError("A job with outputs=, strict= or mirror= has no cross_check().")
+        items = self.job.inputs()
+        indices = [finished[at] for at in spread(len(finished), count)]
+        cases = {index: (items[index], self._original[index]) for index in indices}
+        if found := mismatches(bundle.local_run(), bundle.local_args, cases):
+            error = LullError("\n".join(found), "mismatch")
+            error.results = self
+            raise error
+        return self
+
+    def to_pandas(self) -> Any:
+        """A DataFrame with the columns of the items, then those of the results."""
+        import pandas
+
+        if self.job is None:
+            return pandas.DataFrame({"result": self})
+        now, before = [id(one) for one in self], [id(one) for one in self._original]
+        if len(now) != len(before) or (now != before and sorted(now) == sorted(before)):
+            raise LullError("The results were reordered or resized, and no longer match the items.")
+        columns: dict[str, Any] = {}
+
+        def add(name: str, prefix: str, values: list[Any]) -> None:
+            while name in columns:
+                name = prefix + name
+            # Beside a gap or a float, pandas would round large integers.
+            has_large = any(type(value) is int and abs(value) > 2**53 for value in values)
+            is_mixed = has_large and not all(type(value) is int for value in values)
+            columns[name] = pandas.Series(values, dtype=object if is_mixed else None)
+
+        sources = {"result": list(self)}
+        if isinstance(self._labelled, pandas.DataFrame):
+            columns.update(self._labelled.reset_index(drop=True).rename(columns=str).items())
+        else:
+            sources = {"item": self.job.inputs(), **sources}
+        for label, values in sources.items():
+            rows = [_as_row(value) for value in values]
+            if all(row is not None for row in rows):
+                for name in dict.fromkeys(name for row in rows for name in row):
+                    add(str(name), f"{label}_", [type(row).get(row, name) for row in rows])
+            else:
+                add(label, f"{label}_", [None if isinstance(v, ItemError) else v for v in values])
+        if any(isinstance(value, ItemError) for value in self):
+            add("error", "item_", [str(v) if isinstance(v, ItemError) else None for v in self])
+        frame = pandas.DataFrame(columns)
+        if self._labelled is not None:
+            frame.index = self._labelled.index
+        return frame
+
+
+def _as_row(value: Any) -> Any:
+    if isinstance(value, ItemError):
+        return {}
+    if dataclasses.is_dataclass(value):
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+    # Methods come from the class, since a donor chooses the attributes of the instance.
+    cls = type(value)
+    if cls.__name__ == "Series" and hasattr(cls, "to_dict") and value.index.is_unique:
+        return None if type(value.index).__name__ == "RangeIndex" else cls.to_dict(value)
+    return value if isinstance(value, dict) else None

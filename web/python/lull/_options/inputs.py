@@ -1,0 +1,77 @@
+"""The items of a job, as they were when it was submitted."""
+
+from __future__ import annotations
+
+import contextlib
+import pathlib
+from collections.abc import Iterable, Sized
+from typing import Any
+
+from lull._base.errors import LullError
+from lull._base.unknown_names import notice_near_misses
+from lull._options.file_rules import FILE_OPTIONS
+from lull._values.encoder import Encoder
+from lull._values.registry import UnsupportedValue
+
+_TABLE_OPTIONS = ("table", "separator", "decimal", "header", "skip", "types", "encoding", "sheet")
+# The gateway refuses all unknown options, but cannot suggest these, which it never sees.
+_CLIENT_OPTIONS = (
+    *_TABLE_OPTIONS,
+    *FILE_OPTIONS,
+    *("cross_check", "progress", "resume", "return_exceptions", "unpickle"),
+)
+
+
+class Inputs:
+    """Takes the options that describe a table out of `options`."""
+
+    def __init__(self, rows: Any, options: dict[str, Any]) -> None:
+        notice_near_misses(options, _CLIENT_OPTIONS, "option", _CLIENT_OPTIONS)
+        table = {name: options.pop(name) for name in _TABLE_OPTIONS if name in options}
+        self.labelled = rows.copy() if hasattr(rows, "iloc") else None
+        """The DataFrame or Series that the items come from."""
+        self.items: Any = None
+        self.description: dict[str, Any] | None = None
+        """Set if the site produces the items, from a range or a table."""
+        if "table" in table:
+            if rows is not None:
+                raise LullError("Pass either rows or table=, not both.")
+            self.description = {**table, "table": pathlib.Path(table["table"])}
+        elif rows is None:
+            raise LullError(
+                'Missing input: call lull.map(fn, rows) or lull.map(fn, table="a.csv").'
+            )
+        elif table:
+            raise LullError(f"{next(iter(table))}= requires table=.")
+        elif (
+            isinstance(rows, range) and rows.step == 1 and -(2**52) < rows.start < rows.stop < 2**52
+        ):
+            self.items, self.description = rows, {"range": [rows.start, rows.stop]}
+        elif hasattr(rows, "iloc") and hasattr(rows, "columns"):
+            if not rows.columns.is_unique:
+                raise LullError("The DataFrame has duplicate column names. Rename them.")
+            self.items = rows.to_dict("records")
+        else:
+            self.items = _collect(rows)
+
+
+class _Fingerprints(Encoder):
+    def reference(self, value: Any) -> int:
+        return id(value)
+
+    def of(self, value: Any) -> int | None:
+        with contextlib.suppress(UnsupportedValue):
+            return hash(self.encode(value))
+        return None
+
+
+def _collect(rows: Iterable[Any]) -> list[Any]:
+    """A loop uses each item before a generator can modify it for the next one; a job cannot."""
+    if isinstance(rows, Sized):
+        return list(rows)
+    fingerprints = _Fingerprints({})
+    yielded = [(item, fingerprints.of(item)) for item in rows]
+    for index, (item, fingerprint) in enumerate(yielded):
+        if fingerprints.of(item) != fingerprint:
+            raise LullError(f"items[{index}] was modified after it was yielded. Yield a copy.")
+    return [item for item, _ in yielded]

@@ -1,0 +1,170 @@
+"""What a job shows: its upload, its progress, and the output of its items."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import sys
+import threading
+import time
+from typing import Any, Callable
+
+from lull._base.errors import LullError, notify, warn
+from lull._progress.bars import progress_bar
+from lull._protocol.notices import FILE_NOTICES, applies_here
+from lull._transport.gateway import Gateway
+
+_LOG_LINES_MAX = 20
+_TRANSFERS = ("uploading", "downloading")
+_DRAW_EVERY_SECONDS = 0.5
+_POLL_EVERY_SECONDS = 5.0
+_PRINT_EVERY_SECONDS = 15.0
+_COLOUR = re.compile(r"\x1b\[[\d;]*m")
+_CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
+
+_shown_expiries: set[tuple[str, int]] = set()
+
+
+def printable(text: str) -> str:
+    """Donors write logs and errors, and a terminal would obey their escape sequences."""
+    return _CONTROL_CHARACTER.sub("\ufffd", text)
+
+
+class Display:
+    def __init__(self, status: Callable[[], Any], progress: bool) -> None:
+        self.logs_caveat = ""
+        self._status = status
+        self._bar = progress_bar() if progress else None
+        self._closed = threading.Event()
+        self._lock = threading.RLock()
+        self._shown: set[str] = set()
+        self._warned: set[str] = set()
+        threading.Thread(target=self._watch, daemon=True).start()
+
+    def log(self, job_id: str, result: dict[str, Any]) -> None:
+        """Shows each distinct line once."""
+        for line in result.get("logs", ()):
+            if kind := next(filter(line.startswith, FILE_NOTICES), None):
+                if kind not in self._warned and applies_here(line):
+                    self._warned.add(kind)
+                    warn(printable(line.removeprefix("Lull: ")))
+                continue
+            if line in self._shown or len(self._shown) > _LOG_LINES_MAX:
+                continue
+            self._shown.add(line)
+            if len(self._shown) <= _LOG_LINES_MAX:
+                self.notify(f"item {result['index']}: {line}")
+            else:
+                call = f'lull.job("{job_id}").logs()'
+                self.notify(f"for the rest of the output, call {call}{self.logs_caveat}")
+
+    def write_output(self, data: bytes) -> None:
+        """Passes on what a call printed: unchanged, unless a terminal would obey it."""
+        if not data:
+            return
+        # Standard output may be closed, or an object that can only write.
+        with self._lock, contextlib.suppress(AttributeError, ValueError, BrokenPipeError):
+            if self._bar:
+                self._bar.clear()
+            if getattr(sys.stdout, "isatty", lambda: True)():
+                lines = _COLOUR.sub("", data.decode(errors="replace")).split("\r")
+                sys.stdout.write("\r".join(printable(line) for line in lines))
+            else:
+                try:
+                    sys.stdout.write(data.decode())
+                except UnicodeError:
+                    sys.stdout.flush()
+                    sys.stdout.buffer.write(data)
+            sys.stdout.flush()
+
+    def __enter__(self) -> Display:
+        return self
+
+    def __exit__(self, *_: Any) -> None:
+        with self._lock:
+            if self._bar:
+                self._bar.clear()
+            self._closed.set()
+
+    def _watch(self) -> None:
+        reason, printed_at = "", time.monotonic()
+        while not self._closed.wait(_DRAW_EVERY_SECONDS if self._bar else _POLL_EVERY_SECONDS):
+            try:
+                status = self._status()
+            except LullError:
+                # The thread that waits for the job reports this, unless it can reconnect.
+                continue
+            show_expiry(status, self.notify)
+            if self._bar:
+                fraction, line = _progress_of(status)
+                with self._lock:
+                    if line and not self._closed.is_set():
+                        self._bar.draw(fraction, printable(line))
+            elif _waiting_reason(status) not in ("", reason):
+                # A transfer's message changes all the time.
+                is_recent = time.monotonic() - printed_at < _PRINT_EVERY_SECONDS
+                if is_recent and activity_kind(status) in _TRANSFERS:
+                    continue
+                reason, printed_at = _waiting_reason(status), time.monotonic()
+                self.notify(reason)
+
+    def notify(self, message: str) -> None:
+        with self._lock:
+            if not self._closed.is_set():
+                if self._bar:
+                    self._bar.clear()
+                notify(printable(message))
+
+
+def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:
+    """While a request waits. A job has no status of its own until it is submitted."""
+
+    def status() -> Any:
+        reason = " ".join(gateway.uploads())
+        return {"state": "uploading", "reason": reason, "activity": {"kind": "uploading"}}
+
+    return Display(status, progress) if progress else contextlib.nullcontext()
+
+
+def is_expiry_note(note: str) -> bool:
+    return note.startswith(("The job expires ", "The job expired "))
+
+
+def show_expiry(status: Any, show: Callable[[str], None] = notify) -> None:
+    """Passes on the warning that a job will expire soon, once for each date."""
+    for note in filter(is_expiry_note, status.get("notes", ())):
+        if (expiry := (status["id"], status["expiresAt"])) not in _shown_expiries:
+            _shown_expiries.add(expiry)
+            show(f"warning: {note}")
+
+
+def activity_kind(status: Any) -> str:
+    """An older gateway reports no activity."""
+    return str(status.get("activity", {}).get("kind", "unknown"))
+
+
+def _waiting_reason(status: Any) -> str:
+    if status["state"] == "paused":
+        return "the job is paused"
+    return str(status["reason"])
+
+
+def _progress_of(status: Any) -> tuple[float | None, str]:
+    """The fraction that is done, and a line of text."""
+    if (progress := status.get("progress")) is None:
+        return None, _waiting_reason(status)
+    items, done, failed = progress["items"], progress["committed"], progress["failed"]
+    parts = [f"{done:,} of {items:,}"]
+    if failed:
+        parts.append(f"{failed:,} failed")
+    if progress["ratePerSecond"]:
+        parts.append(f"{progress['ratePerSecond']:.3g}/s")
+    left = progress["etaSeconds"]
+    if left and activity_kind(status) not in ("waiting", *_TRANSFERS):
+        minutes, seconds = divmod(round(left), 60)
+        parts.append(f"{minutes}:{seconds:02} left")
+    if reason := _waiting_reason(status):
+        parts.append(reason)
+    elif status["state"] == "queued" and not done:
+        parts.append("running" if progress.get("running") else "waiting for an idle donor")
+    return (done + failed) / (items or 1), "  ".join(parts)

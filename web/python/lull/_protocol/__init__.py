@@ -1,0 +1,1 @@
+"""What the client and the worker on donors must agree on."""

@@ -1,0 +1,47 @@
+"""Carries warning filters to donors, where they turn warnings into exceptions."""
+
+from __future__ import annotations
+
+import re
+import warnings
+from typing import Any
+
+from lull._base.errors import LullWarning, is_lull_module
+from lull._values.instances import find_class
+
+
+def export_filters() -> list[tuple[Any, ...]]:
+    """Empty unless one raises, since the others cannot change a result."""
+    filters = [
+        (
+            action,
+            _pattern_of(message),
+            (cls.__module__, cls.__qualname__),
+            _pattern_of(module),
+            line,
+        )
+        for action, message, cls, module, line in warnings.filters
+        if not is_lull_module(cls.__module__)
+    ]
+    return filters if any(action == "error" for action, *_ in filters) else []
+
+
+def import_filters(filters: list[tuple[Any, ...]]) -> None:
+    for action, message, names, module, line in reversed(filters):
+        if (cls := find_class(*names)) is not None:
+            warnings.filterwarnings(action, message, cls, module, line)
+    # A local run would not have these: donors run other versions.
+    for cls in (DeprecationWarning, PendingDeprecationWarning, FutureWarning, LullWarning):
+        warnings.simplefilter("default", cls)
+    ignore_pyodide_warnings()
+
+
+def ignore_pyodide_warnings() -> None:
+    """scikit-learn calls threadpoolctl, whose version 3.6 uses a deprecated part of Pyodide."""
+    warnings.filterwarnings("ignore", r"JsProxy\.as_object_map", RuntimeWarning, "threadpoolctl")
+
+
+def _pattern_of(matcher: re.Pattern[str] | str | None) -> str:
+    if isinstance(matcher, str):
+        return rf"{re.escape(matcher)}\Z"
+    return "" if matcher is None else matcher.pattern

@@ -1,0 +1,1 @@
+"""Turns what donors send into values, printed text and files."""

@@ -1,0 +1,146 @@
+"""Turns what a donor sends into a call's value or exception. Nothing in it is trusted."""
+
+from __future__ import annotations
+
+import abc
+import errno
+import pathlib
+import re
+import sys
+from typing import Any, Callable
+
+from lull._base.errors import (
+    UNPICKLE_REMEDY,
+    ItemError,
+    LullError,
+    RemoteTraceback,
+    describe_failure,
+)
+from lull._progress.display import printable
+from lull._protocol.effects import NO_EFFECTS, Effects, has_only
+from lull._protocol.report import RAISED, Report, parse_report
+from lull._receiving.result_decoder import ResultDecoder
+from lull._shipping.bundle import Bundle
+from lull._values.instances import class_kind, find_class, new_instance, receive_attribute
+from lull._values.registry import require_type
+from lull._values.shapes import exact_str
+
+# Donors run a newer Python.
+_RENAMED_EXCEPTIONS = {("re", "PatternError"): re.error}
+
+
+class _Quiet:
+    __slots__ = ()
+
+    def __init_subclass__(cls) -> None:
+        """Does not call those of the other bases."""
+
+
+def _quiet_subclass(name: str, bases: list[Any], namespace: dict[str, Any]) -> Any:
+    """Runs neither their `__init_subclass__` nor their metaclass, which might register it."""
+    metaclass = max((type(base) for base in bases), key=lambda one: len(one.__mro__))
+    standard: Any = abc.ABCMeta if issubclass(metaclass, abc.ABCMeta) else type
+    return standard.__new__(metaclass, name, (_Quiet, *bases), namespace)
+
+
+class OutcomeDecoder(ResultDecoder):
+    """Refuses a value that it could only approximate. Adds the paths that it builds to `paths`."""
+
+    def __init__(
+        self,
+        bundle: Bundle,
+        paths: dict[int, pathlib.PurePath],
+        trusts_donors: Callable[[], bool] | None,
+    ) -> None:
+        super().__init__(bundle, trusts_donors)
+        self._paths = paths
+
+    def outcome(
+        self, line: dict[str, Any], name: str, chunk_size: int | None
+    ) -> tuple[Any, Exception | None, Effects]:
+        try:
+            if "error" in line:
+                return None, self._item_error(line["index"], line["error"], name), NO_EFFECTS
+            value, effects = self.result(line.get("value"))
+            if has_only(value, RAISED):
+                return None, self._exception(parse_report(value[RAISED])), effects
+            if chunk_size is not None and len(require_type(value, list)) != chunk_size:
+                raise ValueError("It has the wrong number of values.")
+            return value, None, effects
+        except Exception as error:
+            message = f"The result of {name}() cannot be received. {error}"
+            return None, LullError(printable(message), "unreadable"), NO_EFFECTS
+
+    def permits(self, cls: type) -> bool:
+        return super().permits(cls) or class_kind(cls) == "exception"
+
+    def build(self, tag: str, parts: list[Any]) -> Any:
+        value = super().build(tag, parts)
+        if tag == "class" and not isinstance(value, type) and parts[3] != "namedtuple":
+            module, qualname = parts[1], exact_str(parts[2])
+            raise LullError(
+                f"{module}.{qualname} is not one of the classes that results may have. "
+                f"Define it outside the function, or return plain values. {UNPICKLE_REMEDY}"
+            )
+        if tag == "path":
+            self._paths[id(value)] = value
+        return value
+
+    def _item_error(self, index: int, error: dict[str, Any], name: str) -> Exception:
+        texts = self.failure(error)
+        if texts["name"] == "RecursionError":
+            # It has overflowed the browser's stack, so no interpreter was left to report it.
+            return RecursionError(texts["message"])
+        failure = ItemError(index, texts)
+        # Its index in the job means nothing to the caller.
+        failure.args = (f"{name}() failed: {describe_failure(texts)}",)
+        return failure
+
+    def _exception(self, report: Report) -> Exception:
+        arguments = report.arguments
+        if report.errno_name in errno.errorcode.values():
+            arguments = (getattr(errno, str(report.errno_name)), *arguments[1:])
+        error: Exception = new_instance(self._exception_class(report.classes), arguments)
+        _mark_source_as_remote(error, report.attributes)
+        for name, value in report.attributes.items():
+            receive_attribute(error, name, value)
+        # Libraries call these methods when they raise it again.
+        if any(callable(report.attributes.get(name)) for name in ("add_note", "with_traceback")):
+            raise ValueError("Its exception is malformed.")
+        cause = RemoteTraceback(self.traceback(report.traceback))
+        BaseException.__setattr__(error, "__cause__", cause)
+        if not report.in_initializer:
+            return error
+        # Imported late, because it loads multiprocessing.
+        from concurrent.futures.process import BrokenProcessPool
+
+        broken = BrokenProcessPool("The initializer failed on a donor.")
+        broken.__cause__ = error
+        return broken
+
+    def _exception_class(self, names: list[tuple[int | None, str, str]]) -> Any:
+        """Never one like SystemExit, with which a donor could end the program unnoticed."""
+        found = [self._find(*name) for name in names]
+        bases = [cls for cls in found if issubclass(type(cls), type) and issubclass(cls, Exception)]
+        if bases and bases[0] is found[0]:
+            return bases[0]
+        # No handler can name a class that is not loaded here, but one can name its bases.
+        _, module, qualname = names[0]
+        name, namespace = printable(qualname.rpartition(".")[2]), {"__module__": printable(module)}
+        return _quiet_subclass(name, bases or [Exception], namespace)
+
+    def _find(self, number: int | None, module: str, qualname: str) -> Any:
+        if number is not None:
+            return self._objects.get(number)
+        return find_class(module, qualname) or _RENAMED_EXCEPTIONS.get((module, qualname))
+
+
+def _mark_source_as_remote(error: Exception, attributes: dict[str, Any]) -> None:
+    """IPython shows a line of the file that a SyntaxError names, unless the name is in brackets."""
+    if "IPython" in sys.modules and issubclass(type(error), SyntaxError):
+        attributes.pop("filename", None)
+        # The descriptor itself, so that no method of a subclass runs.
+        filename = vars(SyntaxError)["filename"]
+        name = filename.__get__(error)
+        if issubclass(type(name), str):
+            filename.__set__(error, f"<{str.strip(name, '<>')}>")

@@ -1,0 +1,1 @@
+"""Finds a gateway, and talks to it."""

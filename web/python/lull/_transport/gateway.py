@@ -1,0 +1,256 @@
+"""HTTP requests to a gateway that is known to serve the right site."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import hashlib
+import http.client
+import json
+import os
+import re
+import sys
+import threading
+import urllib.parse
+from collections.abc import Iterable
+from typing import Any
+
+from lull._base.errors import PACKAGE, LullError
+from lull._base.interruptible import InterruptibleConnection
+from lull._base.secrets import Sensitive, load_secret, save_secret
+from lull._base.unknown_names import notice_near_misses
+from lull._transport.gateway_process import advertised_gateway, start_gateway
+
+_JSON = "application/json"
+# An older gateway ignores this, and sends bytes as base64.
+_ACCEPT = "application/vnd.lull.attachments, */*;q=0.5"
+_PROBE_TIMEOUT_SECONDS = 60
+_EMBEDDED_NOTICE = "lull: No site is named or running, so this machine computes alone."
+
+
+class DefaultSite(str):
+    """The site when the user has named none. Then any running gateway will do."""
+
+
+class Gateway:
+    def __init__(self, site: str, network: str | None = None, saved_link: str = "") -> None:
+        """A pickle has the network's digest and a reference to the invite link, but no key."""
+        self._site = site if isinstance(site, DefaultSite) else Sensitive(site)
+        self._network = network or _network_digest(site)
+        self._saved_link = saved_link
+        self._lock = threading.Lock()
+        self._address: str | None = None
+        self._info: dict[str, Any] = {}
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Jobs and apps can be handed to another process, which connects by itself."""
+        site = re.sub(r"#.*|(?<=//)[^/#]*@", "", str(self._site))
+        if self._network is None:
+            return Gateway, (self._site if isinstance(self._site, DefaultSite) else site,)
+        return Gateway, (site, self._network, self._saved_link or save_secret(self._site))
+
+    def has(self, feature: str) -> bool:
+        """By its name in web/terminal/gateway/gateway-info.ts. Older gateways have fewer."""
+        self._connect()
+        return bool(self._info.get(feature))
+
+    def origin(self) -> str:
+        """That of the site, which has no key or password."""
+        self._connect()
+        return str(self._info["site"])
+
+    def manage_storage(self, method: str, path: str) -> Any:
+        if not self.has("releases"):
+            raise LullError("The gateway is too old for this. Update it.", "not-built")
+        return self.request(method, path)
+
+    def is_private(self) -> bool:
+        """Whether the donors are the user's own cores, or were invited."""
+        return self.has("embedded") or self.has("network")
+
+    def is_temporary(self) -> bool:
+        """Whether the site, with all its jobs, ends with this process."""
+        return self.has("embedded") and self.has("attached")
+
+    def request(
+        self, method: str, path: str, body: bytes | Iterable[bytes] | None = None, type: str = _JSON
+    ) -> Any:
+        with self.open(method, path, body, type) as response:
+            return json.loads(response.read())
+
+    def open(
+        self, method: str, path: str, body: bytes | Iterable[bytes] | None = None, type: str = _JSON
+    ) -> http.client.HTTPResponse:
+        address = self._connect()
+        try:
+            try:
+                return _send(address, method, path, body, type)
+            except ConnectionRefusedError:
+                # Nothing was sent, so the request is safe to repeat.
+                return _send(self._connect(instead_of=address), method, path, body, type)
+        except (OSError, http.client.HTTPException) as error:
+            raise LullError(f"Lost the connection to the gateway: {error}", "unreachable") from None
+
+    def put(self, data: bytes, name: str) -> Any:
+        path = f"/objects?name={urllib.parse.quote(name)}"
+        return self.request("POST", path, data, "application/octet-stream")
+
+    def uploads(self) -> list[str]:
+        """Describes the running uploads. It starts no gateway for that, and an old one has none."""
+        with contextlib.suppress(LullError):
+            return [] if self._address is None else list(self.request("GET", "/uploads"))
+        return []
+
+    def python_versions(self) -> list[str]:
+        """Those of the site's Python and packages, as of the first request to this gateway."""
+        if not self.has("pythonVersions"):
+            try:
+                self._info["pythonVersions"] = self.request("GET", "/python-versions")
+            except LullError as error:
+                if error.code != "not-found":
+                    raise
+                raise LullError(
+                    "The gateway is too old for this. Update it.", "not-built"
+                ) from None
+        return list(self._info["pythonVersions"])
+
+    def sole_copies(self) -> list[str]:
+        """The jobs and files that no other peer has. It starts no gateway for that."""
+        if self._address is None or not self._info.get("handover"):
+            return []
+        try:
+            with _send(self._address, "GET", "/sole-copies", timeout=_PROBE_TIMEOUT_SECONDS) as got:
+                found = json.loads(got.read())
+        except (LullError, OSError, http.client.HTTPException):
+            return []
+        return [*found["jobs"], *found["files"]]
+
+    def _connect(self, instead_of: str | None = None) -> str:
+        with self._lock:
+            if self._address is None or self._address == instead_of:
+                self._address, self._info = self._find()
+                if self._info.get("embedded"):
+                    print(_EMBEDDED_NOTICE, file=sys.stderr)
+            return self._address
+
+    def _find(self) -> tuple[str, dict[str, Any]]:
+        address: str | None
+        if address := Sensitive(os.environ.get("LULL_GATEWAY", "")):
+            info = _probe(address)
+            if not self._is_served_by(info):
+                raise LullError(
+                    f"The gateway in LULL_GATEWAY (for {info['site']}) does not serve the site or "
+                    "private network in lull.site. Unset one of the two.",
+                    "refused",
+                )
+            return address, info
+        if address := advertised_gateway():
+            with contextlib.suppress(LullError):
+                info = _probe(address)
+                if self._is_served_by(info) and not info.get("attached"):
+                    return address, info
+        if self._info and not _serves(self._info, self._site, self._network, exactly=True):
+            # A new gateway would silently move the work to another site or network.
+            raise LullError(
+                f"The gateway for {self._info['site']} has stopped. Start it again.", "unreachable"
+            )
+        is_named = not isinstance(self._site, DefaultSite)
+        address = start_gateway(self._link(), is_named, is_local=sys.modules[PACKAGE].local)
+        return address, {"network": self._network, **_probe(address)}
+
+    def _link(self) -> str:
+        """Never the bare site of a private network, which would lead to its public one."""
+        if not self._saved_link:
+            return self._site
+        link = load_secret(self._saved_link) or current_gateway()._site
+        if _network_digest(link) != self._network:
+            raise LullError(
+                f"This was pickled in a private network at {self._site}, without its key. "
+                "Set LULL_URL or lull.site to the invite link.",
+                "refused",
+            )
+        return link
+
+    def _is_served_by(self, info: dict[str, Any]) -> bool:
+        is_default = isinstance(self._site, DefaultSite)
+        return is_default or _serves(info, self._site, self._network, exactly=False)
+
+
+_gateways: dict[tuple[Any, ...], Gateway] = {}
+# The address may be an invitation, without which jobs go to a public network.
+_PROTECTIVE_VARIABLES = ("LULL_URL", "LULL_HIDDEN_FILES")
+_CLIENT_VARIABLES = (*_PROTECTIVE_VARIABLES, "LULL_GATEWAY", "LULL_IDENTITY", "LULL_CERTIFICATE")
+
+
+def current_gateway() -> Gateway:
+    """Reads `lull.site` anew, since a program may change it between jobs."""
+    notice_near_misses(os.environ, _CLIENT_VARIABLES, "variable", _PROTECTIVE_VARIABLES)
+    site = sys.modules[PACKAGE].site
+    if isinstance(site, DefaultSite):
+        attributes = dict(vars(sys.modules[PACKAGE]))
+        assigned = [name for name, value in attributes.items() if type(value) is str]
+        notice_near_misses(assigned, ["site"], "setting", ["site"])
+        site = os.environ.get("LULL_URL") or site
+    return _gateways.setdefault((site, type(site), os.environ.get("LULL_GATEWAY")), Gateway(site))
+
+
+def _serves(info: dict[str, Any], site: str, network: str | None, exactly: bool) -> bool:
+    """A site named without an invite accepts a gateway that the user opened with one."""
+    is_same_network = info.get("network", "unknown") == network or not (network or exactly)
+    return is_same_network and _origin(info["site"]) == _origin(site)
+
+
+def _origin(url: str) -> tuple[str, str | None, int]:
+    parts = urllib.parse.urlsplit(url)
+    host = "localhost" if parts.hostname in ("127.0.0.1", "::1") else parts.hostname
+    return parts.scheme, host, parts.port or (443 if parts.scheme == "https" else 80)
+
+
+def _network_digest(url: str) -> str | None:
+    invite = re.match(r"join=([0-9a-f]*)", urllib.parse.unquote(url.partition("#")[2]).lower())
+    return hashlib.sha256(f"gateway {invite[1]}".encode()).hexdigest() if invite else None
+
+
+def _probe(address: str) -> dict[str, Any]:
+    try:
+        with _send(address, "GET", "/", timeout=_PROBE_TIMEOUT_SECONDS) as response:
+            info: dict[str, Any] = json.loads(response.read())
+            return {**info, "site": info["site"]}
+    except (OSError, http.client.HTTPException, ValueError, KeyError) as error:
+        raise LullError(f"The gateway does not respond: {error}", "unreachable") from None
+
+
+def _connection_to(address: str, timeout: float | None) -> http.client.HTTPConnection:
+    parts = urllib.parse.urlsplit(address)
+    try:
+        port = parts.port or 80
+    except ValueError:
+        # Its message would quote what stands in the port's place, which may be the token.
+        raise ValueError("its address has an invalid port") from None
+    connect = InterruptibleConnection if sys.platform == "win32" else http.client.HTTPConnection
+    return connect(parts.hostname or "", port, timeout)
+
+
+def _headers_for(address: str, type: str | None) -> dict[str, str]:
+    parts = urllib.parse.urlsplit(address)
+    token = base64.b64encode(f"{parts.username}:{parts.password}".encode()).decode()
+    headers = {"Authorization": f"Basic {token}", "Accept": _ACCEPT, "Connection": "close"}
+    return headers if type is None else {**headers, "Content-Type": type}
+
+
+def _send(
+    address: str,
+    method: str,
+    path: str,
+    body: bytes | Iterable[bytes] | None = None,
+    type: str = _JSON,
+    timeout: float | None = None,
+) -> http.client.HTTPResponse:
+    connection = _connection_to(address, timeout)
+    connection.request(method, path, body, _headers_for(address, None if body is None else type))
+    response = connection.getresponse()
+    if response.status >= 400:
+        with response:
+            error = json.loads(response.read())
+        raise LullError(error["message"], error["code"])
+    return response
