@@ -50,6 +50,9 @@ class Namespaces:
         """Namespaces whose names are looked up at run time, as by `eval`."""
         self.mirrors_folders = False
         """Whether donors have the user's files at the same absolute paths."""
+        self.reached: dict[object, dict[tuple[int, str], dict[str, Any]]] = {}
+        """The globals that each function names. Under None: those that any code may find."""
+        self.reader: object = None
         self._requirements = requirements
         self._wheels = {name.partition("-")[0].lower() for name in wheels}
         self._order = order
@@ -107,7 +110,10 @@ class Namespaces:
         # Otherwise a module's files are elsewhere on a donor, and the loader sets its __file__.
         keeps_path = module == "__main__" or self.mirrors_folders
         skipped = _IMPORT_SYSTEM_NAMES | (set() if keeps_path else {"__file__"})
-        return [once(name) for name in names if name in variables and name not in skipped]
+        named = [name for name in names if name not in skipped]
+        reached = self.reached.setdefault(self.reader, {})
+        reached.update(((id(variables), name), variables) for name in named)
+        return [once(name) for name in named if name in variables]
 
     def is_bound(self, variables: dict[str, Any], name: str) -> bool:
         return (id(variables), name) in self._bound

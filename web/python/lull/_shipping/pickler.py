@@ -79,6 +79,8 @@ class JobPickler(pickle.Pickler):
         """What items and results can refer to, by number."""
         self.numbers: dict[int, int] = {}
         self.visited: set[int] = set()
+        self.sent_cells: set[int] = set()
+        """By earlier calls of a pool, which must keep the contents that they saw."""
         self.generators: list[Any] = []
         self.entry_method: Any = None
         """Set if the mapped function is a method, whose object all items share."""
@@ -262,6 +264,8 @@ class JobPickler(pickle.Pickler):
                 roots[name] = cell.cell_contents
             except ValueError:
                 continue
+            if id(cell) in self.sent_cells:
+                continue
             contents = {"cell_contents": self.namespaces.variable(name, roots[name])}
             steps.append(self.order.defer(roots[name], Step("set_attributes", cell, contents)))
         for name in lasting_updates(
@@ -276,9 +280,12 @@ class JobPickler(pickle.Pickler):
             # pandas reads the caller's variables in expressions such as "x > @threshold".
             names = names + re.findall(r"@(\w+)", " ".join(sorted(code.usage.strings)))
         names = names + called_in_formulas(code.usage, roots.values())
+        self.namespaces.reader = function
         steps += self.namespaces.bind(variables, names)
         is_entry = any(variable.value is function for variable in self.order.trail[:1])
-        return steps + self.namespaces.follow(code.usage, roots, function.__name__, is_entry)
+        steps += self.namespaces.follow(code.usage, roots, function.__name__, is_entry)
+        self.namespaces.reader = None
+        return steps
 
     def _dynamic_globals(self, items: list[Any]) -> list[Any]:
         """For `eval` and `globals()`: the variables that a string in the job could name."""
