@@ -25,7 +25,6 @@ from typing import Any, Callable
 from lull._base.errors import ItemError, LullError, LullWarning, warn
 from lull._base.file import File
 from lull._base.secrets import Sensitive
-from lull._checking.sample_check import CheckOptions
 from lull._files.job_outputs import JobOutputs
 from lull._front_ends.app import App, app_request
 from lull._front_ends.dask_scheduler import register_with_dask
@@ -33,7 +32,7 @@ from lull._front_ends.executor import Executor
 from lull._front_ends.import_hooks import when_imported
 from lull._front_ends.joblib_backend import register_with_joblib
 from lull._front_ends.pool import Pool
-from lull._jobs.job import Job
+from lull._jobs.job import Job, take_check_option
 from lull._jobs.results import Results
 from lull._jobs.resumable_job import ResumableJob
 from lull._jobs.submit import submit_command, submit_function
@@ -86,13 +85,13 @@ def map(
     seed       makes the job's random numbers repeatable
     unpickle   accepts any picklable result; only on your own cores or in a private network
 
-    A sample is recomputed here, unless `cross_check=False`, and a difference causes a warning.
+    `cross_check=True` and `strict=True` also run a sample on this machine, and compare the results.
 
     Other options are those of the SDK, such as name, priority and limits. The first failed item
     raises ItemError at the end, unless `return_exceptions` is set. Ctrl-C cancels the job, which
     keeps its finished results.
     """
-    inputs, check_options = Inputs(rows, options), CheckOptions(options)
+    inputs, check = Inputs(rows, options), take_check_option(options)
     if inputs.items == []:
         return Results()
     with showing_uploads(current_gateway(), progress):
@@ -102,7 +101,7 @@ def map(
         else:
             submitted = ResumableJob(fn, inputs, options, saved)
             submitted.submit()
-    submitted.start_check(fn, check_options)
+    submitted.start_check(fn, check)
     return submitted.wait_or_cancel(return_exceptions, progress)
 
 
@@ -114,10 +113,10 @@ def submit(
     **options: Any,
 ) -> Job:
     """Like `map`, but returns the job without waiting for it."""
-    check_options = CheckOptions(options)
+    check = take_check_option(options)
     with showing_uploads(current_gateway(), progress):
         submitted = submit_function(fn, Inputs(rows, options), options, is_detached=True)
-    submitted.start_check(fn, check_options)
+    submitted.start_check(fn, check)
     if progress:
         show_link(current_gateway(), submitted.id)
     watch_copies(current_gateway(), submitted.id, is_job=True)

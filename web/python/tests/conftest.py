@@ -17,7 +17,6 @@ from stub_gateway import StubGateway
 
 import lull
 from lull._checking import sample_check
-from lull._checking.sample_check import sample_checks
 from lull._jobs.open_job import job_registry
 from lull._progress.resume_suggestion import resume_suggestion
 from lull._shipping.local_packages import _LocalPackage
@@ -52,14 +51,8 @@ def no_reports_of_earlier_tests(monkeypatch):
 
 
 @pytest.fixture(autouse=True)
-def mismatches_of_checks(monkeypatch):
-    """Many tests differ from this Python on purpose, and must not race with the warning."""
-    messages = []
-    monkeypatch.setattr(sample_check, "notify", messages.append)
-    yield messages
-    monkeypatch.setattr(sample_check, "_EXIT_WAIT_SECONDS", 0)
-    sample_checks.finish()
-    sample_checks.clear()
+def forget_checks():
+    sample_check._check_histories.clear()
 
 
 @contextlib.contextmanager

@@ -1,10 +1,7 @@
-"""The default comparison with the caller's own Python."""
+"""The comparison with the caller's own Python."""
 
-import fractions
 import os
 import random
-import statistics
-import threading
 import time
 from unittest import mock
 
@@ -13,10 +10,12 @@ import pandas as pd
 import pytest
 
 import lull
-from lull._checking import check_process, sample_check
-from lull._checking.sample_check import sample_checks, sample_positions
+from lull._checking import sample_check
+from lull._checking.recomputation import CheckRequest
+from lull._checking.sample_check import CrossCheck, function_key
 from lull._checking.snapshots import first_difference, snapshot
-from lull._jobs.dispatcher import Dispatcher
+from lull._shipping.bundle import Bundle
+from lull._values.decoder import ENCODED_VALUE
 
 # Wraps on donors, whose pointers have 32 bits.
 OVERFLOW = """
@@ -30,55 +29,51 @@ MISMATCH = "result['sum'] is 704982704 on donors, but 4999950000 here."
 
 
 @pytest.fixture
-def warnings_of_checks(mismatches_of_checks, monkeypatch):
-    """Ends the script, as far as the checks can tell."""
-    monkeypatch.setattr(sample_check, "_EXIT_WAIT_SECONDS", 120)
+def notices(monkeypatch):
+    """Returns the lines so far, without the advice, and then starts afresh."""
+    lines = []
+    monkeypatch.setattr(sample_check, "notify", lines.append)
 
-    def finish():
-        sample_checks.finish()
-        lines = [text.partition("\n")[0].removeprefix("WARNING: ") for text in mismatches_of_checks]
-        mismatches_of_checks.clear()
-        return lines
+    def take():
+        taken = [one.removeprefix("WARNING: ") for one in lines if "may differ too" not in one]
+        lines.clear()
+        sample_check._check_histories.clear()
+        return taken
 
-    return finish
-
-
-@pytest.fixture(params=["fork", "spawn"])
-def start_method(request, monkeypatch):
-    monkeypatch.setattr(check_process, "_can_fork", lambda: request.param == "fork")
+    return take
 
 
-def test_a_difference_is_reported_and_the_results_arrive(
-    network, script, warnings_of_checks, start_method
-):
-    results = lull.map(script(OVERFLOW).total, [10, 100_000, 20])
+def test_a_difference_is_reported_and_the_results_arrive(network, script, notices, monkeypatch):
+    monkeypatch.setattr(os, "posix_spawn", mock.Mock(wraps=os.posix_spawn))
+    results = lull.map(script(OVERFLOW).total, [10, 100_000, 20], cross_check=True)
+    assert "serve_check" in str(os.posix_spawn.call_args_list)
     assert [one["sum"] for one in results] == [45, 704982704, 190]
-    assert warnings_of_checks() == [f"item 1 (100000): {MISMATCH}"]
+    assert notices() == [f"item 1 (100000): {MISMATCH}"]
 
 
-def test_each_kind_of_pool_is_checked(open_gateway, script, warnings_of_checks):
+def test_each_kind_of_pool_is_checked(open_gateway, script, notices):
     # The oldest Python has neither.
     import dask
     import joblib
 
     def with_pool(fn):
-        with lull.Pool() as pool:
+        with lull.Pool(cross_check=True) as pool:
             return list(pool.imap(fn, [1, 100_000]))
 
     def with_executor(fn):
-        with lull.Executor() as pool:
+        with lull.Executor(cross_check=True) as pool:
             return pool.submit(fn, 100_000).result()
 
     def with_joblib(fn):
-        return joblib.Parallel(2, "lull")(joblib.delayed(fn)(n) for n in [100_000, 1])
+        with joblib.parallel_config("lull", cross_check=True):
+            return joblib.Parallel(2)(joblib.delayed(fn)(n) for n in [100_000, 1])
 
     def with_dask(fn):
-        return dask.compute(dask.delayed(fn)(100_000), scheduler="lull")
+        return dask.compute(dask.delayed(fn)(100_000), scheduler="lull", cross_check=True)
 
     for run in (with_pool, with_executor, with_joblib, with_dask):
-        sample_checks.clear()
         run(script(OVERFLOW).total)
-        assert warnings_of_checks() == [f"total(100000): {MISMATCH}"], run.__name__
+        assert notices() == [f"total(100000): {MISMATCH}"], run.__name__
 
 
 def test_a_generator_rules_out_only_the_functions_that_use_it(open_gateway, script, capsys):
@@ -96,90 +91,46 @@ def test_a_generator_rules_out_only_the_functions_that_use_it(open_gateway, scri
     assert "random generator" not in capsys.readouterr().err
 
 
-def test_calls_that_follow_a_lone_first_one_are_checked(
-    open_gateway, script, warnings_of_checks, monkeypatch
-):
-    total, is_taken, are_submitted = script(OVERFLOW).total, threading.Event(), threading.Event()
-    key = Dispatcher._key
-
-    def slow_key(*arguments):
-        is_taken.set()
-        are_submitted.wait()
-        return key(*arguments)
-
-    monkeypatch.setattr(Dispatcher, "_key", slow_key)
-    with lull.Executor() as pool:
-        pool.submit(total, 1)
-        is_taken.wait()
-        pool.map(total, [2, 100_000])
-        are_submitted.set()
-    assert warnings_of_checks() == [f"total(100000): {MISMATCH}"]
-
-
-def test_a_table_and_a_modules_text_are_checked(open_gateway, script, warnings_of_checks):
+def test_a_table_and_a_modules_text_are_checked(open_gateway, script, notices):
     script("", {"rows.csv": "n\n3\n100000\n"})
     text = f"if True:\n{OVERFLOW}\ndef run(row, task): return total(row['n'] * task.args)"
-    lull.map(text, table="rows.csv", args=1)
-    assert warnings_of_checks() == [f"item 1 ({{'n': 100000}}): {MISMATCH}"]
+    lull.map(text, table="rows.csv", args=1, cross_check=True)
+    assert notices() == [f"item 1 ({{'n': 100000}}): {MISMATCH}"]
 
 
 def test_strict_fails_only_the_item_that_differs(open_gateway, script):
     total = script(OVERFLOW).total
     right, wrong = lull.map(total, [10, 100_000], strict=True, return_exceptions=True)
     assert right == total(10) and str(wrong) == f"Item 1: Mismatch: item 1 (100000): {MISMATCH}"
-    sample_checks.clear()
     with lull.Pool(strict=True, resume="saved") as pool, pytest.raises(lull.LullError) as raised:
         pool.map(total, [100_000])
     assert (raised.value.code, str(raised.value)) == ("mismatch", f"total(100000): {MISMATCH}")
 
 
-def test_it_can_be_turned_off(network, script, warnings_of_checks, monkeypatch):
-    monkeypatch.setattr(sample_check, "CheckProcess", mock.Mock(side_effect=AssertionError))
-    lull.map(script(OVERFLOW).total, [100_000], cross_check=False, strict=True)
-    assert warnings_of_checks() == []
+def test_it_runs_only_when_asked(open_gateway, script, notices):
+    total = script(OVERFLOW).total
+    for options in ({}, {"outputs": ["out"]}, {"strict": True, "cross_check": False}):
+        lull.map(total, [100_000], **options)
+        with lull.Pool(**options) as pool:
+            pool.map(total, [100_000])
+    assert notices() == []
     with pytest.raises(lull.LullError, match="True or False"):
         lull.map(abs, [1], cross_check=3)
 
 
-def test_a_change_to_a_library_is_found_by_its_effect(network, script, warnings_of_checks):
-    main = script("""
-        import statistics
-        def mean(x): return statistics.mean(x)
-        def median(x): return statistics.median(x)
-    """)
-    with mock.patch.object(statistics, "mean", lambda _: 0):
-        lull.map(main.mean, [[1, 3]])
-        lull.map(main.median, [[1, 3]])
-    assert warnings_of_checks() == ["item 0 ([1, 3]): result is 2 on donors, but 0 here."]
-    with mock.patch.object(fractions.Fraction, "__str__", lambda _: "a third"):
-        lull.map(str, [fractions.Fraction(1, 3)])
-    assert "'1/3' on donors, but 'a third' here" in warnings_of_checks()[0]
-
-
-def test_no_result_waits_for_a_call_that_never_ends_here(network, script, monkeypatch):
-    fn = script(f"{OVERFLOW}\n    def fn(n):\n        while wrap(n) > 0: pass\n        return n").fn
-    job = lull.submit(fn, [2**31])
-    assert job.results() == [2**31]
-    pid = job._check._process._pid
-    monkeypatch.setattr(sample_check, "_EXIT_WAIT_SECONDS", 0)
-    sample_checks.finish()
-    with pytest.raises(ProcessLookupError):
-        os.kill(pid, 0)
-
-
 def test_the_time_budget_ends_a_strict_wait(network, script, monkeypatch):
-    monkeypatch.setattr(lull._checking.recomputation, "CHECK_SECONDS_MAX", 0.05)
+    monkeypatch.setattr(sample_check, "CHECK_SECONDS_MAX", 0.05)
     fn = script(f"{OVERFLOW}\n    def fn(n):\n        while wrap(n) > 0: pass\n        return n").fn
     assert lull.map(fn, [2**31], strict=True) == [2**31]
 
 
 def recomputed(function, item=0):
     """What the check makes of one call, or None if it passes over it."""
-    sample_checks.clear()
-    bundle = lull._shipping.bundle.Bundle(function, [item])
-    options = sample_check.CheckOptions({"strict": True})
-    check = lull._checking.map_check.start_map_check(function, bundle, [item], None, options)
-    mismatch = check and check.compare(0, "wrong")
+    bundle = Bundle(function, [item])
+    request = CheckRequest(bundle.contents, [(0, {ENCODED_VALUE: bundle.items[0]})])
+    mismatch = CrossCheck(True, None).sample(function_key(function), 1, lambda _: request)[0](
+        "wrong"
+    )
     return mismatch and str(mismatch).partition("on donors, but ")[2].removesuffix(" here.")
 
 
@@ -315,10 +266,10 @@ def test_a_value_that_only_looks_large_is_not_expanded():
     assert snapshot([*values, pd.DataFrame(index=values[1])]) == [...] * 4
 
 
-def test_a_function_is_checked_ever_more_rarely():
-    due = []
-    for number in range(1, 40):
-        due += [number] * sample_checks.is_due("f")
-        sample_checks.count_batch(["f"])
-    assert due == [1, 2, 3, 4, 8, 16, 32]
-    assert sample_positions(101)[:3] == [100, 50, 0] and len(sample_positions(101)) == 16
+def test_a_function_is_checked_ever_more_rarely(notices, monkeypatch):
+    monkeypatch.setattr(sample_check, "CHECK_SECONDS_MAX", 0)
+    request = CheckRequest(None, [None] * 16)
+    samples = {n: CrossCheck(True, None).sample("f", 101, lambda _: request) for n in range(1, 40)}
+    assert [n for n in samples if samples[n]] == [1, 2, 3, 4, 8, 16, 32]
+    assert list(samples[1])[:3] == [100, 50, 0] and len(samples[1]) == 16
+    assert [line.partition(": ")[2][:15] for line in notices()] == ["after 4 batches"]

@@ -19,6 +19,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Callable
 
 from lull._base.errors import warn
+from lull._shipping.bundle import needs_task
 from lull._values.instances import attributes_of
 
 # Wide enough for float32, and for sums in another order.
@@ -71,6 +72,12 @@ def run_of_module(source: str, file: str = "job.py") -> LocalRun:
     except TypeError:
         return lambda item, _: module.run(item)
     return run
+
+
+def local_run(function: Callable[..., Any] | str) -> LocalRun:
+    if isinstance(function, str):
+        return run_of_module(function)
+    return function if needs_task(function) else lambda item, _: function(item)
 
 
 def spread(size: int, count: int) -> list[int]:

@@ -7,17 +7,14 @@ from __future__ import annotations
 
 import builtins
 import contextlib
-import importlib.machinery
 import io
 import os
 import re
 import stat
 import sys
-from collections.abc import Iterable
 from typing import Any, Callable
 
 from lull._base.modules import is_standard_module, is_standard_path
-from lull._shipping.local_packages import depends_on
 
 # Compiled code raises no audit events. These libraries leave opening files to Python.
 _AUDITED_LIBRARY = re.compile(
@@ -164,20 +161,3 @@ def _is_audited(module: str, file: str) -> bool:
     if is_standard_module(module) or is_standard_path(file):
         return module not in _UNAUDITED_STANDARD_MODULES
     return _AUDITED_LIBRARY.match(module) is not None
-
-
-def hide_unaudited_libraries(used: Iterable[str]) -> bool:
-    """A forked process has them loaded already. False if the job may still reach one."""
-    suffixes = tuple(importlib.machinery.EXTENSION_SUFFIXES)
-    unaudited = {
-        name.partition(".")[0]
-        for name, module in list(sys.modules.items())
-        if (file := str(getattr(module, "__dict__", {}).get("__file__"))).endswith(suffixes)
-        and not _is_audited(name, file)
-    }
-    for name in [name for name in sys.modules if name.partition(".")[0] in unaudited]:
-        del sys.modules[name]
-    others = [name for name in used if not _AUDITED_LIBRARY.match(name)]
-    return "ctypes" not in others and not any(
-        name == hidden or depends_on(name, hidden) for name in others for hidden in unaudited
-    )

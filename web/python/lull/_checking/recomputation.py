@@ -2,25 +2,26 @@
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import faulthandler
 import functools
 import inspect
+import io
 import math
 import os
 import pathlib
 import pickle
 import reprlib
-import signal
+import subprocess
 import sys
 import time
-import warnings
 from collections.abc import Iterator
 from typing import Any, Callable, NamedTuple, NoReturn
 
 from lull._base.function_names import function_name
 from lull._checking.cross_check import LocalTask, run_of_module
-from lull._checking.isolation import Isolation, hide_unaudited_libraries
+from lull._checking.isolation import Isolation
 from lull._checking.repeatability import Repeatability, Unrepeatable
 from lull._checking.snapshots import snapshot, stable_part
 from lull._shipping.bundle import JobContents
@@ -31,7 +32,7 @@ from lull._values.decoder import Decoder
 CHECK_SECONDS_MAX = 60
 # Beyond this many calls, the sample grows only while they are quick.
 _SAMPLE_SIZE_MIN = 3
-_QUICK_CPU_SECONDS = 5
+_QUICK_SECONDS = 5
 # More than a donor has.
 _MEMORY_BYTES_MAX = 8 * 2**30
 
@@ -51,6 +52,41 @@ class LocalOutcome(NamedTuple):
     value: Any
     """A snapshot."""
     error: str | None = None
+
+
+def recompute(request: CheckRequest, called_at: float, seconds: float) -> list[LocalOutcome | str]:
+    """For each item its outcome, or why it has none. It takes at most `seconds`."""
+    outcomes, deadline = [], time.monotonic() + seconds
+    # The reports end wherever the process has ended.
+    with contextlib.suppress(Exception):
+        if seconds > 0:
+            reports = io.BytesIO(_run_check_process(pickle.dumps((request, called_at, seconds))))
+            for _ in request.items:
+                outcomes.append(pickle.load(reports))
+    reason = "its process failed" if time.monotonic() < deadline else "its time ran out"
+    return outcomes + [reason] * (len(request.items) - len(outcomes))
+
+
+def _run_check_process(request: bytes) -> bytes:
+    if hasattr(sys, "frozen"):
+        raise OSError("sys.executable would start the application again.")
+    path = [str(folder) for folder in sys.path]
+    code = f"import sys; sys.path[:] = {path!a}; import {__name__} as m; m.serve_check()"
+    flags = ["-B", *["-O"] * sys.flags.optimize, f"-Xutf8={sys.flags.utf8_mode}"]
+    windows_flags = ("BELOW_NORMAL_PRIORITY_CLASS", "CREATE_NO_WINDOW")
+    process = subprocess.Popen(
+        [sys.executable, *flags, "-c", code],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+        # This selects posix_spawn. Even a fork before exec hangs if a thread is in OpenBLAS.
+        close_fds=sys.platform == "win32",
+        creationflags=sum(getattr(subprocess, name, 0) for name in windows_flags),
+    )
+    atexit.register(process.kill)
+    reports, _ = process.communicate(request)
+    atexit.unregister(process.kill)
+    return reports
 
 
 class _LocalDecoder(Decoder):
@@ -76,6 +112,7 @@ class _LocalJob:
         if request.contents.data:
             loader.unpickle(request.contents.data)
         self._decoder, self._entry_point = _LocalDecoder(loader), loader.entry_point
+        self._args = request.args and self._decoder.decode(request.args)
         if request.module_text is not None:
             self._entry_point = run_of_module(request.module_text)
         if request.initializer is not None:
@@ -84,8 +121,8 @@ class _LocalJob:
     def prepare(self, number: int, encoded: Any) -> Callable[[], Any]:
         item = self._decoder.unwrap(encoded)
         if not self._request.are_calls:
-            args = self._request.args and self._decoder.decode(self._request.args)
-            return lambda: snapshot(_awaited(self._entry_point(item, LocalTask(number, args))))
+            task = LocalTask(number, self._args)
+            return lambda: snapshot(_awaited(self._entry_point(item, task)))
         function, args, kwargs = _last_call(*item)
         return lambda: snapshot(_awaited(function(*args, **kwargs)))
 
@@ -114,8 +151,8 @@ def _last_call(function: Any, args: Any, kwargs: Any) -> tuple[Any, Any, dict[st
     return (function, args[-1], {}) if kwargs is None else (function, args, kwargs)
 
 
-def _local_outcomes(request: CheckRequest, began_at: float) -> Iterator[tuple[int, LocalOutcome]]:
-    if not hide_unaudited_libraries(request.contents.modules):
+def _local_outcomes(request: CheckRequest, began_at: float) -> Iterator[LocalOutcome | str]:
+    if "ctypes" in request.contents.modules:
         return
     isolation = Isolation(began_at)
     job = _LocalJob(request)
@@ -124,9 +161,9 @@ def _local_outcomes(request: CheckRequest, began_at: float) -> Iterator[tuple[in
     repeatability = Repeatability(
         {"job.py", "<string>", *request.contents.file_names}, request.contents.has_generators
     )
-    quick_until = time.process_time() + _QUICK_CPU_SECONDS
+    quick_until = time.monotonic() + _QUICK_SECONDS
     for count, (number, item) in enumerate(request.items):
-        if count >= _SAMPLE_SIZE_MIN and time.process_time() > quick_until:
+        if count >= _SAMPLE_SIZE_MIN and time.monotonic() > quick_until:
             return
         isolation.has_misled = False
         try:
@@ -137,12 +174,13 @@ def _local_outcomes(request: CheckRequest, began_at: float) -> Iterator[tuple[in
             return
         except Exception:
             # This machine may lack a package or a file, or have another version.
+            yield "they fail here"
             continue
         # The call may have left what it saw to later ones.
         if isolation.has_misled:
             return
         value, error = stable_part(*values)
-        yield number, LocalOutcome(job.label(number, item), value, error)
+        yield LocalOutcome(job.label(number, item), value, error)
 
 
 def _attempt(
@@ -160,44 +198,25 @@ def _attempt(
     return attempt
 
 
-def serve_check(request_descriptor: int, report_descriptor: int) -> NoReturn:
-    """The whole life of the process. It skips the script's exit handlers and buffers."""
+def serve_check() -> NoReturn:
+    """The whole life of the process. It skips the code's exit handlers and threads."""
     try:
-        with open(os.dup(request_descriptor), "rb") as requests:
-            reports = open(os.dup(report_descriptor), "wb")  # noqa: SIM115
-            _detach({requests.fileno(), reports.fileno()})
-            request, began_at = pickle.load(requests)
-        for outcome in _local_outcomes(request, began_at):
-            pickle.dump(outcome, reports)
-            reports.flush()
+        request, called_at, seconds = pickle.load(sys.stdin.buffer)
+        with open(os.dup(1), "wb") as reports:
+            # What the code prints is discarded, like standard error.
+            os.dup2(2, 1)
+            _limit_resources(seconds)
+            for outcome in _local_outcomes(request, called_at):
+                pickle.dump(outcome, reports)
+                reports.flush()
     finally:
         os._exit(0)
 
 
-def _detach(kept: set[int]) -> None:
-    """From the script's files, connections, terminal and signal handlers."""
-    null = os.open(os.devnull, os.O_RDWR)
-    inherited = os.listdir("/proc/self/fd") if sys.platform == "linux" else "012"
-    for descriptor in {int(name) for name in inherited} - {null, *kept}:
-        os.dup2(null, descriptor)
-    sys.stdin = sys.stdout = sys.stderr = open(null, "r+", errors="replace")  # noqa: SIM115
-    for number in signal.valid_signals():
-        if callable(signal.getsignal(number)):
-            signal.signal(number, signal.SIG_DFL)
+def _limit_resources(seconds: float) -> None:
     # Its watchdog works even while compiled code runs, and after the script is killed.
-    faulthandler.dump_traceback_later(CHECK_SECONDS_MAX, exit=True, file=null)
-    warnings.simplefilter("ignore")
-    _limit_resources()
-    os.environ["MPLBACKEND"] = "agg"
-    if pyplot := sys.modules.get("matplotlib.pyplot"):
-        pyplot.switch_backend("agg")
-
-
-def _limit_resources() -> None:
-    os.environ.update(OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1")
-    if threadpoolctl := sys.modules.get("threadpoolctl"):
-        # After a fork, OpenMP would wait for threads that are gone.
-        threadpoolctl.threadpool_limits(1)
+    faulthandler.dump_traceback_later(seconds, exit=True)
+    os.environ.update(MPLBACKEND="agg", OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1")
     if sys.platform != "win32":
         import resource
 

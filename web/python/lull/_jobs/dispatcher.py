@@ -13,11 +13,12 @@ from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, notify
 from lull._base.interruptible import wait_interruptibly
-from lull._checking.sample_check import CheckOptions, function_key
+from lull._checking.recomputation import CheckRequest
+from lull._checking.sample_check import CrossCheck, function_key
 from lull._files.file_session import FileSession
 from lull._jobs.activity import Activity
 from lull._jobs.call import Call, CallFuture, CallThread, fail_all
-from lull._jobs.call_checks import CallChecks
+from lull._jobs.job import take_check_option
 from lull._jobs.job_code import JobKey, is_load_failure
 from lull._jobs.open_job import CALLS_PER_JOB_MAX, OpenJob, job_registry
 from lull._jobs.pieces import ItemSplitter
@@ -38,6 +39,7 @@ from lull._shipping.call_bundle import (
     PathOrigins,
 )
 from lull._transport.gateway import current_gateway
+from lull._values.decoder import ENCODED_VALUE
 
 # A batch leaves when no call has come for this long, or when it has waited for the maximum.
 _LINGER_SECONDS = 0.002
@@ -72,7 +74,7 @@ class Dispatcher:
             raise TypeError("initializer must be a callable")
         self._options = checked_options(options, front_end)
         self._is_daemon = is_daemon
-        self._checks = CallChecks(CheckOptions(self._options))
+        self._check = take_check_option(self._options)
         # Its folder must exist before the files are listed, as it will in the next run.
         self._saved = take_resume_option(self._options)
         if self._saved is None:
@@ -124,7 +126,7 @@ class Dispatcher:
                 future.set_exception(error)
                 self._on_done(future)
                 return future
-            self._checks.expect(function := function_key(invocation.function))
+            function = function_key(invocation.function)
             identity = None
             if self._saved and code:
                 identity = code, self._saved.identify(code.digest, item)
@@ -156,7 +158,6 @@ class Dispatcher:
         """Captures the code and globals of a function that will be called later."""
         with contextlib.suppress(LullError):
             self._encode(Invocation(function, (), {}))
-            self._checks.expect(function_key(function))
 
     def refresh_files(self) -> None:
         """If no call is unfinished, later ones see the files as they are now."""
@@ -211,8 +212,6 @@ class Dispatcher:
     def close(self) -> None:
         with self._changed:
             self._is_closed = True
-            if self._activity is None:
-                self._checks.release()
         self._close_idle_jobs()
 
     def _enqueue(self, call: Call) -> None:
@@ -224,7 +223,7 @@ class Dispatcher:
         activity.display.log(job_id, line)
         value, error, effects = call.bundle.decoder.outcome(line, call.name, call.chunk_size)
         if call.compare and error is None:
-            error = call.compare(value)
+            error = call.compare(value if call.chunk_size is None else value[-1])
         if call.bundle is self._bundle and is_load_failure(line):
             # Later calls must not inherit the function that donors cannot load.
             self.renew()
@@ -373,9 +372,6 @@ class Dispatcher:
                     return lambda: self._send(activity, batch)  # noqa: B023
                 if not self._unsettled:
                     self._activity, self._has_cancelled = None, False
-                    # Otherwise a call is being submitted, and its check has just started.
-                    if not self._holds:
-                        self._checks.release()
                     return None
                 if _is_exiting_after_interrupt():
                     return self.cancel_all
@@ -414,7 +410,8 @@ class Dispatcher:
             if self._saved and not (batch := list(self._replay(activity, self._saved, batch))):
                 return
             key = self._key(batch[0].bundle)
-            self._checks.sample(batch)
+            if self._check:
+                _sample_batch(self._check, batch)
             job, activity.current = activity.current or job_registry.take(key, len(batch)), None
             if job is None or not job.append(key, batch):
                 if job is not None:
@@ -444,6 +441,19 @@ class Dispatcher:
             versions = workspace.versions if self._files.is_strict else None
             context = prelude, options.get("name"), versions
             return JobKey(self._gateway, self._owner, spec, bundle.snapshot, context)
+
+
+def _sample_batch(check: CrossCheck, batch: list[Call]) -> None:
+    def request(calls: list[Call], positions: list[int]) -> CheckRequest:
+        items = [(at, {ENCODED_VALUE: calls[at].item.joined()}) for at in positions]
+        return CheckRequest(bundle.contents, items, True, bundle.initializer_number)
+
+    bundle = batch[0].bundle
+    for function in dict.fromkeys(call.function for call in batch):
+        calls = [call for call in batch if call.function == function]
+        checks = check.sample(function, len(calls), functools.partial(request, calls))
+        for at, call in enumerate(calls):
+            call.compare = checks.get(at)
 
 
 def _weight(call: Call) -> int:

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import contextlib
 import datetime
-import functools
+import itertools
 import json
+import os
 import time
 from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, notify, warn
-from lull._checking.map_check import start_map_check
-from lull._checking.sample_check import CheckOptions, SampleCheck
+from lull._checking.recomputation import CheckRequest
+from lull._checking.sample_check import SAMPLE_SIZE_MAX, CrossCheck, function_key
 from lull._files.job_outputs import JobOutputs
 from lull._jobs.results import Results
 from lull._progress.advice import show_advice
@@ -26,7 +27,21 @@ from lull._transport.gateway import Gateway, current_gateway
 from lull._transport.lines import follow_results, read_lines
 from lull._transport.sole_copies import unwatch_copies
 from lull._transport.typed_json import as_utc
-from lull._values.decoder import Decoder
+from lull._values.decoder import ENCODED_VALUE, Decoder
+
+
+def take_check_option(options: dict[str, Any]) -> CrossCheck | None:
+    # Not the default of outputs=, which would rerun programs that never asked for it.
+    is_strict = bool(options.get("strict"))
+    if not isinstance(is_wanted := options.pop("cross_check", is_strict), bool):
+        raise LullError("cross_check= must be True or False.")
+    obstacle = "the job has packages=" if options.get("packages") else None
+    if isinstance(shared := options.get("shared"), dict) and any(
+        isinstance(source, bytes) or os.path.abspath(name) != os.path.abspath(source)
+        for name, source in shared.items()
+    ):
+        obstacle = "shared= gives files other names"
+    return CrossCheck(is_strict, obstacle) if is_wanted else None
 
 
 class Job:
@@ -56,7 +71,7 @@ class Job:
         self._encoded_items = bundle.items if bundle else []
         # Whether the last reading lacked something that another one could get, such as files.
         self._has_omissions = False
-        self._check: SampleCheck | None = None
+        self._checks: dict[int, Callable[[Any], LullError | None]] = {}
 
     def __repr__(self) -> str:
         return f"<Job {self.id}>"
@@ -181,10 +196,20 @@ class Job:
             resume_suggestion.on_interruption()
             raise
 
-    def start_check(self, function: Any, options: CheckOptions) -> None:
-        assert self.bundle is not None
-        read_table = functools.partial(self._lines, "inputs?form=encoded")
-        self._check = start_map_check(function, self.bundle, self._items, read_table, options)
+    def start_check(self, function: Any, check: CrossCheck | None) -> None:
+        if check is None or (bundle := self.bundle) is None:
+            return
+        # A range is not encoded, and only the gateway can read a table.
+        items = [{ENCODED_VALUE: item} for item in bundle.items] or self._items
+        if items is None:
+            items = list(itertools.islice(self._lines("inputs?form=encoded"), SAMPLE_SIZE_MAX))
+
+        def request(positions: list[int]) -> CheckRequest:
+            text = function if isinstance(function, str) else None
+            numbered = [(at, items[at]) for at in positions]
+            return CheckRequest(bundle.contents, numbered, module_text=text, args=bundle.args)
+
+        self._checks = check.sample(function_key(function), len(items), request)
 
     def _recovery_advice(self) -> str:
         options = ", unpickle=True" if self._unpickles else ""
@@ -246,7 +271,7 @@ class Job:
         value, effects = self._result_decoder.result(encoded)
         if has_only(value, SKIPPED):
             raise ValueError("An earlier run computed it. It is in the folder of resume=.")
-        if self._check and (mismatch := self._check.compare(index, value)):
+        if index in self._checks and (mismatch := self._checks[index](value)):
             raise mismatch
         self._write_files(index, effects)
         return value

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from lull._base.errors import ItemError, LullError
-from lull._checking.cross_check import mismatches, spread
+from lull._checking.cross_check import local_run, mismatches, spread
 
 
 class Results(list[Any]):
@@ -37,7 +37,7 @@ class Results(list[Any]):
         items = self.job.inputs()
         indices = [finished[at] for at in spread(len(finished), count)]
         cases = {index: (items[index], self._original[index]) for index in indices}
-        if found := mismatches(bundle.local_run(), bundle.local_args, cases):
+        if found := mismatches(local_run(bundle.local_function), bundle.local_args, cases):
             error = LullError("\n".join(found), "mismatch")
             error.results = self
             raise error

@@ -13,7 +13,6 @@ from typing import Any
 
 from lull._base.digests import content_digest, digest_of, files_digest, options_digest
 from lull._base.errors import LullError
-from lull._checking.sample_check import CheckOptions
 from lull._files.shared_files import files_by_name
 from lull._files.workspace import Workspace
 from lull._jobs.job import Job
@@ -72,10 +71,6 @@ class ResumableJob(Job):
         except KeyboardInterrupt:
             self._saved.rewind()
             raise
-
-    def start_check(self, function: Any, options: CheckOptions) -> None:
-        if self._needs_donors:
-            super().start_check(function, options)
 
     def wait_or_cancel(self, return_exceptions: bool, progress: bool) -> Results:
         try:

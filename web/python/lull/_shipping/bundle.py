@@ -15,7 +15,6 @@ from typing import Any, Callable, NamedTuple
 from lull._base.digests import digest_of, files_digest
 from lull._base.errors import LullError, notify, warn
 from lull._base.modules import is_own_module
-from lull._checking.cross_check import LocalRun, run_of_module
 from lull._files.file_session import FileSession
 from lull._protocol.revision import revision_check
 from lull._protocol.warning_filters import export_filters
@@ -101,7 +100,7 @@ class Bundle:
         if is_stable and has_random_state:
             _explain_random_state()
         self.uses_index = (
-            seeded or has_random_state or isinstance(function, str) or _takes_task(function)
+            seeded or has_random_state or isinstance(function, str) or needs_task(function)
         )
         """Whether a result may depend on its item's position."""
         self._digest = _JobDigest(job) if is_stable else None
@@ -113,24 +112,17 @@ class Bundle:
         if isinstance(function, str):
             names = imported_modules(function)
             self.libraries += ["tzdata" if name == "zoneinfo" else name for name in names]
-        self._function, self.local_args = function, args
+        self.local_function, self.local_args = function, args
 
     def digest(self) -> str:
         """Of the code, and of the values that it has captured so far."""
         assert self._digest is not None
         return digest_of(self._digest.current(), self._filters)
 
-    def local_run(self) -> LocalRun:
-        """The job's function, to be called in this process."""
-        function = self._function
-        if isinstance(function, str):
-            return run_of_module(function)
-        return function if _takes_task(function) else lambda item, _: function(item)
-
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
         if not isinstance(function, str):
             job.entry_method = method_behind(function)
-            job.dump(Step("entry", job.entry_variable(function), _takes_task(function)))
+            job.dump(Step("entry", job.entry_variable(function), needs_task(function)))
         encoder = ItemEncoder(job, lambda path: not self._is_in_workspace(path))
         self.args = _encode(encoder, args, "args")
         job.generators += encoder.generators.values()
@@ -226,7 +218,7 @@ def _refusal(trail: list[Variable], error: Exception) -> str:
     )
 
 
-def _takes_task(function: Callable[..., Any]) -> bool:
+def needs_task(function: Callable[..., Any]) -> bool:
     """Whether the function needs a second argument."""
     if not callable(function):
         raise LullError(f"Expected a function or a module's text, not {type(function).__name__}.")
