@@ -101,6 +101,8 @@ export interface EngineContext extends Semantics {
   readonly app: boolean;
   /** `Program.rewind` may be called. */
   readonly isRewindable?: boolean;
+  /** Cancels the timers that the job has started. */
+  cancelTimers?(): void;
   /** A monotonic clock, in milliseconds. It stands still during a pause. */
   elapsed(): number;
   /** Yields to the event loop, so that the page can save or pause the item. */

@@ -4,6 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { compiledWheel, fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
+import { spentInterpreter } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
 
 let assets: TestEngineJob['assets'];
@@ -36,6 +37,30 @@ function open(code: string, changes: Partial<TestEngineJob> = {}, seed = '1'): P
   const semantics = { version: 3, seed: seed.repeat(64) } as const;
   return python.open({ code, shared: wheels, assets, semantics, isRewindable: true, ...changes });
 }
+
+test('after _calls_max items, the module runs again in a fresh interpreter', async () => {
+  const code = `
+import os
+_calls_max = 2
+seen = []
+def run(item):
+    seen.append(item)
+    return [os.getpid(), seen]`;
+  await open(code, { isRewindable: false });
+  const results: [number, number[]][] = [];
+  for (let n = 0; n < 5; n++) results.push((await python.run(n, n)) as [number, number[]]);
+  expect(results.map(([, seen]) => seen)).toEqual([[0], [0, 1], [2], [2, 3], [4]]);
+  expect(new Set(results.map(([id]) => id)).size).toBe(3);
+  await python.rewind();
+});
+
+test('only the first item of an interpreter is to blame for running out of memory', async () => {
+  await open('def run(item):\n    raise ValueError from (MemoryError() if item else None)');
+  await expect(python.run(true)).rejects.toMatchObject({ name: 'ValueError' });
+  await expect(python.run(false)).rejects.toMatchObject({ name: 'ValueError' });
+  await expect(python.run(true)).rejects.toMatchObject(spentInterpreter);
+  await expect(python.run(false)).rejects.toMatchObject(spentInterpreter);
+});
 
 const observer = `
 import decimal, os, random, sys

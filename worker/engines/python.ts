@@ -1,6 +1,6 @@
 // The Python engine, for a module with `def run(item, task):`. It runs in Pyodide, which starts
-// from a memory snapshot (web/dev/build/python-assets.ts). One interpreter computes all items of a
-// Worker, so globals persist between items, as in any Python process.
+// from a memory snapshot (web/dev/build/python-assets.ts). One interpreter computes many items,
+// so globals persist between items, as in any Python process.
 import { withShimmedFetch, filesUrl, removeShims } from './python/pyodide-global-shims.ts';
 import createPyodideModule from 'pyodide/pyodide.asm.mjs';
 import { loadPyodide } from 'pyodide';

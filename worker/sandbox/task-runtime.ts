@@ -359,6 +359,7 @@ async function open({
       ...(formerIntegers && { formerIntegers }),
       app: job.app === true,
       isRewindable: job.isRewindable === true,
+      cancelTimers,
       elapsed: clockNow,
       nextTurn: () => nextTurn(gate),
     };

@@ -19,6 +19,7 @@ from lull_worker.diagnostics.error_notes import add_error_notes
 from lull_worker.effect_recorder import EffectRecorder
 from lull_worker.notices import log_once
 from lull_worker.numerics.overflow_reports import OverflowReports
+from lull_worker.out_of_memory import is_out_of_memory
 from lull_worker.streams import same_state
 from lull_worker.tracebacks import format_traceback
 
@@ -49,6 +50,7 @@ class CallRunner:
         self._loader, self._recorder, self._overflows = loader, recorder, overflows
         self._failure: dict[str, Any] | None = None
         self._has_lost_seed = False
+        self._calls = 0
         if initializer is not None:
             recorder.begin()
             self._initialize(initializer)
@@ -72,6 +74,7 @@ class CallRunner:
             log_once(_INITIALIZER_SEED_NOTICE)
         if self._failure is not None:
             return self._failure
+        self._calls += 1
         try:
             if kwargs is None:
                 return [self._checked(function(*row)) for row in args]
@@ -79,6 +82,8 @@ class CallRunner:
                 return self._checked(self._call_watching_arguments(function, args, kwargs))
             return self._checked(function(*args, **kwargs))
         except Exception as error:
+            if self._calls > 1 and is_out_of_memory(error):
+                raise  # The engine has the call retried in a fresh interpreter.
             return self._report(error, in_initializer=False)
 
     def _checked(self, value: Any) -> Any:

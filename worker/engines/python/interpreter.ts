@@ -25,7 +25,7 @@ interface Internals {
   };
 }
 
-/** The most memory that a job may leave to the next, which does not need it. */
+/** The most memory that a rewind may leave allocated and unneeded. */
 const leftoverBytesMax = 64 * 2 ** 20;
 
 export class Interpreter {
@@ -81,11 +81,16 @@ export class Interpreter {
     this.#restorePoint = new RestorePoint(this.python);
   }
 
-  /** Returns whether it is as before the job's code ran. `dataBytes`: the size of the job's files. */
-  rewind(dataBytes: number): boolean {
+  /** How much its memory has grown since the state to rewind to. */
+  get grownBytes(): number {
+    return this.#restorePoint?.grownBytes ?? 0;
+  }
+
+  /** Returns whether it is as before the job's code ran. */
+  rewind(leftoverBytes: number): boolean {
     const point = this.#restorePoint;
     if (point === undefined || this.fatalError !== undefined || this.switcher?.isBusy) return false;
-    return point.grownBytes + dataBytes <= leftoverBytesMax && point.rewind();
+    return leftoverBytes <= leftoverBytesMax && point.rewind();
   }
 
   #function(name: string): PyCallable {

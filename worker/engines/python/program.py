@@ -14,7 +14,7 @@ from importlib.util import find_spec
 from time import monotonic
 
 from _pyodide._importhook import jsfinder
-from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, run_blocking, watch_time_zone
+from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, is_out_of_memory, run_blocking, watch_time_zone
 from pyodide import webloop
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
 from pyodide.webloop import WebLoop
@@ -403,6 +403,8 @@ def words_for(value):
 
 def tell(error):
     """Hands an exception to program.ts. The traceback begins where the user's own code does."""
+    if is_out_of_memory(error):
+        outside.outOfMemory()
     if worker:
         printed.end_item()
         worker.abandon_item()
@@ -460,7 +462,7 @@ def prepare_for_reuse(on_javascript_import: Callable[[], None]) -> None:
 
 
 def open_job(source, functions, version, checked, seeded, former_integers):
-    """Runs the user's module and finds its function."""
+    """Runs the user's module and finds its function. Returns how many items one interpreter may run, if that is limited."""
     global outside, worker, entry, takes_task
     outside = functions
     sys.stdout = sys.stderr = printed
@@ -483,6 +485,7 @@ def open_job(source, functions, version, checked, seeded, former_integers):
         takes_task = takes(entry, 2)
         if not takes_task and not takes(entry, 1):
             return outside.fail("LoadError", "The function must take the item and the task: `def run(item, task):`.", "")
+        return vars(module).get("_calls_max")
     except BaseException as error:
         return tell(error)
 

@@ -4,7 +4,11 @@ import type { PyProxy } from 'pyodide/ffi';
 import { encodedPythonValue } from '../../../web/kernel/lib/encoding/encoded-python-value.ts';
 import { decodeItemForPython } from '../../../web/data/values/python/decode-item.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
-import { pythonCrash, stackOverflow } from '../../../web/kernel/lib/jobs/interpreter-crash.ts';
+import {
+  pythonCrash,
+  spentInterpreter,
+  stackOverflow,
+} from '../../../web/kernel/lib/jobs/interpreter-crash.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';
 import { BytecodeCache } from './bytecode-cache.ts';
@@ -42,14 +46,25 @@ interface ProgramModule extends PyProxy {
     checked: boolean,
     seeded: boolean,
     formerIntegers: string | undefined,
-  ): void;
+  ): unknown;
   set_args(args: unknown): void;
   restore(saved: unknown): void;
   run(index: number, item: unknown, isEncoded: boolean): unknown;
 }
 
+/** A job's module in one interpreter. */
+interface LoadedModule extends Pick<Program, 'run'> {
+  /** It has run as many items as its `_calls_max` allows. */
+  isRetired(): boolean;
+}
+
+/** Stands in for an interpreter whose memory only the end of its Worker can free. */
+const spent: LoadedModule = { run: () => Promise.reject(spentInterpreter), isRetired: () => false };
+
 /** About how long an interpreter takes to start. */
 const startMs = 2_000;
+/** A memory grows in steps, the last of which may end this far below its limit. */
+const fullShare = 0.9;
 
 /** The task of the running item. */
 let task: Task | undefined;
@@ -63,15 +78,20 @@ export async function openProgram(
   start: () => Promise<Interpreter>,
 ): Promise<Program> {
   let interpreter!: Interpreter;
-  let running: Program | undefined;
+  let running: LoadedModule | undefined;
   let mount: PackedMount | undefined;
   let wastedMs = 0;
   bytecode ??= context.codeCache && new BytecodeCache(context.codeCache);
   // Waiting for a file must not use up the time for which a seeded item's clock is repeatable.
   const elapsed = () => context.elapsed() - (mount?.waitedMs ?? 0);
   const environmentAfter = (draws: number) => Environment.activate({ ...context, elapsed }, draws);
+  const dataBytes = context.shared
+    .filter(({ role }) => role !== 'package')
+    .reduce((sum, { bytes }) => sum + bytes, 0);
+  // The state to rewind to is taken before the module runs, so only its text can ask for one.
+  const mayRewind = context.isRewindable === true || /^_calls_max = /m.test(context.code);
 
-  async function opened(): Promise<Program> {
+  async function opened(): Promise<LoadedModule> {
     let environment = environmentAfter(0);
     const isNew = rewound === undefined;
     [interpreter, rewound] = [rewound ?? (await start()), undefined];
@@ -79,10 +99,10 @@ export async function openProgram(
     if (isNew) {
       await interpreter.install(context, bytecode);
       interpreter.startDraws = environment.loadDraws;
-      if (context.isRewindable) await interpreter.prepareForReuse();
+      if (mayRewind) await interpreter.prepareForReuse();
     }
     // The job must load with the same random numbers in all its interpreters, new or rewound.
-    if (context.isRewindable) environment = environmentAfter(interpreter.startDraws);
+    if (mayRewind) environment = environmentAfter(interpreter.startDraws);
     const { python, switcher } = interpreter;
     // Also discards an unfinished line of the previous job.
     python.setStdout({ batched: context.log });
@@ -94,7 +114,7 @@ export async function openProgram(
       context,
       environment,
       mount,
-      () => (running = undefined),
+      (successor) => (running = successor),
     );
     return running;
   }
@@ -116,7 +136,24 @@ export async function openProgram(
     }
   }
 
+  function rewind(leftoverBytes: number): boolean {
+    // A rewind drops the response that the next load would wait for.
+    if (bytecode?.isFetching() || running === undefined || running === spent) return false;
+    if (!interpreter.rewind(leftoverBytes)) return false;
+    [rewound, running, task] = [interpreter, undefined, undefined];
+    return true;
+  }
+
+  /** A new sandbox takes over if that fails, and reports what is wrong with the module. */
+  async function renewed(): Promise<LoadedModule> {
+    // The memory that it has grown by is no leftover, since the next items use it again.
+    if (!rewind(dataBytes)) return (running = spent);
+    context.cancelTimers?.();
+    return opened().catch(() => (running = spent));
+  }
+
   const run: Program['run'] = (item, itemTask) => {
+    if (running?.isRetired()) return renewed().then((program) => program.run(item, itemTask));
     if (running !== undefined) return running.run(item, itemTask);
     // The interpreter has crashed, or was discarded.
     return opened().then((program) => program.run(item, itemTask));
@@ -129,15 +166,7 @@ export async function openProgram(
     clockReadsNow: true,
     memoryBytes: () => interpreter.memoryBytes,
     canPause: interpreter.switcher !== undefined,
-    rewind() {
-      const data = context.shared.filter(({ role }) => role !== 'package');
-      const dataBytes = data.reduce((sum, { bytes }) => sum + bytes, 0);
-      // A rewind drops the response that the next job would wait for.
-      if (bytecode?.isFetching()) return false;
-      if (running === undefined || !interpreter.rewind(dataBytes)) return false;
-      [rewound, running, task] = [interpreter, undefined, undefined];
-      return true;
-    },
+    rewind: () => rewind(interpreter.grownBytes + dataBytes),
     run:
       context.packed === undefined
         ? run
@@ -160,12 +189,19 @@ async function programIn(
   context: EngineContext,
   environment: Environment,
   mount: PackedMount | undefined,
-  onCrash: () => void,
-): Promise<Program> {
+  onUnusable: (successor?: LoadedModule) => void,
+): Promise<LoadedModule> {
   const { python, switcher } = interpreter;
   /** After a miss, nothing that the code does may leave the interpreter. */
   const isValid = () => mount === undefined || mount.missed.size === 0;
   let failure: object | undefined;
+  let items = 0;
+  /** The item has run out of memory, which is its own fault only if it is the first. */
+  const outOfMemory = () => {
+    if (items <= 1) return;
+    failure = spentInterpreter;
+    onUnusable(spent);
+  };
   const check = () => {
     if (failure === undefined) return;
     const thrown = failure;
@@ -176,7 +212,8 @@ async function programIn(
   const isExact = context.version !== undefined;
   const functions = {
     fail: (name: string, message: string, stack: string) =>
-      void (failure = { name, message, stack }),
+      void (failure ??= { name, message, stack }),
+    outOfMemory,
     progress: (fraction: number) => task?.progress(fraction),
     log: (line: string) => void (isValid() && context.log(line)),
     checkpoint: (state: unknown) => {
@@ -202,7 +239,7 @@ async function programIn(
     file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) =>
       new File([bytes], name, { type }),
   };
-  await interpreter.suspendable(program.open_job)(
+  const itemsMax = await interpreter.suspendable(program.open_job)(
     context.code,
     functions,
     context.version ?? 2,
@@ -217,7 +254,11 @@ async function programIn(
     isExact && value instanceof Uint8Array ? encodedPythonValue(value) : value;
   // Python exceptions arrive through `fail`, so whatever is thrown is a crash.
   const crash = (thrown: unknown): never => {
-    onCrash();
+    onUnusable();
+    // A full interpreter may be unable to report its error.
+    const isFull = interpreter.memoryBytes >= fullShare * context.memoryMiB * 2 ** 20;
+    if (isFull || failure === spentInterpreter) outOfMemory();
+    if (failure === spentInterpreter) check();
     if (/call stack|too much recursion/i.test((thrown as Error).message)) throw stackOverflow;
     throw pythonCrash((thrown as Error).message);
   };
@@ -247,7 +288,9 @@ async function programIn(
   let argsAreSet = false;
   let wasRestored = false;
   return {
+    isRetired: () => typeof itemsMax === 'number' && items >= Math.max(1, itemsMax),
     run(item, itemTask) {
+      items++;
       task = itemTask as Task;
       const input = forPython(item);
       if (!argsAreSet || input instanceof Promise || task.restored !== undefined || wasRestored)

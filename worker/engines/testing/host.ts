@@ -62,6 +62,11 @@ const jobs = {
     return undefined;
   },
   rewind: async () => encodeValue(program.rewind!()),
+  async swapCheckpoint(next: Uint8Array | undefined) {
+    const last = saved;
+    saved = next;
+    return last;
+  },
   async run({ index, item }: { readonly index: number; readonly item: Uint8Array }) {
     const restored = saved;
     newTask = () => {

@@ -22,7 +22,7 @@ export interface TestEngineJob {
 }
 export interface EngineRequest {
   readonly id: number;
-  readonly name: 'open' | 'run' | 'rewind';
+  readonly name: 'open' | 'run' | 'rewind' | 'swapCheckpoint';
   readonly payload: unknown;
 }
 export interface HostPort {
@@ -117,6 +117,11 @@ export class EngineInNode {
 
   async rewind(): Promise<boolean> {
     return decodeValue((await this.#request('rewind', undefined))!) as boolean;
+  }
+
+  /** Returns the latest checkpoint. The next item resumes from `next` instead. */
+  swapCheckpoint(next?: Uint8Array): Promise<Uint8Array | undefined> {
+    return this.#request('swapCheckpoint', next);
   }
 
   async end(): Promise<void> {

@@ -4,6 +4,7 @@
 import { createInterface } from 'node:readline';
 import { wheelsImportedBy } from '../../../e2e/harness/python-wheels.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { isSpentInterpreter } from '../../../web/kernel/lib/jobs/interpreter-crash.ts';
 import { decodeForPython, decodeValue } from '../../../web/data/values/decode-value.ts';
 import { plainJsonReplacer } from '../../../web/data/text/json/plain-json.ts';
 import { parseTypedJson, typedJsonReplacer } from '../../../web/data/text/json/typed-json.ts';
@@ -17,6 +18,13 @@ interface Job extends Pick<TestEngineJob, 'code' | 'shared' | 'semantics'> {
   readonly interpreter?: string;
   /** Adds the real wheels of the packages that the code imports. */
   readonly withWheels?: boolean;
+  /**
+   * Each result has its item's last `checkpoint`, if any. With neither this nor `restored`, an item
+   * resumes from the last checkpoint of those before it.
+   */
+  readonly checkpoints?: boolean;
+  /** By index: the `checkpoint` to resume from. */
+  readonly restored?: Readonly<Record<number, string>>;
   readonly items: readonly (readonly [index: number, item: unknown])[];
 }
 
@@ -52,6 +60,27 @@ async function open({ withWheels, ...job }: Omit<Job, 'items'>): Promise<void> {
   reuseKey = key;
 }
 
+async function runItem(
+  index: number,
+  item: unknown,
+  { checkpoints, restored }: Omit<Job, 'items'>,
+) {
+  const from = restored?.[index];
+  if (checkpoints || restored)
+    await engine.swapCheckpoint(from ? new Uint8Array(Buffer.from(from, 'base64')) : undefined);
+  const outcome = await engine
+    .runEncoded(encodeValue(item), index)
+    .then((bytes) => ({ value: decodeForPython(bytes) }), failure);
+  const { logs } = engine;
+  const last = checkpoints && (await engine.swapCheckpoint());
+  return {
+    index,
+    ...outcome,
+    logs,
+    ...(last && { checkpoint: Buffer.from(last).toString('base64') }),
+  };
+}
+
 async function compute({ items, interpreter, ...job }: Job): Promise<object[]> {
   if (interpreter === undefined || interpreter !== openInterpreter) {
     openInterpreter = undefined;
@@ -60,10 +89,9 @@ async function compute({ items, interpreter, ...job }: Job): Promise<object[]> {
   }
   const results: object[] = [];
   for (const [index, item] of items) {
-    const outcome = await engine
-      .runEncoded(encodeValue(item), index)
-      .then((bytes) => ({ value: decodeForPython(bytes) }), failure);
-    results.push({ index, ...outcome, logs: engine.logs });
+    const result = await runItem(index, item, job);
+    const isSpent = 'error' in result && isSpentInterpreter(result.error);
+    results.push(isSpent ? await open(job).then(() => runItem(index, item, job)) : result);
   }
   return results;
 }

@@ -15,3 +15,16 @@ export const stackOverflow = {
 
 export const isInterpreterCrash = (error: { readonly name: string; readonly message: string }) =>
   error.name === 'PythonCrash' || error.message === stackOverflow.message;
+
+/**
+ * Not the item's outcome: the executor runs it again in a new sandbox. The old one gives all later
+ * items this error too.
+ */
+export const spentInterpreter = {
+  name: 'SpentInterpreter',
+  message: 'Earlier items have used up this interpreter. A donor would continue in a fresh one.',
+  stack: '',
+};
+
+export const isSpentInterpreter = (error: { readonly message: string }) =>
+  error.message === spentInterpreter.message;

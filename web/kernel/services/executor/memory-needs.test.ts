@@ -10,13 +10,3 @@ test('one large item does not set the expectation for good', () => {
   for (let run = 0; run < 2 * runsPerHalving; run++) needs.onRunFinished(job);
   expect(needs.of(job).expectedMiB).toBe(400);
 });
-
-test('an interpreter that earlier items have filled is replaced once before its job is ruled out', () => {
-  const [needs, job] = [new MemoryNeeds(), jobId('1'.repeat(64))];
-  needs.onOverflow(job, 600, true);
-  needs.onRunFinished(job);
-  needs.onOverflow(job, 600, true);
-  expect(needs.of(job).requiredMiB).toBe(0);
-  needs.onOverflow(job, 600, true);
-  expect(needs.of(job).requiredMiB).toBe(600);
-});

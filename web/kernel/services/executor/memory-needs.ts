@@ -11,8 +11,6 @@ interface Need {
   expectedMiB: number;
   requiredMiB: number;
   hasTemporaries: boolean;
-  /** A worker has outgrown the limit since a run last finished. */
-  hasOverflowed: boolean;
   /** How many runs have finished since `expectedMiB` was last reached. */
   runs: number;
 }
@@ -26,7 +24,6 @@ export class MemoryNeeds {
         expectedMiB: workerMiB,
         requiredMiB: 0,
         hasTemporaries: false,
-        hasOverflowed: false,
         runs: 0,
       }
     );
@@ -45,11 +42,8 @@ export class MemoryNeeds {
       this.#update(job, { expectedMiB, runs: 0 });
   }
 
-  /** `mayHoldLeftovers`: earlier items may be to blame, so the job gets a chance in a new worker. */
-  onOverflow(job: JobId, wantedMiB: number, mayHoldLeftovers: boolean): void {
-    const { hasOverflowed, requiredMiB } = this.of(job);
-    if (mayHoldLeftovers && !hasOverflowed) this.#update(job, { hasOverflowed: true });
-    else this.#update(job, { requiredMiB: Math.max(requiredMiB, wantedMiB) });
+  require(job: JobId, requiredMiB: number): void {
+    if (requiredMiB > this.of(job).requiredMiB) this.#update(job, { requiredMiB });
   }
 
   /** Forgets the expectation, which has counted garbage. */
@@ -61,7 +55,6 @@ export class MemoryNeeds {
   onRunFinished(job: JobId): void {
     const need = this.#needs.get(job);
     if (need === undefined) return;
-    need.hasOverflowed = false;
     if (++need.runs >= runsPerHalving)
       this.#update(job, {
         expectedMiB: Math.max(workerMiB, Math.ceil(need.expectedMiB / 2)),

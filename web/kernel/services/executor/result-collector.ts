@@ -142,6 +142,15 @@ export class ResultCollector {
     this.#logs.push({ index, text });
   }
 
+  /** Forgets the lines of the items from `first` on, which will write them again. */
+  dropLogs(first: number): void {
+    for (const { text } of this.#logs.filter(({ index }) => index >= first)) {
+      this.#logsLeft.lines++;
+      this.#logsLeft.chars += text.length;
+    }
+    this.#logs = this.#logs.filter(({ index }) => index < first);
+  }
+
   get blobs(): number {
     return this.#closed.length + (this.#results.length > 0 ? 1 : 0);
   }
@@ -210,7 +219,7 @@ const errorBytes = (error: ItemError) =>
   32 + 3 * (error.name.length + error.message.length + error.stack.length);
 
 /** Items [at, end) of a batch. */
-function sliceResults(results: SandboxResults, at: number, end: number): SandboxResults {
+export function sliceResults(results: SandboxResults, at: number, end: number): SandboxResults {
   if (at === 0 && end === results.ends.length) return results;
   const from = at === 0 ? 0 : results.ends[at - 1]!;
   return {

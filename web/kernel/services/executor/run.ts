@@ -4,7 +4,7 @@
 // started die with it. Items are timed by the slot's `workerMs`, which leaves out pauses.
 import { withReadAhead } from '../../lib/async/with-read-ahead.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { isInterpreterCrash } from '../../lib/jobs/interpreter-crash.ts';
+import { isInterpreterCrash, isSpentInterpreter } from '../../lib/jobs/interpreter-crash.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { pausedItemMsMin, sandboxCrashesMax } from '../../limits.ts';
@@ -21,7 +21,7 @@ import type { Range } from '../../protocol/schemas.ts';
 import { blameError, judgeCrash, type CrashCause } from './crash-blame.ts';
 import { indexBytes, readIndices } from '../../formats/rerun-indices.ts';
 import { batchSpans, type BatchSpan } from '../../formats/input-spans.ts';
-import { ResultCollector, type CollectedBlob } from './result-collector.ts';
+import { ResultCollector, sliceResults, type CollectedBlob } from './result-collector.ts';
 import type { RunDeps } from './run-deps.ts';
 import { RunningSpan } from './running-span.ts';
 import { loadableOf, spanOf } from './sandbox-input.ts';
@@ -67,8 +67,11 @@ export interface RunResult {
 type SpanEnd =
   | { readonly type: 'finished' }
   | { readonly type: 'full' }
-  /** An item has failed with its interpreter, whose restart must not count as the next one's time. */
-  | { readonly type: 'crashed' }
+  /**
+   * The interpreter has crashed or is spent. A new sandbox frees its memory, and its start does not
+   * count as the next item's time.
+   */
+  | { readonly type: 'replace'; readonly careful?: boolean }
   /**
    * The run was shortened and all its remaining items have an outcome, but the sandbox is still
    * running later ones.
@@ -97,6 +100,8 @@ export class Run {
   /** Why the run should stop as soon as that loses no work; '' while it may continue. */
   #stopReason = '';
   #span: RunningSpan | undefined;
+  /** Ends that span for `retryInNewSandbox`. */
+  #retry: (() => boolean) | undefined;
   #computedMs = 0;
   #accountedMs = 0;
 
@@ -284,6 +289,11 @@ export class Run {
     this.#slot.stop(reason);
   }
 
+  /** Its interpreter is full. Returns false, and does nothing, unless earlier items may be why. */
+  retryInNewSandbox(): boolean {
+    return this.#span?.state === 'computing' && this.#retry!();
+  }
+
   /** The submitter has changed the job's layers. */
   setLayers(layers: readonly Layer[]): void {
     this.#span?.setLayers(layers);
@@ -401,7 +411,12 @@ export class Run {
       if (end.type === 'full') throw new RunLimitError(fullMessage);
       if (end.type === 'finished') continue;
       this.#slot.killSandbox();
-      if (end.type === 'crashed') continue;
+      if (end.type === 'replace') {
+        this.#collector.dropLogs(this.#next);
+        if (end.careful)
+          await this.#slot.setSupervision({ ...this.#slot.supervision, careful: true });
+        continue;
+      }
       if (end.cause === 'no-data') throw new RunEndError('no-data', end.message);
       const verdict = judgeCrash(end.cause, this.#slot.supervision, span.end - this.#next);
       if (verdict.blamed && !this.#states.discardAfterFailure(this.#next)) {
@@ -441,12 +456,26 @@ export class Run {
     this.#itemSince = this.#slot.workerMs;
     const layers = this.deps.layers(this.request.job);
     if (layers !== undefined) sandbox.setLayers(layers);
+    // The first item of a sandbox gets no other, whatever its code claims.
+    const firstAged = this.tenant?.hasResults ? span.first : span.first + 1;
     const end = await this.#slot.unlessStopped(
-      new Promise<SpanEnd>((resolve) =>
-        sandbox.run(this.deps.amend?.(span) ?? span, (event) =>
-          this.#onEvent(event, span, resolve),
-        ),
-      ),
+      new Promise<SpanEnd>((resolve) => {
+        this.#retry = () => {
+          const isAged = this.#next >= firstAged;
+          // Otherwise earlier items may have finished unreported, which a careful run will show.
+          if (!isAged && (span.careful || span.end - span.first === 1)) return false;
+          resolve({ type: 'replace', careful: !isAged });
+          return true;
+        };
+        sandbox.run(this.deps.amend?.(span) ?? span, (event) => {
+          const spent = event.type === 'results' && event.results.errors.find(isSpentInterpreter);
+          if (!spent || spent.index < firstAged) return this.#onEvent(event, span, resolve);
+          const { results } = event;
+          const before = { ...results, ...sliceResults(results, 0, spent.index - results.first) };
+          if (before.ends.length > 0) this.#onEvent({ ...event, results: before }, span, resolve);
+          return resolve({ type: 'replace' });
+        });
+      }),
     );
     if (running.state !== 'computing') {
       // The run has had to give up its core, so it starts nothing new and blames no item.
@@ -460,7 +489,7 @@ export class Run {
 
   #endSpan(): void {
     this.#span?.end();
-    this.#span = undefined;
+    this.#span = this.#retry = undefined;
   }
 
   get #itemMs(): number {
@@ -511,7 +540,7 @@ export class Run {
         this.deps.changed(false);
         if (this.#end < span.end && this.#next >= this.#end) resolve({ type: 'shortened' });
         if (this.#isFull && this.#next < span.end) resolve({ type: 'full' });
-        if (results.errors.some(isInterpreterCrash)) resolve({ type: 'crashed' });
+        if (results.errors.some(isInterpreterCrash)) resolve({ type: 'replace' });
         return;
       }
       case 'checkpoint':

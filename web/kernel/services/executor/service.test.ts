@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { stackOverflow } from '../../lib/jobs/interpreter-crash.ts';
+import { spentInterpreter, stackOverflow } from '../../lib/jobs/interpreter-crash.ts';
 import { concatBytes, hexOf } from '../../lib/bytes/bytes.ts';
 import { eventId, jobId, makePeerId, objectId, recordId, groupId } from '../../lib/ids.ts';
 import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
@@ -682,6 +682,36 @@ test('after an item has crashed its interpreter, the next gets a fresh sandbox',
   expect([ended, [...values.keys()], [...errors.keys()]]).toEqual(['finished', [0, 2, 3], [1]]);
   expect(sandbox.spans.map(({ first }) => first)).toEqual([0, 2]);
   expect(sandbox.opened).toHaveLength(2);
+});
+
+const outgrowsDonor: Scripted = {
+  ms: 1,
+  grows: { bytes: 2 ** 30, bytesMax: 2 ** 30, hasTemporaries: false },
+  next: 'hang',
+};
+
+test.each([
+  ['is spent', 1, { ms: 1, error: spentInterpreter.message }],
+  ['outgrows the donor', 500, outgrowsDonor],
+  ['outgrows the donor before it has reported a result', 1, outgrowsDonor],
+])('an item runs again in a new sandbox if its interpreter %s', async (_, ms, full) => {
+  const ages: number[] = [];
+  const script = (index: number): Scripted => {
+    const at = sandbox.opened.length;
+    return (ages[at] = (ages[at] ?? 0) + 1) > 2 ? full : { ms, value: index };
+  };
+  const { run, sandbox } = await setUp({ script, runtime: 'python', memoryMiB: 512 });
+  const { ended, values } = await run([[0, 7]]);
+  expect([ended, [...values.values()]]).toEqual(['finished', [0, 1, 2, 3, 4, 5, 6]]);
+});
+
+test.each([
+  ['finished', { ms: 1, error: spentInterpreter.message }],
+  ['stopped', outgrowsDonor],
+])('the first item of a sandbox gets no other, and its run has %s', async (ended, full) => {
+  const { run, sandbox } = await setUp({ script: () => full, runtime: 'python', memoryMiB: 512 });
+  expect(await run([[0, 1]])).toMatchObject({ ended });
+  expect(sandbox.opened).toHaveLength(1);
 });
 
 test('blames an item that floods under supervision', async () => {

@@ -33,6 +33,7 @@ export interface MemoryRun {
   readonly tenant: MemoryTenant | undefined;
   readonly stopCostMs: number;
   readonly isPaused: boolean;
+  retryInNewSandbox(): boolean;
   stop(reason: string): void;
 }
 
@@ -218,8 +219,13 @@ export class SharedMemory {
       const wantedMiB = this.#wantedMiB(account);
       if (account.isLeaving || wantedMiB <= this.#forJobsMiB) continue;
       const { key, job, hasResults } = account.tenant;
-      this.#needs.onOverflow(key, wantedMiB, hasResults && staysWarm(job));
-      this.#stop(this.#holdings().filter((one) => one.account === account));
+      const holdings = this.#holdings().filter((one) => one.account === account);
+      // Earlier items may have filled an interpreter, so only a fresh one shows what the job needs.
+      if (staysWarm(job) && holdings[0]?.run.retryInNewSandbox()) account.isLeaving = true;
+      else {
+        if (!staysWarm(job) || !hasResults) this.#needs.require(key, wantedMiB);
+        this.#stop(holdings);
+      }
     }
   }
 

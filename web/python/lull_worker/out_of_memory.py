@@ -1,0 +1,14 @@
+"""Recognizes the failures that a fresh interpreter may not have."""
+
+from __future__ import annotations
+
+
+def is_out_of_memory(error: BaseException | None) -> bool:
+    """Also if a library has wrapped the MemoryError in an exception of its own."""
+    seen = set()
+    while error is not None and id(error) not in seen:
+        if isinstance(error, MemoryError):
+            return True
+        seen.add(id(error))
+        error = error.__context__ if error.__cause__ is None else error.__cause__
+    return False
