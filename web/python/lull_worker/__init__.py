@@ -23,7 +23,6 @@ from lull._protocol.increments import split_code
 from lull._protocol.revision import REVISION
 from lull._protocol.use_chain import UseChain
 from lull._protocol.warning_filters import ignore_pyodide_warnings, import_filters
-from lull._shipping.loader import Loader
 from lull._values.registry import Reduced
 from lull_worker.blocking_loop import run_blocking
 from lull_worker.call_files import CallFiles
@@ -44,6 +43,7 @@ from lull_worker.missing_features import name_missing_features, refuse_programs
 from lull_worker.notices import log_once
 from lull_worker.numerics.adaptation import adapt_numpy
 from lull_worker.numerics.overflow_reports import OverflowReports
+from lull_worker.placeholders import DonorLoader, forget_swallowed_use, raise_swallowed_use
 from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.seedings import Seedings
 from lull_worker.streams import Streams
@@ -67,7 +67,7 @@ _CHECKPOINT_NOTICE = (
     "Write files at the end."
 )
 
-_loader = Loader()
+_loader = DonorLoader()
 _call_files: CallFiles | None = None
 _overflows: OverflowReports | None = None
 _takes_increments = False
@@ -239,6 +239,7 @@ class Worker:
 
     def checkpoint(self, state: Any, callers: Iterable[FrameType]) -> list[bytes] | None:
         """None if resuming from this state could change the item's result."""
+        raise_swallowed_use()
         encoded = self._encode_checkpoint(state)
         if _call_files is not None and _call_files.has_written_outputs:
             log_once(_CHECKPOINT_NOTICE)
@@ -271,12 +272,14 @@ class Worker:
         return state
 
     def abandon_item(self) -> None:
+        forget_swallowed_use()
         if _overflows is not None:
             _overflows.abandon_call()
         self._recorder.abandon_call()
 
     def end_item(self, index: int, value: Any) -> Any:
         """Returns the item's result."""
+        raise_swallowed_use()
         if _overflows is not None:
             _overflows.end_call()
         self._local_generators.report_draws()

@@ -20,6 +20,7 @@ _NEAREST = 200
 _SNAPSHOT_OBJECTS = 5_000
 _Edges = Callable[[Any], Iterable[Any]]
 _CACHE = type(functools.cache(len))
+_FUNCTIONS = (types.FunctionType, types.MethodType)
 _ATOMS = frozenset((int, float, str, bytes, bool, type(None)))
 _COLLECTIONS = (list, tuple, dict)
 _OPAQUE_HOLDERS = (
@@ -60,8 +61,8 @@ class Snapshot:
     def __init__(self, roots: list[Any]) -> None:
         nearest = _reachable(roots, _SNAPSHOT_OBJECTS, _job_variables)
         self._parts = [(one, _parts(one)) for one in nearest]
-        caches = [one for one, _ in self._parts if type(one) is _CACHE]
-        self.cached_code = {getattr(one.__wrapped__, "__code__", None) for one in caches}
+        cached = [one.__wrapped__ for one, _ in self._parts if type(one) is _CACHE]
+        self.cached_code = {one.__code__ for one in cached if type(one) in _FUNCTIONS}
 
     def has_changed(self) -> bool:
         for value, (size, children) in self._parts:

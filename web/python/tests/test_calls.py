@@ -141,7 +141,7 @@ def test_a_call_that_cannot_travel_fails_alone(open_gateway, script):
         refused = {
             r"args\[1\] is a lock": pool.submit(max, 1, threading.Lock()),
             "limit for one item is 16 MiB": pool.submit(len, bytes(17 * 2**20)),
-            "locked -> lock cannot be serialized": pool.submit(main.locked),
+            "lock was not sent": pool.submit(main.locked),
             "Local is not one of the classes": pool.submit(main.local_class),
             "result is a .*iterator": pool.submit(iter, []),
             r"called sys.exit\(0\)": pool.submit(sys.exit, 0),

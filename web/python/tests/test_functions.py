@@ -420,11 +420,8 @@ def test_a_traceback_names_the_users_file_and_line(network, script):
 @pytest.mark.parametrize(
     "source, message",
     [
-        ("import threading\nlock = threading.Lock()\nfn = lambda x: lock", "<lambda> -> lock can"),
-        ("ids = iter([1])\ndef g(): return next(ids)\ndef fn(x): return g()", "fn -> g -> ids is"),
         ("def fn(a, b, c): pass", "has 3 required parameters"),
         ("exec('def fn(x): return x')", "whose source is not available"),
-        ("import os\ndef fn(x): return os.environ.get('PATH')", "environment variable PATH"),
         ("def fn(x): return 1\nopen('main.py', 'w').write('def fn(x): return 1.0')", "has changed"),
         ("fn, items = id, [0, {'a': (x for x in ())}]", "items[1]['a'] is a generator"),
     ],

@@ -85,7 +85,7 @@ def test_every_named_estimator_returns_and_works(scientific):
 
 
 def test_a_job_requires_the_package_of_a_compiled_module_and_donors_that_narrow():
-    job = JobPickler((), {})
+    job = JobPickler(())
     job.dump([linear_model.PoissonRegressor().fit(AT, [1, 2]), neighbors.BallTree(AT)])
     assert set(job.requirements.libraries) == {"numpy", "sklearn"}
     assert revision_check(9) in job.requirements.declaration()
@@ -101,7 +101,7 @@ def test_raw_memory_is_refused_with_its_class_and_the_remedy(network):
     with pytest.raises(lull.LullError, match=rf"items\[0\] {refusal}"):
         lull.map(len, [Padded(POINTS)])
     tree = Padded(POINTS)
-    with pytest.raises(lull.LullError, match=f"tree {refusal}"):
+    with pytest.raises(lull.ItemError, match=f"tree was not sent to donors: it {refusal}"):
         lull.map(lambda at: tree.query(at), [AT])
 
 

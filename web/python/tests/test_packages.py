@@ -122,13 +122,13 @@ def test_a_compiled_function_needs_only_its_own_library(network, script):
     assert "def _requirements():\n    import numpy\n\n" in network.jobs[0]["code"]
 
 
-def test_a_module_whose_source_runs_on_donors_needs_its_imports(network, script, tmp_path):
+def test_a_module_whose_source_runs_on_donors_asks_for_its_imports(network, script, tmp_path):
     source = "import numpy, threading\nlock = threading.Lock()\ndef unused(): import pandas"
     (tmp_path / "locked.py").write_text(source)
     main = script("import locked\ndef fn(x): return locked.lock.locked()")
     with pytest.warns(lull.LullWarning, match="run the source of locked"):
         lull.submit(main.fn, [1])
-    assert "():\n    import numpy\n    try:\n        import pandas" in network.jobs[0]["code"]
+    assert "():\n    try:\n        import numpy\n" in network.jobs[0]["code"]
 
 
 def test_a_package_from_conda_or_pip_runs_in_the_sandbox(network, script):

@@ -13,8 +13,7 @@ from collections.abc import Sequence
 from typing import Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of, files_digest
-from lull._base.errors import LullError, notify, warn
-from lull._base.modules import is_own_module
+from lull._base.errors import LullError, notify
 from lull._files.file_session import FileSession
 from lull._protocol.revision import revision_check
 from lull._protocol.warning_filters import export_filters
@@ -71,26 +70,15 @@ class Bundle:
         self._library_settings: set[str] = set()
         self.local_wheels: dict[tuple[str, ...], dict[str, bytes]] = {}
         """By `libraries`, so that a pool does not look at their files for every call."""
-        reimported: dict[int, Variable] = {}
-        while True:
-            job = JobPickler(wheels, reimported, is_stable)
-            job.namespaces.mirrors_folders = files is not None and files.rules.mirrors
-            job.requirements.add_platform(job.namespaces.mirrors_folders)
-            try:
-                self._pickle(job, function, items, args)
-                break
-            except (LullError, Warning, OSError):
-                raise
-            except Exception as error:
-                variable = _reimportable(job.order.trail)
-                if variable is None or id(variable.value) in reimported:
-                    raise LullError(_refusal(job.order.trail, error)) from None
-                reimported[id(variable.value)] = variable
-        for name, module, _ in reimported.values():
-            warn(
-                f"{module}.{name} cannot be sent, so donors run the source of {module} to create "
-                "it. They will not see changes made to it since the import."
-            )
+        job = JobPickler(wheels, is_stable)
+        job.namespaces.mirrors_folders = files is not None and files.rules.mirrors
+        job.requirements.add_platform(job.namespaces.mirrors_folders)
+        try:
+            self._pickle(job, function, items, args)
+        except (LullError, Warning, OSError):
+            raise
+        except Exception as error:
+            raise LullError(_refusal(job.order.trail, error)) from None
         seeds = {}
         if not isinstance(function, str):
             seeds = {} if seeded else _default_seeds(job)
@@ -198,24 +186,11 @@ def _encode(encoder: ItemEncoder, value: Any, name: str) -> bytes:
         raise LullError(f"The input cannot be sent: {error.describe(name)}.") from None
 
 
-def _reimportable(trail: list[Variable]) -> Variable | None:
-    """The innermost global on the way, if it belongs to a module that has a file to run."""
-    for variable in reversed(trail):
-        if variable.module is not None:
-            has_file = hasattr(sys.modules.get(variable.module), "__file__")
-            is_module = has_file and variable.module != "__main__"
-            return variable if is_module and is_own_module(variable.module) else None
-    return None
-
-
 def _refusal(trail: list[Variable], error: Exception) -> str:
     path = " -> ".join(list(dict.fromkeys(variable.name for variable in trail))[-6:]) or "a value"
     if isinstance(error, UnsupportedValue):
         return f"The function cannot be sent: {path} {error.reason}."
-    return (
-        f"The function cannot be sent: {path} cannot be serialized ({error}). "
-        "Create it inside the function, or pass a file with shared=."
-    )
+    return f"The function cannot be sent: {path} cannot be serialized ({error})."
 
 
 def needs_task(function: Callable[..., Any]) -> bool:

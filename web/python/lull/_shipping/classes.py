@@ -18,6 +18,7 @@ from lull._shipping.steps import Step
 from lull._values.registry import UnsupportedValue
 
 _METACLASSES = (object, type, abc.ABCMeta, enum.EnumMeta, type(typing.Protocol))
+_COMPILED_METHODS = (types.MethodDescriptorType, types.WrapperDescriptorType)
 _SKELETON_NAMES = ("__module__", "__doc__", "__slots__", "__orig_bases__")
 _DERIVED_NAMES = {
     *_SKELETON_NAMES,
@@ -32,19 +33,27 @@ _STANDARD_ABCS = [
 ]
 
 
-def class_skeleton(cls: Any, number: int, is_own: Callable[[str], bool]) -> Step:
+def check_class(cls: type, is_own: Callable[[str], bool]) -> None:
+    """Raises unless donors can rebuild it from its attributes."""
+    if any(
+        type(one) in _COMPILED_METHODS and one.__objclass__ is cls for one in vars(cls).values()
+    ):
+        raise UnsupportedValue(f"is a compiled class ({cls.__name__}) that cannot be imported")
+    for meta in inspect.getmro(type(cls)):
+        if not (meta in _METACLASSES or is_own(meta.__module__) or _is_typed_dict(cls)):
+            raise UnsupportedValue(
+                f"needs a class ({cls.__name__}) with a metaclass of {meta.__module__}. "
+                "Define it in a module of its own"
+            )
+
+
+def class_skeleton(cls: Any, number: int) -> Step:
     """Creates the class without its attributes, which may refer back to it."""
     own = vars(cls)
     header = {name: own[name] for name in _SKELETON_NAMES if name in own}
     header["__qualname__"] = cls.__qualname__
-    if type(cls).__name__ == "_TypedDictMeta":
+    if _is_typed_dict(cls):
         return Step("typed_dict", number, cls.__name__)
-    for meta in inspect.getmro(type(cls)):
-        if meta not in _METACLASSES and not is_own(meta.__module__):
-            raise UnsupportedValue(
-                f"is a class ({cls.__name__}) with a metaclass of {meta.__module__}. "
-                "Define it in a module of its own"
-            )
     if _is_namedtuple(cls):
         header.pop("__orig_bases__", None)
         defaults = cls.__new__.__defaults__
@@ -56,6 +65,10 @@ def class_skeleton(cls: Any, number: int, is_own: Callable[[str], bool]) -> Step
         }
         return Step("enum", number, type(cls), cls.__name__, cls.__bases__, header, members)
     return Step("plain_class", number, type(cls), cls.__name__, cls.__bases__, header)
+
+
+def _is_typed_dict(cls: type) -> bool:
+    return type(cls).__name__ == "_TypedDictMeta"
 
 
 def _is_namedtuple(cls: type) -> bool:
@@ -73,7 +86,7 @@ def class_attributes(cls: type) -> dict[str, Any]:
 def _is_generated(cls: Any, name: str, value: Any) -> bool:
     if isinstance(value, (types.MemberDescriptorType, types.GetSetDescriptorType)):
         return True
-    if type(cls).__name__ == "_TypedDictMeta":
+    if _is_typed_dict(cls):
         return name == "__annotate__"
     if _is_namedtuple(cls) and name in (*cls._fields, "__new__"):
         return True

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import enum
+import functools
 import io
 import os
 import pathlib
 import pickle
+import types
 from collections.abc import Iterable
 from typing import Any, Callable
 
 from lull._base.errors import warn
 from lull._base.generators import is_generator
 from lull._shipping.ordering import DEFINITION_TYPES
+from lull._shipping.parts import walk_parts
 from lull._shipping.pickler import JobPickler
 from lull._shipping.sorted_sets import SortedSets, sorted_elements
 from lull._shipping.steps import Lazy, Step, _lull_step
+from lull._shipping.unsendable import placeholder_step
 from lull._values.encoder import Encoder, label_of, reduce_library_value
 from lull._values.instances import aliased_dict, class_kind
 from lull._values.nans import is_nan, nan_key
@@ -50,7 +54,13 @@ class ItemEncoder(Encoder):
         ids = [key for part in parts for key in part]
         if self._has_files or (len(set(ids)) == len(ids) and self._nodes.keys().isdisjoint(ids)):
             return tree
-        return ["pickle", self._pickle(value), label_of(value)]
+        return ["pickle", self._pickle(value, {"item": value}), label_of(value)]
+
+    def pickle_captured(self, values: list[Any], names: list[str]) -> bytes:
+        """Pickles the list, with placeholders for what cannot travel."""
+        output = io.BytesIO()
+        _ItemPickler(output, self, dict(zip(names, values))).dump(values)
+        return output.getvalue()
 
     def reference(self, value: Any) -> int:
         return self.job.number(value)
@@ -76,7 +86,13 @@ class ItemEncoder(Encoder):
             if aliased_dict(value) is not None:
                 self.job.requirements.add_revision(2)
             return None
-        return "pickle", self._pickle(value), label_of(value)
+        # A method of the user's captures its object, as a closure would.
+        is_method = cls is types.MethodType and self.job.namespaces.is_own(value.__module__)
+        return (
+            "pickle",
+            self._pickle(value, {"self": value.__self__} if is_method else {}),
+            label_of(value),
+        )
 
     def has_identity(self, value: Any) -> bool:
         """Whether a copy would not equal the object that the function compares it with."""
@@ -104,9 +120,9 @@ class ItemEncoder(Encoder):
         own = [base for base in cls.__mro__ if self.job.namespaces.is_own(base.__module__)]
         return any(not hooks.isdisjoint(vars(base)) for base in own)
 
-    def _pickle(self, value: Any) -> bytes:
+    def _pickle(self, value: Any, captured: dict[str, Any] | None = None) -> bytes:
         output = io.BytesIO()
-        pickler = _ItemPickler(output, self)
+        pickler = _ItemPickler(output, self, captured or {})
         try:
             pickler.dump(value)
         except UnsupportedValue:
@@ -136,9 +152,11 @@ def _reduce_path(value: Any) -> Reduced | None:
 
 
 class _ItemPickler(pickle.Pickler):
-    def __init__(self, output: io.BytesIO, encoder: ItemEncoder) -> None:
+    """Given the `captured` variables that it pickles, it makes placeholders instead of raising."""
+
+    def __init__(self, output: io.BytesIO, encoder: ItemEncoder, captured: dict[str, Any]) -> None:
         super().__init__(output, PICKLE_PROTOCOL)
-        self._encoder, self._sets = encoder, SortedSets()
+        self._encoder, self._captured, self._sets = encoder, captured, SortedSets()
         self.mutable: dict[int, Any] = {}
         """The containers and instances that it has copied, by id."""
 
@@ -153,11 +171,29 @@ class _ItemPickler(pickle.Pickler):
         if type(value) in (Step, Lazy) or value is _lull_step:
             return NotImplemented
         job = self._encoder.job
+        if is_generator(value) and not (
+            self._encoder.has_identity(value) or job.reduce_singleton(value)
+        ):
+            self._encoder.check_generator(value)
+        if not self._captured:
+            return self._reduce(value, job.reduce_data)
+        try:
+            job.check_definition(value)
+            return self._reduce(value, job.reduce_captured)
+        except Exception as error:
+            job.requirements.add_revision(10)
+            step = placeholder_step(self._names.get(id(value), "A value"), value, error)
+            return job.substitutes.get(id(value), step).then()
+
+    def _reduce(self, value: Any, reduce_data: Callable[[Any], Any]) -> Any:
+        job = self._encoder.job
         if self._encoder.has_identity(value):
             return Step("lookup", job.number(value)).then()
-        if reduced := job.reduce_singleton(value):
-            return reduced
-        self._encoder.check_generator(value)
         if job.namespaces.is_own(type(value).__module__):
             self.mutable[id(value)] = value
-        return job.reduce_data(value)
+        return job.reduce_singleton(value) or reduce_data(value)
+
+    @functools.cached_property
+    def _names(self) -> dict[int, str]:
+        parts = walk_parts(types.SimpleNamespace(**self._captured))
+        return {id(part): "".join(path)[1:] for path, part in parts}

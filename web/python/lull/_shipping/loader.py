@@ -26,9 +26,12 @@ from lull._base.file import File
 from lull._shipping.class_loader import ClassLoader
 from lull._shipping.definition import Definition, compile_definition
 from lull._shipping.narrowed_state import set_compiled_state, set_kd_tree_state
+from lull._shipping.parts import parts_of
 from lull._values.instances import set_attribute
 from lull._values.nans import nan_for
 from lull._values.registry import build
+
+CLIENT_CLASSES = (File, ItemError, LullError, LullWarning)
 
 
 class _Unpickler(pickle.Unpickler):
@@ -177,7 +180,7 @@ class Loader(ClassLoader):
     def client_module(self, name: str) -> types.ModuleType:
         """The part of `lull` that makes sense inside a job."""
         module = sys.modules.setdefault(name, types.ModuleType(name))
-        for cls in (File, ItemError, LullError, LullWarning):
+        for cls in CLIENT_CLASSES:
             setattr(module, cls.__name__, cls)
         return module
 
@@ -213,10 +216,33 @@ class Loader(ClassLoader):
     def reimport(self, _imports: Any, module: Any, source: int, name: str) -> Any:
         if module.__name__ not in self._reimports:
             variables = {key: vars(module)[key] for key in ("__name__", "__package__", "__file__")}
-            self._reimports[module.__name__] = variables
             _show_in_tracebacks(self.sources[source], module.__file__, 1)
             exec(compile(self.sources[source], module.__file__, "exec", 0, True), variables)
+            self._reimports[module.__name__] = variables
         return self._reimports[module.__name__][name]
+
+    # What cannot be sent
+
+    def placeholder(self, message: str, is_callable: bool) -> Any:
+        """Only donors detect its use. This machine repeats calls that passed there."""
+        return (lambda *_: sys.exit(message)) if is_callable else object()
+
+    def withhold(self, name: str, message: str) -> None:
+        """Makes donors refuse to read `sys.argv`, or an environment variable."""
+
+    def recreate(
+        self, variable: tuple[Any, int, str], path: Any, kind: str, message: str, is_callable: bool
+    ) -> Any:
+        """A part of a global as its module creates it, unless the script has put it there."""
+        try:
+            value = self.reimport(None, *variable)
+            for accessor in path:
+                value = dict(parts_of(value))[accessor]
+            if type(value).__name__ == kind:
+                return value
+        except BaseException as error:
+            message += f" Running its module did not create it: {error!r}"
+        return self.placeholder(message, is_callable)
 
     # Functions
 

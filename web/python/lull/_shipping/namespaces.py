@@ -7,6 +7,7 @@ import count, and unrelated variables such as credentials stay on this machine.
 from __future__ import annotations
 
 import contextlib
+import copyreg
 import importlib
 import importlib.util
 import os
@@ -18,7 +19,7 @@ import types
 from collections.abc import Iterable, Mapping
 from typing import Any, Callable
 
-from lull._base.errors import LullError, is_lull_module, warn
+from lull._base.errors import is_lull_module, warn
 from lull._base.generators import default_generators
 from lull._base.modules import is_own_module, is_own_path
 from lull._shipping.analysis import Usage, imported_modules
@@ -161,10 +162,14 @@ class Namespaces:
                 into += _named_submodules(value.__name__, usage)
             if value is importlib.import_module:
                 steps += self._add_package_files()
-            for problem, is_certain in _process_state(value, usage):
+            if isinstance(value, type) and type(value) in copyreg.dispatch_table:
+                # Importing its library does not create it.
+                into.append(value)
+            for problem, name in _process_state(value, usage):
                 message = f"{user} reads {problem}, which donors do not have. {_READ_OUTSIDE}"
-                if is_entry and is_certain:
-                    raise LullError(message)
+                if is_entry and name:
+                    self._requirements.add_revision(10)
+                    steps.append(Step("withhold", name, message))
                 warn(message)
         for text in usage.strings:
             if _ZONE_KEY.fullmatch(text):
@@ -236,9 +241,10 @@ def _named_submodules(package: str, usage: Usage) -> list[Step]:
     return steps
 
 
-def _process_state(value: Any, usage: Usage) -> list[tuple[str, bool]]:
+def _process_state(value: Any, usage: Usage) -> list[tuple[str, str]]:
+    """Describes each thing that the code reads, and names it if possible."""
     if value is os.environ or value is os.getenv:
         names = sorted(usage.strings & set(os.environ))
-        named = [(f"the environment variable {name}", True) for name in names]
-        return named or [("your environment", False)]
-    return [("sys.argv", True)] if value is sys.argv and len(sys.argv) > 1 else []
+        named = [(f"the environment variable {name}", name) for name in names]
+        return named or [("your environment", "")]
+    return [("sys.argv", "sys.argv")] if value is sys.argv and len(sys.argv) > 1 else []

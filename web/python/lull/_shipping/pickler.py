@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-import ast
+import contextlib
+import copyreg
 import enum
 import functools
 import inspect
@@ -12,14 +13,15 @@ import pickle
 import re
 import sys
 import types
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from lull._base.errors import is_lull_module, warn
+from lull._base.errors import LullError, is_lull_module, warn
 from lull._base.generators import is_generator
 from lull._shipping.analysis import Usage, called_in_formulas, global_names, words_in
 from lull._shipping.classes import (
     annotations_of,
+    check_class,
     class_attributes,
     class_skeleton,
     dataclass_step,
@@ -28,19 +30,28 @@ from lull._shipping.classes import (
     registration_steps,
 )
 from lull._shipping.compiled_state import import_name, reduce_compiled
-from lull._shipping.definition import parse_definition, parse_quietly
+from lull._shipping.definition import parse_definition, parse_if_valid
+from lull._shipping.loader import CLIENT_CLASSES
 from lull._shipping.mutations import accumulated_objects, lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
+from lull._shipping.parts import walk_parts
 from lull._shipping.requirements import Requirements
-from lull._shipping.shared_state import refuse_shared_state
 from lull._shipping.sorted_sets import SortedSets
 from lull._shipping.source import find_definition
 from lull._shipping.steps import Lazy, Step, _lull_step
+from lull._shipping.unsendable import (
+    TrialPickler,
+    default_reduction,
+    needs_processes,
+    placeholder_step,
+    refuse_shared_state,
+)
 from lull._shipping.wrappers import reduce_wrapper
 from lull._values.encoder import reduce_library_value
 from lull._values.nans import is_nan, nan_key
 from lull._values.numpy_values import reduce_mapped_array
+from lull._values.registry import UnsupportedValue
 from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
 _METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
@@ -56,14 +67,9 @@ class _Code(NamedTuple):
 
 
 class JobPickler(pickle.Pickler):
-    """`reimported` are values, by id, that donors get by running the source of their module.
+    """If it `is_stable`, its output depends neither on the order of sets nor on line numbers."""
 
-    If it `is_stable`, its output depends neither on the order of sets nor on line numbers.
-    """
-
-    def __init__(
-        self, wheels: Iterable[str], reimported: Mapping[int, Variable], is_stable: bool = False
-    ) -> None:
+    def __init__(self, wheels: Iterable[str], is_stable: bool = False) -> None:
         self.output = io.BytesIO()
         super().__init__(self.output, PICKLE_PROTOCOL)
         self.requirements = Requirements()
@@ -86,7 +92,12 @@ class JobPickler(pickle.Pickler):
         """Set if the mapped function is a method, whose object all items share."""
         self.introspects = False
         """Whether some code may find classes or modules that it does not name."""
-        self._reimported = reimported
+        self.substitutes: dict[int, Step] = {}
+        """What donors have for each value that cannot travel, by its id."""
+        self._entry: Any = None
+        self._trial = TrialPickler(self._is_separate)
+        self._sendable: dict[int, Any] = {}
+        self._paths: dict[int, dict[int, tuple[str, ...]]] = {}
         self._code: dict[int, _Code] = {}
         self._filled: set[int] = set()
         self._undefined: list[Any] = []
@@ -103,10 +114,9 @@ class JobPickler(pickle.Pickler):
 
     def entry_variable(self, function: Any) -> Any:
         """Pickles as `function`, which is then checked as code that is certain to run."""
-        name = getattr(function, "__name__", type(function).__name__)
-        module = getattr(function, "__module__", None)
-        is_global = getattr(sys.modules.get(module or ""), name, None) is function
-        return self.namespaces.variable(name, function, module if is_global else None)
+        self._entry = function
+        name, module, _ = _own_variable(function)
+        return self.namespaces.variable(name, function, module)
 
     def finish(self, items: list[Any]) -> None:
         """Adds what the items refer to, and what the code finds only by introspection."""
@@ -133,8 +143,12 @@ class JobPickler(pickle.Pickler):
         if type(value) in (Step, Lazy) or value is _lull_step:
             return NotImplemented
         self.visited.add(id(value))
-        if id(value) in self._reimported:
-            return self._reduce_reimported(value)
+        try:
+            return self._reduce(value)
+        except Exception as error:
+            return self._substitute(value, error).then()
+
+    def _reduce(self, value: Any) -> Any:
         if isinstance(value, types.ModuleType):
             return self.namespaces.module(value).then(*self.namespaces.whole(value))
         if isinstance(value, DEFINITION_TYPES):
@@ -147,7 +161,36 @@ class JobPickler(pickle.Pickler):
             return reduced
         if is_generator(value):
             self.generators.append(value)
-        return self.reduce_data(value)
+        return self.reduce_captured(value)
+
+    def reduce_captured(self, value: Any) -> Any:
+        """Like `reduce_data`, but raises now if pickling or loading would fail later."""
+        self._trial.check(value)
+        reduced = self.reduce_data(value)
+        if reduced is NotImplemented:
+            reduced = default_reduction(value)
+        if isinstance(reduced, tuple):
+            create, arguments = reduced[:2]
+            # No placeholder can serve as its constructor, its class, or a method's object.
+            self.check_definition(create)
+            for owner in arguments[:1]:
+                if owner is type(value):
+                    self.check_definition(owner)
+                elif create is getattr and not self._singleton_place(owner):
+                    is_code = isinstance(owner, DEFINITION_TYPES)
+                    (self.check_definition if is_code else self.reduce_captured)(owner)
+        return reduced
+
+    def check_definition(self, value: Any) -> None:
+        """Raises for a function or class that would arrive as a placeholder."""
+        if id(value) in self._sendable or not isinstance(value, (type, types.FunctionType)):
+            return
+        if self._is_sent_by_value(value) and not reduce_wrapper(value):
+            if not isinstance(value, type):
+                find_definition(value)
+            elif not self._source_of(_own_variable(value).module):
+                check_class(value, self.namespaces.is_own)
+        self._sendable[id(value)] = value
 
     def reduce_data(self, value: Any) -> Any:
         """For everything but functions, classes and modules."""
@@ -180,6 +223,12 @@ class JobPickler(pickle.Pickler):
 
     def reduce_singleton(self, value: Any) -> tuple[Any, ...] | None:
         """Objects such as `scipy.stats.norm` and the generator behind `random.random`."""
+        if place := self._singleton_place(value):
+            self.requirements.add_library(place[0])
+            return Step("library_attribute", *place).then()
+        return None
+
+    def _singleton_place(self, value: Any) -> tuple[str, str] | None:
         module = str(type(value).__module__)
         if module == "builtins" or is_lull_module(module) or self.namespaces.is_own(module):
             return None
@@ -187,19 +236,32 @@ class JobPickler(pickle.Pickler):
             # Its contexts, such as `mp`, are created in the package.
             module = "mpmath"
         name = self._library_names(module).get(id(value))
-        if name is None or module.startswith("pandas"):
-            return None
-        self.requirements.add_library(module)
-        return Step("library_attribute", module, name).then()
+        return None if name is None or module.startswith("pandas") else (module, name)
+
+    def _is_separate(self, value: Any) -> bool:
+        is_own = self.namespaces.is_own(str(type(value).__module__))
+        return is_own or self._singleton_place(value) is not None
+
+    def _is_sent_by_value(self, definition: Any) -> bool:
+        module, meta = definition.__module__, type(definition)
+        if is_lull_module(str(module)) and definition not in (*CLIENT_CLASSES, _lull_step):
+            raise UnsupportedValue(
+                "is a part of Lull that donors lack. Use it outside the function"
+            )
+        if meta in copyreg.dispatch_table and not self.namespaces.is_own(meta.__module__):
+            # A library that makes classes at run time, as DEAP does, says how to repeat that.
+            return False
+        is_builtin = any(definition is type(one) for one in (None, ..., NotImplemented))
+        return self.namespaces.is_own(module) or not (is_builtin or _is_importable(definition))
 
     def _reduce_definition(self, value: Any) -> Any:
         module = value.__module__
-        if self.namespaces.is_own(module) or not _is_importable(value):
-            if reduced := reduce_wrapper(value):
-                return reduced
-            if not isinstance(value, type):
-                return self._reduce_function(value)
-            return NotImplemented if module == "builtins" else self._reduce_class(value)
+        if self._is_sent_by_value(value):
+            reduce = self._reduce_class if isinstance(value, type) else self._reduce_function
+            return reduce_wrapper(value) or reduce(value)
+        if isinstance(value, type) and type(value) in copyreg.dispatch_table:
+            self.number(value)
+            return NotImplemented
         if is_lull_module(module):
             return getattr, (Step("client_module", module), value.__name__)
         self.requirements.add_library(import_name(module))
@@ -305,9 +367,9 @@ class JobPickler(pickle.Pickler):
         return steps
 
     def _reduce_class(self, cls: type) -> tuple[Any, ...]:
-        is_global = getattr(sys.modules.get(cls.__module__), cls.__name__, None) is cls
-        self.order.enter(Variable(cls.__name__, cls.__module__ if is_global else None, cls))
-        skeleton = class_skeleton(cls, self.number(cls), self.namespaces.is_own)
+        check_class(cls, self.namespaces.is_own)
+        skeleton = class_skeleton(cls, self.number(cls))
+        self.order.enter(_own_variable(cls))
         state = Lazy(lambda: self._class_state(cls))
         return self.order.define(skeleton, state, Lazy(self.order.leave))
 
@@ -344,21 +406,52 @@ class JobPickler(pickle.Pickler):
             for k, value in attributes.items()
         ]
 
-    def _reduce_reimported(self, value: Any) -> tuple[Any, ...]:
-        name, module, _ = self._reimported[id(value)]
-        owner = sys.modules[module or ""]
-        source = inspect.getsource(owner)
-        if source not in self.sources:
-            self.sources.append(source)
-        tree = parse_quietly(source)
-        imports = self.namespaces.follow(Usage(tree, owner.__package__), {}, name)
-        # Those at the top level are certain to run, so a job without their packages is rejected.
-        tree.body = [one for one in tree.body if isinstance(one, (ast.Import, ast.ImportFrom))]
-        self.namespaces.follow(Usage(tree, owner.__package__), {}, name, is_entry=True)
-        place = self.namespaces.module(owner), self.sources.index(source)
-        if isinstance(value, type):
-            self.number(value)
-        return Step("reimport", imports, *place, name).then()
+    def _substitute(self, value: Any, error: Exception) -> Step:
+        """A placeholder, unless donors can create the value by running its module."""
+        trail = self.order.trail
+        is_certain_to_be_used = not trail or value is self._entry
+        if not trail or (issubclass(type(value), type) and _own_variable(value).module):
+            trail = [*trail, _own_variable(value)]
+        holder = next((one for one in reversed(trail) if one.module), trail[-1])
+        path = self._path_to(value, holder.value)
+        name = trail[-1].name + "".join(self._path_to(value, trail[-1].value) or ())
+        step, imports = placeholder_step(name, value, error), []
+        is_recreatable = not (
+            path is None or isinstance(error, LullError) or needs_processes(value)
+        )
+        if is_recreatable and (source := self._source_of(holder.module)):
+            module = sys.modules[holder.module or ""]
+            if source not in self.sources:
+                self.sources.append(source)
+            usage = Usage(parse_if_valid(source), module.__package__)
+            imports = self.namespaces.follow(usage, {}, holder.name)
+            place = self.namespaces.module(module), self.sources.index(source), holder.name
+            step = Step("recreate", place, path, type(value).__name__, *step.call[1:])
+            warn(
+                f"{holder.module}.{holder.name}{''.join(path or ())} cannot be sent, so donors run "
+                f"the source of {holder.module} to create it. They miss later changes to it."
+            )
+            if isinstance(value, type):
+                self.number(value)
+        elif is_certain_to_be_used:
+            raise error
+        self.requirements.add_revision(10)
+        self.substitutes[id(value)] = step
+        return Step("second", imports, step, None)
+
+    def _path_to(self, value: Any, root: Any) -> tuple[str, ...] | None:
+        if value is root:
+            return ()
+        if id(root) not in self._paths:
+            self._paths[id(root)] = {id(part): path for path, part in walk_parts(root)}
+        return self._paths[id(root)].get(id(value))
+
+    def _source_of(self, module: str | None) -> str | None:
+        """Of one of the user's modules. The script itself must not run again."""
+        if module in sys.modules and module != "__main__" and self.namespaces.is_own(module):
+            with contextlib.suppress(OSError, TypeError):
+                return inspect.getsource(sys.modules[module])
+        return None
 
     def _named(self, name: str, module: str | None, value: Any) -> Any:
         """Keeps the variable on `trail` while its value is pickled."""
@@ -366,10 +459,14 @@ class JobPickler(pickle.Pickler):
             return None
         self._unscanned.append(value)
         enter = Lazy(lambda: self.order.enter(Variable(name, module, value)))
-        if id(value) in self._reimported and type(value) in (list, tuple, dict, set):
-            # Pickle does not consult reducer_override for these.
-            return Step(*self._reduce_reimported(value)[1])
         return Step("second", enter, value, Lazy(self.order.leave))
+
+
+def _own_variable(definition: Any) -> Variable:
+    name = getattr(definition, "__name__", type(definition).__name__)
+    module = getattr(definition, "__module__", None)
+    is_global = getattr(sys.modules.get(module or ""), name, None) is definition
+    return Variable(name, module if is_global else None, definition)
 
 
 def _names_by_id(module: str) -> dict[int, str]:

@@ -10,6 +10,7 @@ from types import ModuleType
 from typing import Any, Callable
 
 from lull_worker.notices import is_called_by_user, log_once
+from lull_worker.placeholders import refuse_use, withheld_variables
 
 # As on Linux. Code multiplies it into 32-bit seeds.
 _PROCESS_ID_MAX = 2**22
@@ -56,6 +57,8 @@ def _log_reads(module: ModuleType, watched: str, notice: str, includes_libraries
 
 class _WatchedVariables(dict[bytes, bytes]):
     def __missing__(self, name: bytes) -> bytes:
+        if name in withheld_variables:
+            refuse_use(withheld_variables[name])
         # Declared by lull/_shipping/requirements.py.
         if zlib.crc32(name) in getattr(sys.modules.get("job"), "_variable_checksums", ()):
             log_once(

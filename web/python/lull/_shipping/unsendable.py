@@ -1,0 +1,107 @@
+"""Recognises values that cannot travel, before any part of them is in the job's pickle."""
+
+from __future__ import annotations
+
+import copyreg
+import functools
+import inspect
+import pickle
+import types
+from typing import Any, Callable
+
+from lull._base.errors import LullError, is_lull_module
+from lull._shipping.ordering import DEFINITION_TYPES
+from lull._shipping.steps import Step
+from lull._shipping.wrappers import reduce_wrapper
+from lull._values.registry import UnsupportedValue, with_article
+from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
+
+_CONTAINER_MODULES = ("argparse", "builtins", "collections", "functools", "types")
+_SHARED_STATE = {
+    "multiprocessing.connection": "a pipe",
+    "multiprocessing.managers": "a manager's object",
+    "multiprocessing.queues": "a queue",
+    "multiprocessing.shared_memory": "shared memory",
+    "multiprocessing.sharedctypes": "shared memory",
+    "multiprocessing.synchronize": "a lock or an event",
+}
+
+
+def refuse_shared_state(value: Any) -> None:
+    modules = [cls.__module__ for cls in type(value).__mro__]
+    if "_ctypes" in modules and hasattr(value, "_wrapper"):
+        # A RawValue or a RawArray.
+        modules = ["multiprocessing.sharedctypes"]
+    if kind := next((_SHARED_STATE[name] for name in modules if name in _SHARED_STATE), None):
+        raise UnsupportedValue(
+            f"is {kind}, which donors cannot share. Pass and return plain values"
+        )
+
+
+def default_reduction(value: Any) -> Any:
+    """What pickle would do next, at a point where its failure can still be handled."""
+    reducer = copyreg.dispatch_table.get(type(value))
+    reduced = reducer(value) if reducer else value.__reduce_ex__(PICKLE_PROTOCOL)
+    if isinstance(reduced, str):
+        # Fails if the name does not lead back to the value.
+        pickle.dumps(value, PICKLE_PROTOCOL)
+    return reduced
+
+
+def needs_processes(value: Any) -> bool:
+    """Whether it is a pool or the like, which donors cannot create either."""
+    module = str(type(value.__self__ if inspect.ismethod(value) else value).__module__)
+    return is_lull_module(module) or module.partition(".")[0] in ("multiprocessing", "concurrent")
+
+
+def placeholder_step(name: str, value: Any, error: Exception) -> Step:
+    """Omits the text of foreign errors, which may have secrets, or addresses that vary by run."""
+    if isinstance(error, (Warning, RecursionError, MemoryError)):
+        raise error
+    kind = with_article(type(value).__name__)
+    if isinstance(error, LullError):
+        reason = "has changed in its file since the import. Reload the module, or restart Python"
+    elif needs_processes(value):
+        reason = f"is {kind} that works only on your machine. Use it outside the function"
+    elif isinstance(error, UnsupportedValue):
+        reason = error.reason
+    else:
+        reason = f"is {kind}. Create it in the function or a pool's initializer, or pass its data"
+    return Step("placeholder", f"{name} was not sent to donors: it {reason}.", callable(value))
+
+
+class TrialPickler(pickle.Pickler):
+    """A library's object travels whole or not at all: the rest of a connection is of no use, and
+    may hold a password. Containers, code and whatever `is_separate` can have placeholders inside.
+    """
+
+    def __init__(self, is_separate: Callable[[Any], bool]) -> None:
+        super().__init__(types.SimpleNamespace(write=lambda _: None), PICKLE_PROTOCOL)
+        self._is_separate = is_separate
+
+    def check(self, value: Any) -> None:
+        if type(value).__module__ in _CONTAINER_MODULES or isinstance(value, (dict, list, tuple)):
+            return
+        try:
+            if not self._skips(value):
+                self.dump(value)
+        except Exception:
+            # The memo must have only objects that have passed.
+            self.clear_memo()
+            raise
+
+    def reducer_override(self, value: Any) -> Any:
+        if self._skips(value):
+            return NotImplemented if value is int else (int, ())
+        refuse_shared_state(value)
+        return reduce_wrapper(value) or NotImplemented
+
+    def _skips(self, value: Any) -> bool:
+        module = str(type(value).__module__)
+        return (
+            is_lull_module(module)
+            or module.partition(".")[0] in UNSTABLE_PICKLES
+            or self._is_separate(value)
+            or isinstance(value, (*DEFINITION_TYPES, functools.partial))
+            or inspect.isroutine(value)
+        )

@@ -1,0 +1,118 @@
+"""Stands in for captured values that cannot be sent, and fails the item that uses one."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import sys
+from collections.abc import Iterator, Sequence
+from typing import Any, NoReturn
+
+from lull._shipping.loader import Loader
+
+_BINARY_OPERATORS = "add sub mul matmul truediv floordiv mod divmod pow lshift rshift and xor or"
+_OTHER_OPERATORS = (
+    "setattr delattr dir repr str bytes format fspath buffer bool eq ne lt le gt ge len iter next "
+    "reversed contains getitem setitem delitem enter exit aenter aexit await aiter anext neg pos "
+    "abs invert int float complex index round trunc floor ceil instancecheck subclasscheck"
+)
+
+withheld_variables: dict[bytes, str] = {}
+"""The environment variables that the job must not read, each with its message."""
+_unreported_uses: list[UnsentValueError] = []
+_is_unpickling = False
+
+
+class UnsentValueError(BaseException):
+    """Not an Exception: a handler would take a path that the script does not take locally."""
+
+
+def refuse_use(message: str) -> NoReturn:
+    error = UnsentValueError(message)
+    if not _is_unpickling and not _unreported_uses:
+        _unreported_uses.append(error)
+    raise error
+
+
+def raise_swallowed_use() -> None:
+    """For code with a bare `except`."""
+    if _unreported_uses:
+        raise _unreported_uses.pop()
+
+
+def forget_swallowed_use() -> None:
+    _unreported_uses.clear()
+
+
+def _use_placeholder(placeholder: Any, /, *_args: Any, **_kwargs: Any) -> NoReturn:
+    refuse_use(object.__getattribute__(placeholder, "_message"))
+
+
+class _Placeholder:
+    """While it is unpickled, containers may hash it, and wrappers may look for its metadata."""
+
+    __slots__ = ("__weakref__", "_message")
+
+    def __init__(self, message: str) -> None:
+        object.__setattr__(self, "_message", message)
+
+    def __getattribute__(self, name: str) -> Any:
+        if _is_unpickling and name.startswith("__"):
+            return object.__getattribute__(self, name)
+        _use_placeholder(self)
+
+    def __hash__(self) -> int:
+        return id(self) if _is_unpickling else _use_placeholder(self)
+
+
+for _operator in _BINARY_OPERATORS.split():
+    setattr(_Placeholder, f"__r{_operator}__", _use_placeholder)
+for _operator in f"{_BINARY_OPERATORS} {_OTHER_OPERATORS}".split():
+    setattr(_Placeholder, f"__{_operator}__", _use_placeholder)
+
+
+class _CallablePlaceholder(_Placeholder):
+    __call__ = _use_placeholder
+
+
+@contextlib.contextmanager
+def _while_unpickling() -> Iterator[None]:
+    global _is_unpickling
+    before, _is_unpickling = _is_unpickling, True
+    try:
+        yield
+    finally:
+        _is_unpickling = before
+
+
+class DonorLoader(Loader):
+    def extend(self, sources: Sequence[str], data: bytes, first_lines: Sequence[int]) -> None:
+        with _while_unpickling():
+            super().extend(sources, data, first_lines)
+
+    def unpickle(self, data: bytes) -> Any:
+        with _while_unpickling():
+            return super().unpickle(data)
+
+    def placeholder(self, message: str, is_callable: bool) -> Any:
+        return (_CallablePlaceholder if is_callable else _Placeholder)(message)
+
+    def withhold(self, name: str, message: str) -> None:
+        if name == "sys.argv":
+            sys.argv = self.placeholder(message, False)
+        elif os.fsencode(name) not in withheld_variables:
+            os.environ.pop(name, None)
+            withheld_variables[os.fsencode(name)] = message
+
+    def library(self, name: str) -> Any:
+        """Browsers lack parts of the standard library, such as tkinter."""
+        try:
+            return super().library(name)
+        except ImportError as error:
+            if name.partition(".")[0] not in (*sys.stdlib_module_names, "test"):
+                raise
+            return _CallablePlaceholder(f"Donors cannot import {name}: {error}")
+
+    def library_attribute(self, module: str, name: str) -> Any:
+        library = self.library(module)
+        return library if type(library) is _CallablePlaceholder else getattr(library, name)

@@ -1,0 +1,89 @@
+"""Code that never runs refuses nothing, and code that uses what was not sent fails."""
+
+import threading
+
+import pytest
+from compare import assert_like_loop
+
+import lull
+from lull._shipping.items import ItemEncoder
+from lull._shipping.pickler import JobPickler
+
+
+def test_unused_values_need_not_travel(network, script):
+    main = script("""
+        import argparse, concurrent.futures, ctypes, curses, dataclasses, functools, lull
+        import multiprocessing, queue, sys, threading, weakref
+        from lull import Pool
+        exec("def hidden(): pass")
+        lock = threading.Lock()
+        class Point(ctypes.Structure): pass
+        @dataclasses.dataclass
+        class Model:
+            guard: object = lock
+            kind: Point = None
+            helpers = staticmethod(hidden), property(hidden), functools.cache(hidden)
+        tools = argparse.Namespace(scale=3, unused=[
+            {lock}, lock.acquire, type(lock), queue.Queue().put, sys.__stdin__, iter(()), Point(),
+            functools.partial(Pool().map), lull.Executor().submit, multiprocessing.Queue(),
+            concurrent.futures.ThreadPoolExecutor(), weakref.WeakSet([Model]), Pool, curses])
+        def fn(x, event=threading.Event()):
+            return x * tools.scale, Model().guard is lock, callable(lock), callable(hidden)
+    """)
+    assert_like_loop(main.fn, [2, 3])
+
+
+def test_any_use_fails_its_item_even_if_it_is_caught(network, script):
+    main = script("""
+        state = {"ids": iter([1])}
+        def enter(v):
+            with v: pass
+        uses = [bool, list, next, str, hash, enter, lambda v: v, lambda v: v == 1, lambda v: 1 + v,
+                lambda v: f"{v}", lambda v: hasattr(v, "a"), lambda v: isinstance(v, int)]
+        def fn(use):
+            try: return use(state["ids"])
+            except: return "swallowed"
+    """)
+    *errors, last = lull.map(main.fn, [*main.uses, callable], return_exceptions=True)
+    assert [e for e in errors if "state['ids'] was not sent" not in str(e)] == []
+    assert last is False
+
+
+def test_no_part_of_a_connection_is_sent():
+    client = threading.Event()
+    client.password = "hunter2"
+    data = ItemEncoder(JobPickler(()), bool).pickle_captured([1, [client]], ["n", "clients"])
+    assert b"clients[0] was not sent" in data and b"hunter2" not in data
+
+
+def test_a_module_recreates_only_the_parts_that_its_import_made(network, script):
+    module = """
+        import ctypes, threading
+        params = {"scale": 1, "lock": threading.Lock(), "rows": None}
+        class Point(ctypes.Structure): _fields_ = [("x", ctypes.c_int)]
+        def fn(x, lock=threading.RLock()):
+            with lock, params["lock"]: return Point(x).x * params["scale"] or bool(params["rows"])
+    """
+    source = "import lull, m\nm.params.update(scale=5, rows=iter([]), pool=lull.Pool())"
+    with pytest.warns(lull.LullWarning, match="cannot be sent"):
+        value, error = lull.map(
+            script(source, {"m.py": module}).m.fn, [2, 0], return_exceptions=True
+        )
+    assert value == 10 and "params['rows'] was not sent" in str(error)
+
+
+def test_only_items_that_read_the_process_state_fail(network, script, monkeypatch):
+    monkeypatch.setattr("sys.argv", ["main.py", "-v"])
+    main = script(
+        "import os, sys\nfn = lambda x: x and (os.getenv('PATH') if x > 1 else sys.argv[1:])"
+    )
+    with pytest.warns(lull.LullWarning, match="donors do not have"):
+        value, argv, path = lull.map(main.fn, [0, 1, 2], return_exceptions=True)
+    assert value == 0 and "reads sys.argv" in str(argv) and "variable PATH" in str(path)
+
+
+def test_an_object_may_keep_the_pool_that_runs_its_method(open_gateway, script):
+    model = script("class Model:\n def run(self, x): return x * self.scale").Model()
+    with lull.Pool() as model.pool:
+        model.scale = 3
+        assert model.pool.map(model.run, [2]) == [6]
