@@ -1,26 +1,33 @@
 // Node has no sandbox, so audits of this identity's jobs run in a local donor, which starts when
-// the first audit is due.
+// the first audit is due, or with an open job, which is audited while it runs.
 import type { Net } from '../api/connection-types.ts';
+import type { JobSpec } from '../api/types.ts';
 import type { LocalDonors } from './local-donors.ts';
 import { isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
 const pollIntervalMs = 1_000;
 
-/**
- * Returns a function that stops auditing. If no donor can be started, the job waits and `onNotice`
- * receives the reason.
- */
+export interface LocalAuditing {
+  /** Call it for each job that is being submitted. */
+  expect(spec: Pick<JobSpec, 'redundancy' | 'open'>): void;
+  stop(): void;
+}
+
+/** If no donor can be started, the job waits and `onNotice` receives the reason. */
 export function auditLocally(
   net: Pick<Net, 'jobs' | 'self'>,
   donors: () => Promise<Pick<LocalDonors, 'auditor'>>,
   onNotice: (message: string) => void,
-): () => void {
+): LocalAuditing {
+  let auditsOpenJobs = false;
   const seen = new Set<string>();
   const audit = async (job: string) => (await (await donors()).auditor()).follow(job);
   const timer = setInterval(() => {
     for (const job of net.jobs()) {
       const { id, name, submitter } = job;
-      if (!isWaitingFor(job, 'audit') || submitter !== net.self.identity || seen.has(id)) continue;
+      const isDue =
+        isWaitingFor(job, 'audit') || (auditsOpenJobs && job.open && job.state === 'running');
+      if (!isDue || submitter !== net.self.identity || seen.has(id)) continue;
       seen.add(id);
       audit(id).catch((error: unknown) =>
         onNotice(
@@ -29,5 +36,9 @@ export function auditLocally(
       );
     }
   }, pollIntervalMs);
-  return () => clearInterval(timer);
+  return {
+    expect: ({ redundancy, open }) =>
+      void (auditsOpenJobs ||= redundancy === 'audited' && open === true),
+    stop: () => clearInterval(timer),
+  };
 }

@@ -116,7 +116,10 @@ async function open(
     runReduce: reduceRunner(() => net.self.identity),
     outerNamesOf,
     bundler: bundleModuleFile,
-    beforeStart: (spec) => ensureDonors(spec),
+    beforeStart: (spec) => {
+      auditing.expect(spec);
+      return ensureDonors(spec);
+    },
   });
   const { net } = connection;
   await establish(
@@ -131,9 +134,9 @@ async function open(
     (local ??= import('./local-donors.ts').then(
       ({ LocalDonors }) => new LocalDonors(opened.address, net.self.identity, identity),
     ));
-  const stopAuditing = auditLocally(net, localDonors, options.onNotice ?? printNotice);
+  const auditing = auditLocally(net, localDonors, options.onNotice ?? printNotice);
   cleanups.push(async () => {
-    stopAuditing();
+    auditing.stop();
     await local?.then(
       (donors) => donors.close(!embedded),
       () => undefined,

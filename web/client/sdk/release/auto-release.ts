@@ -2,6 +2,7 @@
 import { RangeSet, type Span } from '../../../kernel/lib/collections/range-map.ts';
 import { union } from '../../../kernel/lib/collections/range-list.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { isAudited } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { releaseJob, retainJob, type ReleaseChange } from './releases.ts';
@@ -69,7 +70,8 @@ export class AutoRelease {
     const now = this.host.wall();
     this.#renewAt = now + renewEveryMs;
     // The other kinds of checks may compute an item again after its result was delivered.
-    const isFinal = typeof this.job().manifest.redundancy === 'number';
+    const { manifest } = this.job();
+    const isFinal = typeof manifest.redundancy === 'number' || isAudited(manifest);
     return this.#update({
       ...(isFinal && { received: union(this.received) }),
       evictableAt: this.#isLeased ? now + leaseMs : now,

@@ -253,7 +253,8 @@ export class ResultReader {
 
   /** It needs an acceptance of its own, even within a delivery that is accepted already. */
   async #asRaised(item: DecidedSpan, exception: PythonException): Promise<DecidedSpan> {
-    if (!this.#accepts) return item;
+    const hasPassed = item.accepted && !item.checked?.nondeterministic;
+    if (!this.#isSubmitter || (isAudited(this.manifest) && !hasPassed)) return item;
     return {
       ...item,
       ...(item.shard && { shard: { ...item.shard, range: item.range } }),
@@ -384,7 +385,9 @@ export class ResultReader {
    * Whether the result may still be replaced: a donor who computed it alone may be caught while the
    * job runs.
    */
-  #mayChange({ checked, shard }: DecidedSpan): boolean {
+  #mayChange({ checked, shard, raised }: DecidedSpan): boolean {
+    // Accepting says that it has passed the audit, which only those marked as raised are known to.
+    if (isAudited(this.manifest)) return !raised;
     if (shard !== undefined || checked === undefined) return false;
     // In older jobs, accepting the event would accept its value.
     if (checked.nondeterministic) return !votesByItem(this.manifest);
@@ -392,14 +395,13 @@ export class ResultReader {
     return checked.provisional || (checked.how !== 'agreed' && !this.hasEnded());
   }
 
-  /** Only the submitter does. In an audited job, accepting a result says that it has passed. */
-  get #accepts(): boolean {
-    return this.bus().self.identity === this.manifest.submitter && !isAudited(this.manifest);
+  get #isSubmitter(): boolean {
+    return this.bus().self.identity === this.manifest.submitter;
   }
 
   /** A refusal is harmless: the fold is unchanged, and the next read retries. */
   async #accept(spans: readonly DecidedSpan[]): Promise<void> {
-    if (!this.#accepts) return;
+    if (!this.#isSubmitter) return;
     // A delivery is accepted as a whole, or a large job would fill its root ledger.
     const coalesced = new Map(
       spans.map((span) => ({ ...span, ...span.shard })).map((span) => [acceptanceKey(span), span]),

@@ -154,6 +154,24 @@ test("the submitter's own results are audited too", async () => {
   expect(await net.settle(job.done)).toBe('failed');
 });
 
+test('a call is audited, and a lie replaced, while an earlier call is still running', async () => {
+  let hasLied = false;
+  const net = await open((index, tab) => {
+    const lies = index === 1 && tab !== 'tab 0' && !hasLied;
+    hasLied ||= lies;
+    return { ms: index === 0 ? 600_000 : 20, value: lies ? -1 : 3 * index };
+  });
+  const limits = { itemMs: 3_600_000 };
+  const job = await net.map(1, { ...audited, open: true, transient: true, limits });
+  await net.eventually(() => net.runs > 0);
+  await net.settle(job.append([1]));
+  await net.eventually(() => job.progress.committed === 1);
+  await net.donate(net.tabs[0]!, 2);
+  const results = job.stream({ order: 'completed' })[Symbol.asyncIterator]();
+  const { value } = await net.settle(results.next(), 60_000);
+  expect(value).toMatchObject({ index: 1, value: 3, checked: 'audited' });
+});
+
 test('calls of an open job are audited as they come', async () => {
   const net = await open(lying('tab 1'));
   await net.donate(net.tabs[0]!);

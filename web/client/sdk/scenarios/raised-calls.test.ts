@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { jobId } from '../../../kernel/lib/ids.ts';
 import type { Job, JobSpec } from '../../api/types.ts';
 import { TestNetwork } from '../testing/test-network.ts';
 
@@ -33,6 +34,7 @@ test.each([
   ['in one group', { groups: 1 }, {}],
   ['in shards', { groups: 2, size: 2, viewers: 2 }, {}],
   ['with redundancy', { groups: 1 }, { redundancy: 2 }],
+  ['after an audit', { groups: 1, viewers: 0 }, { redundancy: 'audited' as const }],
 ])('calls that raise count as failed %s, and their caller gets them', async (_, shape, options) => {
   const { net, job, watched, values, failureOf } = await runPool(90, shape, options);
   expect(values).toEqual(Array.from({ length: 90 }, (__, n) => (n % 3 === 0 ? raised(n) : n)));
@@ -60,4 +62,11 @@ test('a call that raised runs once, and its traceback outlives its release', asy
       error: { message: 'bad 3', stack: traceback(3), input: 'analyse(3)' },
     });
   expect(await failureOf(watched, 87)).toMatchObject({ error: { name: 'ValueError', stack: '' } });
+});
+
+test('calls that have passed an audit can be released', async () => {
+  const { net, job } = await runPool(3, { groups: 1, viewers: 0 }, { redundancy: 'audited' });
+  await net.settle(job.release([[0, 3]]));
+  await net.clock.advance(5_000);
+  expect((await net.summary(net.tabs[1]!, jobId(job.id)))?.release?.received).toEqual([[0, 3]]);
 });

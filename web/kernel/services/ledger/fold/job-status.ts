@@ -86,14 +86,14 @@ function failureOf(
 
 /**
  * In an audited job, the submitter accepts what has passed, and accepts as failed what never
- * matched.
+ * matched or is a call that raised.
  */
 export function auditCheckOf(
-  { first, end, outcome, accepted }: DecidedRun,
+  { first, end, outcome, accepted, raised }: DecidedRun,
   body: ComputedBody,
 ): NonNullable<DecidedSpan['checked']> {
   const nondeterministic =
-    outcome === 'failed' && intersect(body.failed, [[first, end]]).length === 0;
+    outcome === 'failed' && !raised && intersect(body.failed, [[first, end]]).length === 0;
   return {
     nondeterministic,
     how: 'audited',

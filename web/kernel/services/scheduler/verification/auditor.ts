@@ -35,6 +35,8 @@ import { patienceMs, propagationMs, retryMsMax } from '../timing.ts';
 
 /** An open job is audited whenever it has caught up, or has this many samples' worth of results. */
 const samplesPerBatch = 10;
+/** Callers wait for the results of a transient job, which may never catch up. */
+const transientWaitMs = 5_000;
 const concurrency = 8;
 const spansPerQuery = 10_000;
 
@@ -58,6 +60,8 @@ export class Auditor {
   readonly #audits: Reconciler<JobId>;
   /** A failed audit continues where it stopped. */
   readonly #progress = new Map<JobId, AuditProgress>();
+  /** Since when a job has had pending results that no sample covers. */
+  readonly #waitingSince = new Map<JobId, number>();
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
@@ -74,13 +78,29 @@ export class Auditor {
   retainOnly(jobs: ReadonlyMap<JobId, JobSummary>): void {
     const isPending = (id: JobId) => Boolean(jobs.get(id)?.audit?.pending);
     this.#audits.retainOnly(isPending);
-    for (const id of this.#progress.keys()) if (!isPending(id)) this.#progress.delete(id);
+    for (const byJob of [this.#progress, this.#waitingSince])
+      for (const id of byJob.keys()) if (!isPending(id)) byJob.delete(id);
   }
 
   async tick(job: JobSummary): Promise<void> {
     if (job.manifest.submitter !== this.context.self.identity) return;
-    if (this.#progress.has(job.id) || isDue(job))
+    if (!this.#waitingSince.has(job.id)) this.#waitFromNow(job.id);
+    if (this.#progress.has(job.id) || isDue(job) || this.#isOverdue(job))
       await this.#audits.attempt(job.id, () => this.#audit(job));
+  }
+
+  #waitFromNow(job: JobId): void {
+    this.#waitingSince.set(job, this.context.platform.clock.now());
+  }
+
+  #isOverdue({ id, manifest, audit, partial }: JobSummary): boolean {
+    const waitedMs = this.context.platform.clock.now() - (this.#waitingSince.get(id) ?? Infinity);
+    return (
+      manifest.transient === true &&
+      !partial &&
+      Boolean(audit?.pending) &&
+      waitedMs >= transientWaitMs
+    );
   }
 
   async #audit(job: JobSummary): Promise<boolean> {
@@ -102,7 +122,8 @@ export class Auditor {
     const job = unwrap(await ledgerClient.listJobs(this.context)).body.jobs.find(
       (one) => one.id === id,
     );
-    if (job === undefined || !isDue(job)) return undefined;
+    if (job === undefined || !(isDue(job) || this.#isOverdue(job))) return undefined;
+    this.#waitFromNow(id);
     const pending: DecidedSpan[] = [];
     for (let from = 0; from < job.items;) {
       const request = { job: id, from, max: spansPerQuery, view: 'root' as const };
@@ -110,6 +131,12 @@ export class Auditor {
       pending.push(...spans.filter(({ accepted }) => !accepted));
       from = spans.length < spansPerQuery ? Infinity : spans.at(-1)!.range[1];
     }
+    // A sample without the item that failed the last one would pass, and end its author's exclusion.
+    const { mismatch } = job.audit!;
+    const isRedone =
+      mismatch === undefined ||
+      pending.some(({ range }) => range[0] <= mismatch && mismatch < range[1]);
+    if (!isRedone && !isDue(job)) return undefined;
     const sample = drawAuditSample(pending, job.manifest, job.audit!, () =>
       this.context.platform.random.fraction(),
     );
