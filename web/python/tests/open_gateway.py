@@ -100,8 +100,7 @@ class OpenGateway:
             self._stepped.notify_all()
 
     def _results(self, span):
-        # A job's id is its default seed.
-        job = self._job(span["semantics"]["seed"])
+        job = self._job(span["job"])
         job.items.update(span["items"])
         self.objects.update((file["path"], file["content"]) for file in span["shared"])
         if self.donor:

@@ -21,15 +21,24 @@ export interface ItemOutcome {
   readonly tookMs?: number;
 }
 
-export class DelegatingSandbox implements Sandbox {
-  readonly #started: [span: number, request: object][] = [];
+/** A request for stdio-donor.ts. */
+export interface SpanRequest {
+  /** The name of the tab that runs it. */
+  readonly by: string;
+  readonly code: string;
+  readonly semantics: { readonly seed: string };
+  readonly items: unknown[][];
+}
+
+export class DelegatingSandbox {
+  readonly #started: [span: number, request: SpanRequest][] = [];
   /** By the number of a span. */
   readonly #listeners: SandboxHost['event'][] = [];
 
   constructor(private readonly clock: Clock) {}
 
-  /** The spans that have started since the last call, as requests for stdio-donor.ts. */
-  takeStarted(): [span: number, request: object][] {
+  /** The spans that have started since the last call. */
+  takeStarted(): [span: number, request: SpanRequest][] {
     return this.#started.splice(0);
   }
 
@@ -45,19 +54,24 @@ export class DelegatingSandbox implements Sandbox {
     emit({ type: 'finished' });
   }
 
-  async open(job: SandboxJob, host: SandboxHost): ReturnType<Sandbox['open']> {
+  of(tab: string): Sandbox {
+    return { open: (job, host) => this.#open(tab, job, host), warm: () => undefined };
+  }
+
+  async #open(by: string, job: SandboxJob, host: SandboxHost): ReturnType<Sandbox['open']> {
     const shared = [];
     for (const [file, { role, path, bytes }] of (job.shared ?? []).entries()) {
       const chunks = await host.read!({ file, from: 0, end: bytes });
       if (!chunks.ok) return chunks;
       shared.push({ role, path, content: concatBytes(chunks.value) });
     }
-    const { code, args, seed, epochMs, version, seeded = false } = job;
+    const { code, args, seed, epochMs, version, seeded = false, checked = false } = job;
     const program = {
+      by,
       code: typeof code === 'string' ? code : new TextDecoder().decode(code),
       args: decodeForPython(args),
       shared,
-      semantics: { seed, epochMs, version, seeded },
+      semantics: { seed, epochMs, version, seeded, checked },
     };
     let isAlive = true;
     const emit = (event: SandboxEvent) => void (isAlive && host.event(event));
@@ -79,8 +93,6 @@ export class DelegatingSandbox implements Sandbox {
       setLayers: () => undefined,
     });
   }
-
-  warm(): void {}
 }
 
 const itemsOf = (span: SandboxSpan) =>

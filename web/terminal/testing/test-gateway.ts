@@ -1,9 +1,13 @@
 // The real gateway and SDK, on a network of two full kernels in virtual time: its own and a donor.
+// A checked job adds the tabs that it needs: an auditor, or more donors.
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import lockFile from 'pyodide-packages/pyodide-lock.json' with { type: 'json' };
 import { noSandbox } from '../../client/embed/stub-ports.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
+import { semanticsOf } from '../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import { jobId } from '../../kernel/lib/ids.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
 import type { NodeNet } from '../../client/node/connect.ts';
@@ -19,12 +23,12 @@ import { hostOf } from '../../client/sdk/testing/lull-of.ts';
 import type { Inputs, Job, JobSpec } from '../../client/api/types.ts';
 import { lockFileName, type LockFile } from '../../data/values/python/pyodide-lock-file.ts';
 import { gatewayServer } from '../gateway/server.ts';
-import { DelegatingSandbox, type ItemOutcome } from './delegating-sandbox.ts';
+import { DelegatingSandbox, type ItemOutcome, type SpanRequest } from './delegating-sandbox.ts';
 
 /** What a client has asked of a job. */
 interface JobLog {
   readonly id: string;
-  readonly spec: object;
+  readonly spec: Pick<JobSpec, 'code'> & Record<string, unknown>;
   /** The number of items in its submission, and in each append. */
   readonly batches: number[];
   endedBy: 'close' | 'cancel' | null;
@@ -40,7 +44,8 @@ export class TestGateway {
   readonly #streams = new Set<ServerResponse>();
   #gracePeriod = deferred<void>();
   #lockFile: LockFile = lockFile;
-  #peers!: [own: TestPeer, donor: TestPeer];
+  #peers!: [own: TestPeer, donor: TestPeer, ...checkers: TestPeer[]];
+  readonly #checkers = new Set<string>();
 
   constructor(seed: string) {
     this.#group = new TestGroup({ seed, script: () => 'hang' });
@@ -51,7 +56,10 @@ export class TestGateway {
   async start(donorCores: number): Promise<string> {
     const group = this.#group;
     const own = await group.start('gateway', { sandbox: noSandbox });
-    const donor = await group.start('donor', { sandbox: this.#sandbox, cores: donorCores });
+    const donor = await group.start('donor', {
+      sandbox: this.#sandbox.of('donor'),
+      cores: donorCores,
+    });
     this.#peers = [own, donor];
     await group.donate(donor, donorCores);
     await group.joined(this.#peers, 1);
@@ -79,10 +87,34 @@ export class TestGateway {
     return this.#peers.flatMap(({ bugs }) => bugs);
   }
 
-  /** Returns the spans that the donor has started meanwhile. Each runs until `finish`. */
+  /** Returns the spans that donors have started meanwhile. Each runs until `finish`. */
   async advance(ms: number) {
     await this.#group.clock.advance(ms);
-    return this.#sandbox.takeStarted();
+    // Only here, because starting a tab advances the clock too.
+    for (const name of [...this.#checkers].slice(this.#peers.length - 2)) {
+      const identityOf = name === 'auditor' ? 'gateway' : name;
+      const peer = await this.#group.start(name, { identityOf, sandbox: this.#sandbox.of(name) });
+      this.#peers.push(peer);
+      await this.#group.donate(peer);
+    }
+    const spans = [];
+    for (const [span, request] of this.#sandbox.takeStarted())
+      spans.push([span, { ...request, job: await this.#jobOf(request) }]);
+    return spans;
+  }
+
+  /** A sandbox is not told its job. This is the latest with its seed, and if possible its code. */
+  async #jobOf({ semantics: { seed }, code }: SpanRequest): Promise<string> {
+    const { jobs } = unwrap(await ledgerClient.listJobs(this.#peers[0].kernel.bus)).body;
+    const ids: string[] = jobs
+      .filter(({ id, manifest }) => semanticsOf(id, manifest).seed === seed)
+      .toSorted((a, b) => a.manifest.createdAt - b.manifest.createdAt)
+      .map(({ id }) => id);
+    return (
+      this.#jobs.findLast(({ id, spec }) => ids.includes(id) && spec.code === code)?.id ??
+      ids.at(-1) ??
+      seed
+    );
   }
 
   finish(span: number, outcomes: readonly ItemOutcome[]): void {
@@ -172,7 +204,10 @@ export class TestGateway {
     return new Response('', { status: this.#sitePackages.includes(name) ? 200 : 404 });
   }
 
-  #withLog(job: Job, { name, code, limits, inputs }: JobSpec): Job {
+  #withLog(job: Job, { name, code, limits, inputs, redundancy }: JobSpec): Job {
+    if (redundancy === 'audited') this.#checkers.add('auditor');
+    if (typeof redundancy === 'number')
+      for (let n = 2; n <= redundancy; n++) this.#checkers.add(`donor ${n}`);
     const batches = [sizeOf(inputs)];
     const log: JobLog = { id: job.id, spec: { name, code, limits }, batches, endedBy: null };
     this.#jobs.push(log);
