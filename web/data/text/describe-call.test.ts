@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { describeCall, returnedValue } from './describe-call.ts';
+import { describeCall, returnedValue, withReturnedValue } from './describe-call.ts';
 
 const analyse = '<function analyse>';
 
@@ -27,4 +27,11 @@ test('a value is shown without its effects, and without the list of a chunk of o
   expect(returnedValue([analyse, [7], {}], printed)).toEqual([49]);
   expect(returnedValue([analyse, [[7]], null], printed)).toBe(49);
   expect(returnedValue(7, [49])).toEqual([49]);
+});
+
+test("an item's result keeps its files, but not what only serves a resume", () => {
+  const drew = { value: { 'lull:effects': [49, { drawn: ['random'] }] } };
+  const wrote = { value: { 'lull:effects': [49, { written: [[0, 'a', null, false]] }] } };
+  expect(withReturnedValue(7, drew)).toEqual({ value: 49 });
+  expect(withReturnedValue(7, wrote)).toEqual(wrote);
 });

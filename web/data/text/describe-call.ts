@@ -1,5 +1,10 @@
 // Shows the items of a Python pool's job as the script made them: `analyse(7)`, and its value.
-import { callsOf, splitEffects, type PythonCall } from '../values/python/calls.ts';
+import {
+  callsOf,
+  splitEffects,
+  withoutBookkeeping,
+  type PythonCall,
+} from '../values/python/calls.ts';
 import { formatInline } from './format.ts';
 
 /** Undefined for an item that is not a call. A chunk lists its calls, as far as `max` allows. */
@@ -16,11 +21,14 @@ export function returnedValue(item: unknown, result: unknown): unknown {
   return isChunkOfOne && Array.isArray(value) && value.length === 1 ? value[0] : value;
 }
 
-/** The result with that value, if its item is a call. */
-export const withReturnedValue = <R extends object>(item: unknown, result: R): R =>
-  'value' in result && callsOf(item) !== undefined
-    ? { ...result, value: returnedValue(item, result.value) }
-    : result;
+/** The result with that value, if its item is a call. Others keep their files. */
+export function withReturnedValue<R extends object>(item: unknown, result: R): R {
+  if (!('value' in result)) return result;
+  const value = callsOf(item)
+    ? returnedValue(item, result.value)
+    : withoutBookkeeping(result.value);
+  return value === result.value ? result : { ...result, value };
+}
 
 function spell({ name, args, keywords }: PythonCall, max: number): string {
   const given = [

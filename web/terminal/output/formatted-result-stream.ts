@@ -12,7 +12,7 @@ import { resultsCsv } from '../../data/text/csv/results-csv.ts';
 import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import type { OutputFormat } from '../commands/output-flags.ts';
 import { toLineWithAttachments } from './attachments.ts';
-import { splitEffects } from '../../data/values/python/calls.ts';
+import { splitEffects, withoutBookkeeping } from '../../data/values/python/calls.ts';
 
 /** The limit of the read-ahead buffer. */
 const charsMax = 4 * 1024 * 1024;
@@ -158,7 +158,9 @@ export class FormattedResultStream {
     const source =
       encoded || asCompleted ? job.stream({ order, encoded }) : inInputOrder(job, stopWaiting);
     for await (const received of source) {
-      const result = saveOutputs ? await saveOutputs(received) : received;
+      const saved = saveOutputs ? await saveOutputs(received) : received;
+      const result =
+        'value' in saved ? { ...saved, value: withoutBookkeeping(saved.value) } : saved;
       if ('value' in result && splitEffects(result.value).length > 1)
         this.#omissions.add(outputsNotSaved);
       // Only its position ties a bare value to its item, so items without a result keep their

@@ -27,6 +27,15 @@ export function splitEffects(result: unknown): readonly [value: unknown, effects
   return Array.isArray(pair) ? [pair[0], pair[1]] : [result];
 }
 
+/** Effects that only tell the submitting script how to resume. */
+const bookkeeping = new Set(['drawn', 'outputs', 'read', 'uses']);
+
+/** The bare value, unless the result has effects that its reader could miss. */
+export function withoutBookkeeping(result: unknown): unknown {
+  const [value, effects] = splitEffects(result);
+  return Object.keys(effects ?? {}).every((key) => bookkeeping.has(key)) ? value : result;
+}
+
 /** One call, or the several of a chunk. Undefined for an item that is not a call. */
 export function callsOf(item: unknown): PythonCall[] | undefined {
   if (!Array.isArray(item) || item.length !== 3) return undefined;
