@@ -10,6 +10,7 @@ import types
 from array import array
 from collections.abc import Callable
 from datetime import date, datetime, time, timezone
+from importlib import import_module
 from importlib.util import find_spec
 from time import monotonic
 
@@ -46,12 +47,44 @@ CODES = {
 }
 
 outside = None  # the functions of program.ts
-worker = None  # None before manifest version 3, whose values pass through JavaScript's
 resumed = None  # the checkpoint that the next item resumes from
 preparation_error = None  # reported when the job loads
 entry = None
 takes_task = True
-drawn = None  # where the shared generators of a restored item were
+
+
+class FormerWorker:
+    """Stands in for `Worker` before manifest version 3: values pass through JavaScript's, and only the default generators follow the item."""
+
+    def begin_item(self, _index, checkpoint):
+        for name in ("random", "numpy.random"):
+            if name in sys.modules:
+                sys.modules[name].seed()
+        state, drawn = checkpoint or (None, None)
+        own, numpy = pickle.loads(drawn) if drawn else (None, None)
+        if own is not None:
+            import_module("random").setstate(own)
+        if numpy is not None:
+            import_module("numpy.random").set_state(numpy)
+        return state
+
+    def checkpoint(self, state, _callers):
+        own, numpy = sys.modules.get("random"), sys.modules.get("numpy.random")
+        return sent([state, pickle.dumps((own and own.getstate(), numpy and numpy.get_state()))])
+
+    def end_item(self, _index, value):
+        return value
+
+    def encode_result(self, value):
+        return sent(value)
+
+    def ignore(self, *_):
+        pass
+
+    prepare = placeholder = resume_generators = abandon_item = ignore
+
+
+worker = FormerWorker()
 
 
 class Task:
@@ -62,8 +95,7 @@ class Task:
     @property
     def restored(self) -> object:
         # Code before this point may seed or draw again, exactly as it did before the checkpoint.
-        if worker:
-            worker.resume_generators()
+        worker.resume_generators()
         return self._restored
 
     @restored.setter
@@ -85,9 +117,7 @@ class Task:
     def checkpoint(self, state):
         """Saves the state. It is on its way when this returns; `await` works, too."""
         try:
-            if not worker:
-                outside.checkpoint(sent([state, chance()]))
-            elif parts := worker.checkpoint(state, job_frames(sys._getframe(1))):
+            if parts := worker.checkpoint(state, job_frames(sys._getframe(1))):
                 outside.checkpoint(to_js(parts))
         except UnsupportedValue as error:
             raise TypeError(f"The state cannot be saved: {error.describe('state')}.") from None
@@ -119,20 +149,10 @@ def job_frames(frame):
         frame = frame.f_back
 
 
-def chance():
-    """Where the generators are that everybody shares: an item that goes on elsewhere draws the same numbers."""
-    numpy = sys.modules.get("numpy.random")
-    shared = (sys.modules["random"].getstate() if "random" in sys.modules else None, numpy.get_state() if numpy else None)
-    return pickle.dumps(shared)
-
-
 def restore(saved):
     """What `checkpoint` saved, for the item that runs next; None where it begins anew."""
-    global drawn, resumed
-    if worker:
-        resumed = arrived(saved)
-        return
-    task.restored, drawn = (None, None) if saved is None else arrived(saved)
+    global resumed
+    resumed = arrived(saved)
 
 
 class LogBytes(io.RawIOBase):
@@ -249,14 +269,13 @@ class ResultError(TypeError):
 
 def result(value: object) -> object:
     """What program.ts gets for an item's return value."""
-    if not worker:
-        return sent(value)
     printed.end_item()
     value = worker.end_item(task.index, value)
     kind = type(value)
     if kind is bool or (kind is int and abs(value) < SAFE_INTEGER_MAX) or (kind is str and value.isascii()):
         return value
-    return to_js(worker.encode_result(value))
+    encoded = worker.encode_result(value)
+    return encoded if encoded is jsnull else to_js(encoded)
 
 
 def reduce_foreign(value: object) -> tuple | None:
@@ -405,9 +424,8 @@ def tell(error):
     """Hands an exception to program.ts. The traceback begins where the user's own code does."""
     if is_out_of_memory(error):
         outside.outOfMemory()
-    if worker:
-        printed.end_item()
-        worker.abandon_item()
+    printed.end_item()
+    worker.abandon_item()
     if isinstance(error, ResultError):
         return outside.fail("ResultError", str(error), "")
     if isinstance(error, UnsupportedValue):
@@ -426,7 +444,7 @@ def tell(error):
         message = str(error)
     except Exception:
         message = "The exception cannot be shown."
-    if worker and isinstance(error, SystemExit):
+    if isinstance(worker, Worker) and isinstance(error, SystemExit):
         message = f"The code called sys.exit({message and repr(error.code)}) instead of returning a result."
     return outside.fail(type(error).__name__, "\n".join([message, *notes]), stack)
 
@@ -525,47 +543,22 @@ def takes(function, count):
     return True
 
 
-def redraw(plain, numpy):
-    if plain is not None:
-        import random
-
-        random.setstate(plain)
-    if numpy is not None:
-        import numpy.random
-
-        numpy.random.set_state(numpy)
-
-
 def set_args(args):
     try:
         task.args = arrived(args)
-        if worker:
-            worker.prepare(sys.modules["job"], task.args)
-            watch_time_zone(sys.modules["job"], outside.logAtLocalTime)
+        worker.prepare(sys.modules["job"], task.args)
+        watch_time_zone(sys.modules["job"], outside.logAtLocalTime)
     except BaseException as error:
         tell(error)
-
-
-def reseed_defaults() -> None:
-    """Before manifest version 3, only the default generators follow the item."""
-    if "random" in sys.modules:
-        sys.modules["random"].seed()
-    if "numpy.random" in sys.modules:
-        sys.modules["numpy.random"].seed()
-    if drawn is not None:
-        redraw(*pickle.loads(drawn))
 
 
 def run(index, item, is_encoded):
     """Computes one item. What fails is told to program.ts."""
     task.index = index
     try:
-        if worker:
-            if placeholder := worker.placeholder(index):
-                return to_js(placeholder)
-            task.restored = worker.begin_item(index, resumed)
-        else:
-            reseed_defaults()
+        if placeholder := worker.placeholder(index):
+            return to_js(placeholder)
+        task.restored = worker.begin_item(index, resumed)
         if is_encoded:
             item = worker.decode_input(item.to_bytes())
         elif type(item) not in PLAIN:
