@@ -36,8 +36,8 @@ from forgeries import (
     tree_of,
 )
 
+from lull._checking.comparison import Comparison
 from lull._checking.cross_check import mismatches
-from lull._checking.snapshots import snapshot
 from lull._jobs.results import Results
 from lull._protocol.report import RAISED
 from lull._receiving.outcomes import OutcomeDecoder
@@ -290,7 +290,7 @@ def test_lulls_own_uses_of_a_result_call_none_of_its_attributes(name: str, conte
     value = decode(["instance", cls, content, "index", index, *methods])
     tripwires.calls.clear()
     assert mismatches(lambda *_: {"a": 2}, None, {0: (0, value)})
-    snapshot(value)
+    Comparison(value, {"a": 2})
     assert len(Results([value], types.SimpleNamespace(inputs=lambda: [0])).to_pandas()) == 1
     assert not tripwires.calls
 

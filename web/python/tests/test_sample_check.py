@@ -11,9 +11,10 @@ import pytest
 
 import lull
 from lull._checking import sample_check
+from lull._checking.comparison import LENIENT, THOROUGH, Comparison
 from lull._checking.recomputation import CheckRequest
 from lull._checking.sample_check import CrossCheck, function_key
-from lull._checking.snapshots import first_difference, snapshot
+from lull._checking.snapshots import TOO_LARGE, snapshot
 from lull._shipping.bundle import Bundle
 from lull._values.decoder import ENCODED_VALUE
 
@@ -118,19 +119,21 @@ def test_it_runs_only_when_asked(open_gateway, script, notices):
         lull.map(abs, [1], cross_check=3)
 
 
-def test_the_time_budget_ends_a_strict_wait(network, script, monkeypatch):
+def test_the_time_budget_ends_a_strict_wait(network, script, notices, monkeypatch):
     monkeypatch.setattr(sample_check, "CHECK_SECONDS_MAX", 0.05)
     fn = script(f"{OVERFLOW}\n    def fn(n):\n        while wrap(n) > 0: pass\n        return n").fn
     assert lull.map(fn, [2**31], strict=True) == [2**31]
+    assert notices() == ["the cross-check did not compare calls of fn(): the time ran out."]
 
 
 def recomputed(function, item=0):
-    """What the check makes of one call, or None if it passes over it."""
+    """What the check makes of one call, or None if it says that it has passed over it."""
     bundle = Bundle(function, [item])
     request = CheckRequest(bundle.contents, [(0, {ENCODED_VALUE: bundle.items[0]})])
-    mismatch = CrossCheck(True, None).sample(function_key(function), 1, lambda _: request)[0](
-        "wrong"
-    )
+    checks = CrossCheck(True, None).sample(function_key(function), 1, lambda _: request)
+    with mock.patch.object(sample_check, "notify") as notify:
+        mismatch = checks[0]("wrong")
+    assert mismatch or "did not compare" in notify.call_args[0][0]
     return mismatch and str(mismatch).partition("on donors, but ")[2].removesuffix(" here.")
 
 
@@ -158,7 +161,8 @@ EFFECTS = """
         ("os.rename('log.txt', 'new.txt')", False),
         ("os.mkfifo('new')", False),
         ("tempfile.mkstemp(dir='.')", False),
-        ("sqlite3.connect('new.db')", False),
+        ("sqlite3.connect(':memory:').execute('attach ? as kept', ['new.db'])", False),
+        ("os._exit(1)", False),
         ("subprocess.run(['touch', 'new.txt'])", False),
         ("os.system('touch new.txt')", False),
         ("socket.socket(socket.AF_UNIX).bind('new')", False),
@@ -232,7 +236,7 @@ def test_what_depends_on_earlier_calls_is_not_compared(script):
         (np.array([1.0, np.inf]), np.array([1.0, 2.0]), "[1]"),
         (np.zeros(2), np.zeros(3), ".shape"),
         ([0.1 + 0.2, np.nan, 1e-17, None], (0.3, float("nan"), 0.0, None), None),
-        ([3.0, 1.0, 0.4, 0.2, 0.1], [3.0, 1.0, 0.4, 0.2, 0.1001, 0.1], None),
+        ([3.0, 1.0, 0.4, 0.2, 0.1], [3.0, 1.0, 0.4, 0.2, 0.1001, 0.1], "len()"),
         ([1, 2, 3, 4, 6], [1, 2, 3, 4, 5, 6], "len()"),
         (2**60, 2**60 + 1, ""),
         ({np.int32(1): 1.0}, {np.int64(1): 1.01}, "[1]"),
@@ -247,23 +251,47 @@ def test_what_depends_on_earlier_calls_is_not_compared(script):
     ],
 )
 def test_only_differences_beyond_rounding_and_order_count(remote, local, path):
-    difference = first_difference(snapshot(remote), snapshot(local), "")
-    assert (difference and difference[0]) == path
+    # The local value may have been copied in another process.
+    for value in (local, snapshot(local)):
+        difference = Comparison(remote, value).difference
+        assert (difference and difference.partition(" is ")[0].replace("result", "")) == path
+
+
+@pytest.mark.parametrize("tolerance", [LENIENT, THOROUGH])
+def test_values_may_contain_themselves(tolerance):
+    remote, local = {}, {}
+    remote.update(self=remote, n=1)
+    local.update(self=local, n=2)
+    assert "['n'] is 1" in Comparison(remote, local, tolerance=tolerance).difference
+
+
+def test_it_names_the_parts_that_it_did_not_compare_once(network, script, notices):
+    fn = script(f"{OVERFLOW}\n    def fn(n): return b'', sorted([1, n], key=wrap), 'a' * 2000").fn
+    lull.map(fn, [2**31] * 2, strict=True)
+    assert [line.removeprefix("the cross-check did not compare ") for line in notices()] == [
+        "result[0] of fn(): it has the type bytes.",
+        "result[1] of fn(): it has another order on donors.",
+        "result[2] of fn(): it is a long text.",
+    ]
+
+
+def test_an_obstacle_is_reported_once(notices):
+    check = CrossCheck(True, "the job has packages=")
+    assert check.sample("f", 1, None) == check.sample("g", 1, None) == {}
+    assert notices() == ["the cross-check compares nothing: the job has packages=."]
 
 
 def test_of_a_solvers_record_only_the_solution_counts():
     from scipy.optimize import OptimizeResult
 
-    first, slower, other = (
-        snapshot(OptimizeResult(x=x, nfev=n)) for x, n in [(1, 7), (1, 9), (2, 7)]
-    )
-    assert first_difference(first, slower) is None
-    assert first_difference(first, other) == ("result['x']", 1, 2)
+    first, slower, other = (OptimizeResult(x=x, nfev=n) for x, n in [(1, 7), (1, 9), (2, 7)])
+    assert Comparison(first, slower).difference is None
+    assert Comparison(first, other).difference.startswith("result['x'] is 1")
 
 
 def test_a_value_that_only_looks_large_is_not_expanded():
     values = [np.empty((10**12, 0), object), pd.RangeIndex(10**12), np.empty((10**12, 0))]
-    assert snapshot([*values, pd.DataFrame(index=values[1])]) == [...] * 4
+    assert snapshot([*values, pd.DataFrame(index=values[1])]) == [TOO_LARGE] * 4
 
 
 def test_a_function_is_checked_ever_more_rarely(notices, monkeypatch):
@@ -272,4 +300,4 @@ def test_a_function_is_checked_ever_more_rarely(notices, monkeypatch):
     samples = {n: CrossCheck(True, None).sample("f", 101, lambda _: request) for n in range(1, 40)}
     assert [n for n in samples if samples[n]] == [1, 2, 3, 4, 8, 16, 32]
     assert list(samples[1])[:3] == [100, 50, 0] and len(samples[1]) == 16
-    assert [line.partition(": ")[2][:15] for line in notices()] == ["after 4 batches"]
+    assert [line.partition(": ")[2][:13] for line in notices()] == ["after batch 4"]

@@ -5,26 +5,19 @@ All donors run the same 32-bit Python, so they agree even where it differs from 
 
 from __future__ import annotations
 
-import cmath
 import copy
 import inspect
-import numbers
 import pathlib
 import random
 import sys
 import time
 import types
-from collections import deque
 from collections.abc import Iterator, Mapping
 from typing import Any, Callable
 
 from lull._base.errors import warn
+from lull._checking.comparison import THOROUGH, Comparison
 from lull._shipping.bundle import needs_task
-from lull._values.instances import attributes_of
-
-# Wide enough for float32, and for sums in another order.
-_RELATIVE_TOLERANCE = 1e-5
-_ABSOLUTE_TOLERANCE = 1e-12
 
 
 class LocalTask:
@@ -92,18 +85,18 @@ def mismatches(run: LocalRun, args: Any, cases: Mapping[int, tuple[Any, Any]]) -
     for index, (item, remote) in cases.items():
         try:
             local = _compute_locally(run, index, item, args)
-            differences = list(_differences(remote, local, _is_close))
-            again = _compute_locally(run, index, item, args) if differences else local
+            if not Comparison(remote, local, tolerance=THOROUGH).difference:
+                continue
+            again = _compute_locally(run, index, item, args)
         except Exception as error:
             found.append(f"Item {index} has a result on donors, but here it raises {error!r:.200}.")
             continue
-        varying = tuple(path for path, _, _ in _differences(again, local, _is_same))
-        stable = (one for one in differences if not one[0].startswith(varying))
-        if difference := next(stable, None):
-            path, there, here = difference
-            found.append(f"Item {index}: {path} is {there!r:.80} on donors, but {here!r:.80} here.")
-        elif differences:
-            warn(f"Item {index}: {varying[0]} changes from run to run, so it cannot be compared.")
+        comparison = Comparison(remote, local, again, THOROUGH)
+        if comparison.difference:
+            found.append(f"Item {index}: {comparison.difference}")
+            continue
+        for path in comparison.omissions.values():
+            warn(f"Item {index}: {path} changes from run to run, so it cannot be compared.")
     return found
 
 
@@ -117,67 +110,3 @@ def _compute_locally(run: LocalRun, index: int, item: Any, args: Any) -> Any:
     # A notebook's thread already runs an event loop.
     with concurrent.futures.ThreadPoolExecutor(1) as thread:
         return thread.submit(asyncio.run, value).result()
-
-
-def _differences(
-    first: Any, second: Any, agree: Callable[[Any, Any], bool]
-) -> Iterator[tuple[str, Any, Any]]:
-    """Compares values, not types: the same array is int32 there and int64 here."""
-    # Holding the values keeps their ids from being reused.
-    seen: dict[tuple[int, int], Any] = {}
-
-    def walk(one: Any, other: Any, path: str) -> Iterator[tuple[str, Any, Any]]:
-        if one is other or (id(one), id(other)) in seen:
-            return
-        left, right = _comparable(one), _comparable(other)
-        keys: Any
-        if isinstance(left, dict) and isinstance(right, dict) and set(left) == set(right):
-            keys = left
-        elif isinstance(left, list) and isinstance(right, list) and len(left) == len(right):
-            keys = range(len(left))
-        else:
-            if isinstance(left, (dict, list)) or not agree(left, right):
-                yield path, left, right
-            return
-        seen[id(one), id(other)] = one, other
-        for key in keys:
-            yield from walk(left[key], right[key], f"{path}[{key!r}]")
-
-    return walk(first, second, "result")
-
-
-def _comparable(value: Any) -> Any:
-    if type(value) in (int, float, str) or isinstance(value, (dict, type)):
-        return value
-    # Methods come from the class, since a donor chooses the attributes of the instance.
-    cls: Any = type(value)
-    if hasattr(cls, "iloc") and hasattr(cls, "columns"):
-        cells = cls.to_numpy(value, object)
-        return {"index": value.index, "columns": value.columns, "values": cells}
-    if hasattr(cls, "iloc"):
-        return {"index": value.index, "values": cls.tolist(value)}
-    if hasattr(cls, "tolist"):
-        elements = cls.tolist(value)
-        return _comparable(elements) if getattr(value, "ndim", 1) == 0 else elements
-    if isinstance(value, (list, tuple, deque)):
-        return list(value)
-    if isinstance(value, BaseException):
-        return repr(value)
-    # Their classes may be missing here, or compare arrays with ==.
-    is_record = isinstance(value, types.SimpleNamespace) or hasattr(value, "__dataclass_fields__")
-    if is_record or not any("__eq__" in vars(cls) for cls in type(value).__mro__[:-1]):
-        return attributes_of(value) or value
-    return value
-
-
-def _is_same(one: Any, other: Any) -> bool:
-    return (one == other) is True or all((value != value) is True for value in (one, other))
-
-
-def _is_close(one: Any, other: Any) -> bool:
-    pair = one, other
-    is_inexact = any(isinstance(value, (float, complex)) for value in pair)
-    if is_inexact and all(isinstance(value, numbers.Complex) for value in pair):
-        tolerances = {"rel_tol": _RELATIVE_TOLERANCE, "abs_tol": _ABSOLUTE_TOLERANCE}
-        return cmath.isclose(*pair, **tolerances) or _is_same(*pair)
-    return _is_same(*pair)

@@ -1,6 +1,6 @@
-"""Keeps the process that recomputes a sample from leaving a trace.
+"""Withholds the usual side effects of recomputed calls, so that they do not happen twice.
 
-The code is the user's own, so this guards against its side effects, and is no sandbox.
+It knows only a list of effects, and is no sandbox.
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ _AUDITED_LIBRARY = re.compile(
     r"|kiwisolver|PIL|fontTools|markupsafe|regex|yaml|psutil)\b"
 )
 _UNAUDITED_STANDARD_MODULES = {"_curses", "_dbm", "_gdbm", "_tkinter", "winsound"}
+# Even a database in memory can write files, with ATTACH or VACUUM INTO.
 _FILE_EVENT = re.compile(
     r"os\.(?!add_dll|chdir|fwalk|getxattr|list|putenv|scandir|unsetenv|walk)"
     r"|(fcntl\.(flock|lockf)|msvcrt\.locking|sqlite3|tempfile)\b"
@@ -47,8 +48,8 @@ class Isolation:
     """
 
     def __init__(self, began_at: float) -> None:
-        self.has_misled = False
-        """Whether the code met something that it would not have met on a donor."""
+        self.doubt: str | None = None
+        """What the code has met that it would not have met on a donor."""
         self._began_at = began_at
         self._discarded: set[str] = set()
         self._stat, self._open = os.stat, io.open
@@ -64,8 +65,8 @@ class Isolation:
     def begin_call(self) -> None:
         self._discarded.clear()
 
-    def _refuse(self) -> None:
-        self.has_misled = True
+    def _refuse(self, effect: str) -> None:
+        self.doubt = self.doubt or f"it has an effect that must not happen twice ({effect})"
         _refuse_effect()
 
     def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
@@ -73,8 +74,9 @@ class Isolation:
             path, _, flags = arguments
             if isinstance(path, int) or path == os.devnull:
                 return
-            if flags & _WRITING_FLAGS or self._is_device(path):
-                self._refuse()
+            # Reading a pipe would take its data.
+            if flags & _WRITING_FLAGS or self._kind(path) not in (None, stat.S_IFREG, stat.S_IFDIR):
+                self._refuse(event)
             self._observe(path)
         elif event in ("os.listdir", "os.scandir") and not _is_importing():
             self._observe(arguments[0] or ".")
@@ -82,23 +84,14 @@ class Isolation:
             raise ImportError(f"{arguments[0]} could write files.")
         elif _SYSTEM_EVENT.match(event):
             _refuse_effect()
-        elif _FILE_EVENT.match(event) and not self._is_harmless(event, arguments):
-            self._refuse()
+        elif _FILE_EVENT.match(event) and not (event == "os.mkdir" and self._kind(arguments[0])):
+            self._refuse(event)
 
-    def _is_harmless(self, event: str, arguments: tuple[Any, ...]) -> bool:
-        if event == "os.mkdir":
-            return os.path.lexists(arguments[0])
-        return event.startswith("sqlite3.connect") and (
-            event != "sqlite3.connect" or arguments[0] == ":memory:"
-        )
-
-    def _is_device(self, path: Any) -> bool:
-        """Reading a pipe would take its data."""
+    def _kind(self, path: Any) -> int | None:
         try:
-            mode = self._stat(path).st_mode
+            return stat.S_IFMT(self._stat(path).st_mode)
         except OSError:
-            return False
-        return not (stat.S_ISREG(mode) or stat.S_ISDIR(mode))
+            return None
 
     def _observe(self, path: Any) -> None:
         """Donors have the files as they were, and what the call itself has written."""
@@ -107,36 +100,30 @@ class Isolation:
         # Libraries count the cores and find their BLAS there.
         if (name := os.path.abspath(os.fsdecode(path))).startswith(("/proc/", "/sys/")):
             return
-        self.has_misled |= name in self._discarded
         with contextlib.suppress(OSError):
-            self.has_misled |= self._stat(path).st_mtime > self._began_at
+            if name in self._discarded or self._stat(path).st_mtime > self._began_at:
+                self.doubt = "it uses a file that was written after the call was made"
 
     def _observing(self, function: Callable[..., Any]) -> Callable[..., Any]:
         def observed(path: Any, **options: Any) -> Any:
             # A folder changes whenever an output arrives.
-            if isinstance(path, int) or not self._is_folder(path):
+            if self._kind(path) != stat.S_IFDIR:
                 self._observe(path)
             return function(path, **options)
 
         return observed
 
-    def _is_folder(self, path: Any) -> bool:
-        try:
-            return stat.S_ISDIR(self._stat(path).st_mode)
-        except OSError:
-            return False
-
     def _require_writable(self, file: Any, mode: str) -> None:
         """The code may handle the error that it would really get."""
         try:
             self._stat(file)
-            is_writable = "x" not in mode and not self._is_folder(file)
+            is_writable = "x" not in mode and self._kind(file) != stat.S_IFDIR
         except FileNotFoundError:
-            is_writable = self._is_folder(os.path.dirname(os.path.abspath(file)))
+            is_writable = self._kind(os.path.dirname(os.path.abspath(file))) == stat.S_IFDIR
         except OSError:
             is_writable = False
         if not is_writable:
-            self._refuse()
+            self._refuse("open")
 
     def _open_discarding(self, file: Any, mode: str = "r", *rest: Any, **options: Any) -> Any:
         if not isinstance(file, int) and re.fullmatch(r"[wxa][bt]?|w\+b|wb\+", mode):

@@ -5,9 +5,9 @@ from __future__ import annotations
 import atexit
 import contextlib
 import faulthandler
-import functools
 import inspect
 import io
+import itertools
 import math
 import os
 import pathlib
@@ -22,8 +22,8 @@ from typing import Any, Callable, NamedTuple, NoReturn
 from lull._base.function_names import function_name
 from lull._checking.cross_check import LocalTask, run_of_module
 from lull._checking.isolation import Isolation
-from lull._checking.repeatability import Repeatability, Unrepeatable
-from lull._checking.snapshots import snapshot, stable_part
+from lull._checking.repeatability import Repeatability
+from lull._checking.snapshots import Omitted, snapshot
 from lull._shipping.bundle import JobContents
 from lull._shipping.loader import Loader
 from lull._values.budget import Budget
@@ -33,6 +33,7 @@ CHECK_SECONDS_MAX = 60
 # Beyond this many calls, the sample grows only while they are quick.
 _SAMPLE_SIZE_MIN = 3
 _QUICK_SECONDS = 5
+_OUT_OF_TIME = "the time ran out"
 # More than a donor has.
 _MEMORY_BYTES_MAX = 8 * 2**30
 
@@ -49,8 +50,8 @@ class CheckRequest(NamedTuple):
 
 class LocalOutcome(NamedTuple):
     label: str
-    value: Any
-    """A snapshot."""
+    snapshots: list[Any]
+    """Of two runs."""
     error: str | None = None
 
 
@@ -63,7 +64,7 @@ def recompute(request: CheckRequest, called_at: float, seconds: float) -> list[L
             reports = io.BytesIO(_run_check_process(pickle.dumps((request, called_at, seconds))))
             for _ in request.items:
                 outcomes.append(pickle.load(reports))
-    reason = "its process failed" if time.monotonic() < deadline else "its time ran out"
+    reason = "the local process failed" if time.monotonic() < deadline else _OUT_OF_TIME
     return outcomes + [reason] * (len(request.items) - len(outcomes))
 
 
@@ -118,84 +119,66 @@ class _LocalJob:
         if request.initializer is not None:
             loader.objects[request.initializer]()
 
-    def prepare(self, number: int, encoded: Any) -> Callable[[], Any]:
-        item = self._decoder.unwrap(encoded)
-        if not self._request.are_calls:
-            task = LocalTask(number, self._args)
-            return lambda: snapshot(_awaited(self._entry_point(item, task)))
-        function, args, kwargs = _last_call(*item)
-        return lambda: snapshot(_awaited(function(*args, **kwargs)))
-
-    def label(self, number: int, encoded: Any) -> str:
+    def prepare(self, number: int, encoded: Any) -> tuple[str, Callable[[], Any]]:
+        """The call's label, and the call with its own copy of the arguments."""
         item, shortener = self._decoder.unwrap(encoded), reprlib.Repr()
         shortener.maxstring, shortener.maxlevel = 60, 2
-        if not self._request.are_calls:
-            return f"item {number} ({shortener.repr(item)})"
-        function, args, kwargs = _last_call(*item)
-        texts = [shortener.repr(one) for one in args]
-        texts += [f"{name}={shortener.repr(one)}" for name, one in kwargs.items()]
-        return f"{function_name(function, 'call')}({', '.join(texts):.200})"
+        if self._request.are_calls:
+            # A chunk has no `kwargs`.
+            function, args, kwargs = (item[0], item[1][-1], {}) if item[2] is None else item
+            texts = [shortener.repr(one) for one in args]
+            texts += [f"{name}={shortener.repr(one)}" for name, one in kwargs.items()]
+            label = f"{function_name(function, 'call')}({', '.join(texts):.200})"
+        else:
+            function, args, kwargs = self._entry_point, (item, LocalTask(number, self._args)), {}
+            label = f"item {number} ({shortener.repr(item)})"
+        return label, lambda: _attempt(function, args, kwargs)
 
 
-def _awaited(value: Any) -> Any:
-    """In this thread, where the profiler sees it."""
-    if not inspect.iscoroutine(value):
-        return value
-    import asyncio
+def _attempt(function: Any, args: Any, kwargs: Any) -> tuple[Any, str | None]:
+    """An arithmetic error is an outcome, whereas others may come from this machine's setup."""
+    try:
+        if inspect.iscoroutine(value := function(*args, **kwargs)):
+            import asyncio
 
-    return asyncio.run(value)
-
-
-def _last_call(function: Any, args: Any, kwargs: Any) -> tuple[Any, Any, dict[str, Any]]:
-    """A chunk has no `kwargs`."""
-    return (function, args[-1], {}) if kwargs is None else (function, args, kwargs)
+            value = asyncio.run(value)
+    except ArithmeticError as error:
+        return Omitted("it fails in one of two runs"), f"{error!r:.200}"
+    return snapshot(value), None
 
 
-def _local_outcomes(request: CheckRequest, began_at: float) -> Iterator[LocalOutcome | str]:
-    if "ctypes" in request.contents.modules:
-        return
-    isolation = Isolation(began_at)
-    job = _LocalJob(request)
-    if isolation.has_misled and request.initializer is not None:
-        return
-    repeatability = Repeatability(
-        {"job.py", "<string>", *request.contents.file_names}, request.contents.has_generators
-    )
-    quick_until = time.monotonic() + _QUICK_SECONDS
+def _local_outcomes(request: CheckRequest, called_at: float) -> Iterator[LocalOutcome | str]:
+    """A reason that rules out all further calls repeats forever."""
+    contents = request.contents
+    if "ctypes" in contents.modules:
+        yield from itertools.repeat("it uses ctypes, whose effects cannot be withheld")
+    isolation = Isolation(called_at)
+    try:
+        job = _LocalJob(request)
+    except Exception as failure:
+        yield from itertools.repeat(f"loading it here raises {failure!r:.200}")
+    if isolation.doubt and request.initializer is not None:
+        yield from itertools.repeat(isolation.doubt)
+    watcher = Repeatability({"job.py", "<string>", *contents.file_names}, contents.has_generators)
+    isolation.doubt, quick_until = None, time.monotonic() + _QUICK_SECONDS
     for count, (number, item) in enumerate(request.items):
         if count >= _SAMPLE_SIZE_MIN and time.monotonic() > quick_until:
-            return
-        isolation.has_misled = False
+            yield from itertools.repeat(_OUT_OF_TIME)
         try:
-            values = repeatability.run_twice(
-                functools.partial(_attempt, job, isolation, number, item)
-            )
-        except Unrepeatable:
-            return
-        except Exception:
-            # This machine may lack a package or a file, or have another version.
-            yield "they fail here"
-            continue
+            runs = []
+            for is_repeat in (False, True):
+                label, call = job.prepare(number, item)
+                isolation.begin_call()
+                runs.append(watcher.run(call, is_repeat))
+            values, errors = zip(*runs)
+            error = errors[0] if all(errors) else None
+            outcome: LocalOutcome | str = LocalOutcome(label, [*values], error)
+        except Exception as failure:
+            outcome = f"here it raises {type(failure).__name__}"
         # The call may have left what it saw to later ones.
-        if isolation.has_misled:
-            return
-        value, error = stable_part(*values)
-        yield LocalOutcome(job.label(number, item), value, error)
-
-
-def _attempt(
-    job: _LocalJob, isolation: Isolation, number: int, item: Any
-) -> Callable[[], list[Any]]:
-    call = job.prepare(number, item)
-    isolation.begin_call()
-
-    def attempt() -> list[Any]:
-        try:
-            return [call(), None]
-        except ArithmeticError as error:
-            return [..., f"{error!r:.200}"]
-
-    return attempt
+        if doubt := isolation.doubt or watcher.doubt:
+            yield from itertools.repeat(doubt)
+        yield outcome
 
 
 def serve_check() -> NoReturn:
@@ -206,7 +189,7 @@ def serve_check() -> NoReturn:
             # What the code prints is discarded, like standard error.
             os.dup2(2, 1)
             _limit_resources(seconds)
-            for outcome in _local_outcomes(request, called_at):
+            for _, outcome in zip(request.items, _local_outcomes(request, called_at)):
                 pickle.dump(outcome, reports)
                 reports.flush()
     finally:

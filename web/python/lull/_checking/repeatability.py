@@ -29,43 +29,46 @@ _MACHINE_FILE = re.compile(
     r"[/\\]((getpass|platform|timeit|uuid)\.py$|(multiprocessing|psutil)[/\\])"
 )
 _GENERATOR_COPY = re.compile(r"random[/\\]_pickle\.py$")
-_MACHINE_NAMES = {
-    "__version__",
-    "current_thread",
-    "executable",
-    "platform",
-    "today",
-    "version_info",
-}
-
-
-class Unrepeatable(Exception):
-    """The call is random, or depends on the time or the machine."""
+_MACHINE_NAME = re.compile(r"__version__|current_thread|executable|platform|today|version_info")
 
 
 class Repeatability:
     """Created once the job has loaded. `own_files` are the file names of the user's code."""
 
     def __init__(self, own_files: Collection[str], has_generators: bool) -> None:
+        self.doubt: str | None = None
+        """Why the results so far may differ from those of donors."""
+        self._states = b""
         self._own_files, self._has_generators = own_files, has_generators
         self._twisters: list[Any] = []
         if numpy := sys.modules.get("numpy"):
             self._watch_twisters(numpy.random.mtrand)
-        self._has_hashed_text = False
         self._watch_hashes()
         _reveal_entropy()
         self._generators = [one for one in gc.get_objects() if is_generator(one)]
 
-    def run_twice(self, prepare: Callable[[], Callable[[], Any]]) -> list[Any]:
-        """`prepare` returns the call, with its own copy of the arguments."""
-        values, states = [], []
-        for _ in range(2):
-            values.append(self._run_profiled(prepare()))
-            states.append(pickle.dumps([*self._generators, *default_generators().values()]))
-        # A call that seeds a generator leaves it in the same state each time.
-        if states[0] != states[1]:
-            raise Unrepeatable
-        return values
+    def run(self, call: Callable[[], Any], is_repeat: bool) -> Any:
+        import cProfile
+
+        self._twisters.clear()
+        profile = cProfile.Profile()
+        module_count, value = len(sys.modules), profile.runcall(call)
+        entries, before = profile.getstats(), self._states
+        self._states = pickle.dumps([*self._generators, *default_generators().values()])
+        draws = sum(_entropy_draws(one) for one in entries)
+        discarded = sum(one._seed_seq is None for one in self._twisters)
+        if (
+            # A call that seeds a generator leaves it in the same state each time.
+            (is_repeat and self._states != before)
+            # Imports draw entropy too, but the second run has none.
+            or (draws > discarded and len(sys.modules) == module_count)
+            # A copy of a generator has the item's own stream on donors, and leaves no trace here.
+            or (self._has_generators and any(_copies_generator(one.code) for one in entries))
+        ):
+            self.doubt = "it draws random numbers that it has not seeded"
+        elif any(self._asks_the_machine(one) for one in entries):
+            self.doubt = "it reads the clock or a property of the machine"
+        return value
 
     def _watch_twisters(self, mtrand: Any) -> None:
         """`RandomState(0)`, and so scikit-learn, draws entropy and then discards it."""
@@ -86,8 +89,8 @@ class Repeatability:
         original = hash
 
         def watched(value: Any, /) -> int:
-            code = sys._getframe(1).f_code
-            self._has_hashed_text |= self._is_own(code) and not _has_only_numbers(value)
+            if self._is_own(sys._getframe(1).f_code) and not _has_only_numbers(value):
+                self.doubt = "it uses a hash() that differs in every process"
             return original(value)
 
         vars(builtins)["hash"] = watched
@@ -96,33 +99,12 @@ class Repeatability:
         """Except for `__hash__`, which affects only the order of sets."""
         return getattr(code, "co_filename", None) in self._own_files and code.co_name != "__hash__"
 
-    def _run_profiled(self, call: Callable[[], Any]) -> Any:
-        import cProfile
-
-        self._twisters.clear()
-        profile, module_count = cProfile.Profile(), len(sys.modules)
-        value = profile.runcall(call)
-        entries = profile.getstats()
-        draws = sum(_entropy_draws(one) for one in entries)
-        discarded = sum(one._seed_seq is None for one in self._twisters)
-        # Imports draw entropy too, but the second run has none.
-        is_random = draws > discarded and len(sys.modules) == module_count
-        # A copy of a generator has the item's own stream on donors, and leaves no trace here.
-        is_random |= self._has_generators and any(_copies_generator(one.code) for one in entries)
-        if (
-            is_random
-            or self._has_hashed_text
-            or any(self._asks_the_machine(one) for one in entries)
-        ):
-            raise Unrepeatable
-        return value
-
     def _asks_the_machine(self, entry: Any) -> bool:
         if not self._is_own(entry.code):
             return False
         names = set(entry.code.co_names)
         return (
-            not _MACHINE_NAMES.isdisjoint(names)
+            any(_MACHINE_NAME.fullmatch(name) for name in names)
             or {"sys", "version"} <= names
             or any(
                 _MACHINE_BUILTIN.match(callee.code)

@@ -13,9 +13,9 @@ from typing import Any, Callable, NamedTuple
 from lull._base.errors import LullError, notify
 from lull._base.function_names import function_name
 from lull._base.interruptible import wait_interruptibly
+from lull._checking.comparison import Comparison
 from lull._checking.cross_check import spread
 from lull._checking.recomputation import CHECK_SECONDS_MAX, CheckRequest, LocalOutcome, recompute
-from lull._checking.snapshots import first_difference, snapshot
 from lull._progress.display import printable
 
 SAMPLE_SIZE_MAX = 16
@@ -76,9 +76,7 @@ class CrossCheck:
         history = _check_histories[function]
         history.batches += 1
         if history.batches > _FIRST_BATCHES and history.batches & (history.batches - 1):
-            _report_omission(
-                function, "calls", "after 4 batches it samples the 8th, 16th and so on"
-            )
+            _report_omission(function, "calls", "after batch 4, it samples 8, 16 and so on")
             return {}
         # The most telling first, because the time may not suffice for all.
         ranked = dict.fromkeys([*spread(size, 3)[::-1], *spread(size, SAMPLE_SIZE_MAX)[::-1]])
@@ -113,13 +111,15 @@ class CrossCheck:
             message = f"{local.label} has a result on donors, but here it raises {local.error}."
         else:
             try:
-                difference = first_difference(snapshot(value), local.value)
-            except Exception:
-                difference = None
-            if difference is None:
+                comparison = Comparison(value, *local.snapshots)
+            except Exception as error:
+                _report_omission(function, "calls", f"comparing raised {type(error).__name__}")
                 return None
-            path, there, here = difference
-            message = f"{local.label}: {path} is {there!r:.80} on donors, but {here!r:.80} here."
+            for reason, path in comparison.omissions.items():
+                _report_omission(function, path, reason)
+            if comparison.difference is None:
+                return None
+            message = f"{local.label}: {comparison.difference}"
         _notify_once(function, f"WARNING: {message}")
         _notify_once(None, _MISMATCH_ADVICE)
         return LullError(printable(message), "mismatch") if self._is_strict else None
