@@ -1,6 +1,7 @@
 """What differs between the script's process and a donor's gives the local answer, or a message."""
 
 import csv
+import fractions
 import hashlib
 import statistics
 import string
@@ -75,6 +76,7 @@ def test_translations_installed_as_built_ins_are_reported(script):
         Bundle(script("import gettext\ngettext.install('x')\ndef fn(x): return _(x)").fn, [])
 
 
+@pytest.mark.filterwarnings("ignore:.*the change to csv.field_size_limit")
 def test_library_settings_are_repeated_or_reported(open_gateway, script, monkeypatch):
     for module, name in [(statistics, "mean"), (string, "digits"), (csv.excel, "doublequote")]:
         monkeypatch.setattr(module, name, getattr(module, name))
@@ -94,10 +96,24 @@ def test_library_settings_are_repeated_or_reported(open_gateway, script, monkeyp
 
 
 GAUGE = """
-    ALIASES, _cache = {}, {}
+    import contextvars, functools, threading
+    ALIASES, _unit, _cache = {}, "m", {}
+    _digits, _local = contextvars.ContextVar("digits"), threading.local()
+    class Reader:
+        handlers = {}
+        @classmethod
+        def accept(cls, name): cls.handlers = {**cls.handlers, name: len}
+    class StrictReader(Reader): pass
     class Options: __slots__ = ("limit",)
     options = Options()
+    @functools.singledispatch
     def show(value): return _cache.setdefault(value, str(value))
+    def alias(name): ALIASES[name] = _unit
+    def imperial():
+        global _unit
+        _unit = "ft"
+    def precision(digits): return _digits.set(digits)
+    def quietly(): _local.is_quiet = True
 """
 
 
@@ -110,6 +126,66 @@ def using_gauge(script, tmp_path, monkeypatch):
     del sys.modules["gauge"]
 
 
+def test_a_standard_module_is_reported_if_a_library_uses_it(script, monkeypatch, recwarn):
+    monkeypatch.setattr(fractions.Fraction, "__float__", fractions.Fraction.__float__)
+    main = script("""
+        import fractions, math, statistics
+        fractions.Fraction.__float__ = lambda _: 0.0
+        def root(x): return math.sqrt(x)
+        def mean(x): return statistics.mean(x)
+    """)
+    Bundle(main.root, [])
+    assert recwarn.list == []
+    with pytest.warns(match="import fractions afresh"):
+        Bundle(main.mean, [])
+
+
+def test_a_patched_class_of_an_item_is_reported(monkeypatch):
+    monkeypatch.setattr(fractions.Fraction, "__str__", lambda _: "a third")
+    with pytest.warns(match="the change to fractions.Fraction"):
+        Bundle(str, [fractions.Fraction(1, 3)])
+
+
+@pytest.mark.parametrize("replacement", [mock.Mock(), lambda values: 0])
+def test_an_indirect_patch_is_reported(script, replacement):
+    fn = script("import statistics\ndef fn(x): return statistics.mean(x)").fn
+    with mock.patch("statistics.mean", replacement), pytest.warns(match="to statistics.mean"):
+        Bundle(fn, [])
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "gauge.alias('metre')",
+        "for change in [gauge.imperial]: change()",
+        "token = gauge.precision(3)",
+        "from gauge import quietly; quietly()",
+        "gauge.StrictReader.accept('tide')",
+        "options = gauge.options; options.limit = 'a'",
+        "@gauge.show.register\ndef _(value: int): return hex(value)",
+        "def test(monkeypatch): monkeypatch.setattr(target=gauge, name='_unit', value='ft')",
+    ],
+)
+def test_a_change_is_reported_whatever_its_name(using_gauge, line):
+    with pytest.warns(match="import gauge afresh, without the effect of `[^`]*`. If"):
+        using_gauge(line)
+
+
+def test_a_failed_search_for_changes_stops_no_job(using_gauge):
+    failure = mock.patch("lull._shipping.library_settings._changes_in", side_effect=RecursionError)
+    with failure, pytest.warns(match="failed to find .RecursionError"):
+        using_gauge("")
+
+
+def test_donors_get_the_dialects_that_a_module_has_registered(network, script, request):
+    main = script(
+        "import csv, formats\ndef fn(x): return next(csv.reader([x], 'lab'))",
+        {"formats.py": "import csv\ncsv.register_dialect('lab', delimiter=';')"},
+    )
+    request.addfinalizer(lambda: csv.unregister_dialect("lab"))
+    assert lull.map(main.fn, ["1;2"]) == [["1", "2"]]
+
+
 def test_one_change_does_not_hide_another(using_gauge):
     with pytest.warns(match="`gauge.options.limit = 'a'` and .*ALIASES"):
         using_gauge("gauge.options.limit = 'a'\ngauge.ALIASES['metre'] = 'm'")
@@ -120,7 +196,7 @@ def test_ordinary_use_and_repeated_settings_are_not_reported(using_gauge, script
     main = script("""
         import numpy as np, matplotlib as mpl
         np.loadtxt(__import__("io").StringIO("1"))
-        def style(): mpl.rcParams["font.size"] = 3
+        def style(): mpl.rcParams["font.size"] = 3; mpl.rc("font", size=3)
         def fn(x): return np.sqrt(x), mpl.__name__
     """)
     Bundle(main.fn, [])

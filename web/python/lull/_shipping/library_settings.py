@@ -1,7 +1,7 @@
 """Finds what a script has changed in libraries, which donors import afresh.
 
-The source shows assignments, some of which are safe to repeat, and setters. Any other change
-matters only if it affects a result, which is for lull/_checking to find.
+The source shows assignments, some of which are safe to repeat, and setters. What cannot be
+repeated causes a warning.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import collections
 import contextlib
+import csv
 import functools
 import linecache
 import os
@@ -23,13 +24,13 @@ from lull._base.errors import is_lull_module, warn
 from lull._base.modules import is_own_module, is_standard_module
 from lull._shipping.analysis import Usage, callee_of, words_in
 from lull._shipping.definition import parse_if_valid
+from lull._shipping.library_state import LIBRARY_MUTATORS, changes_its_library, patched_names
 from lull._shipping.local_packages import depends_on
 from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step
 
 _LOSSES_NAMED_MAX = 6
 _SETTER = re.compile(r"(set|register|enable|disable|config|install)\w*|add_type|pickle")
-_MUTATORS = ("append", "extend", "insert", "update")
 # These return the previous setting, which scripts often keep.
 _EXCHANGER = re.compile(r"seterr\w*|setlocale")
 _SETTING_CONTEXT = re.compile(r"(\w+_)?context|\w*options|evaluate|assuming")
@@ -39,52 +40,81 @@ _ALWAYS_USED = {"builtins", "codecs", "copyreg", "gettext", "locale"}
 # Sent in another way, or about the script's own process.
 _IGNORED_SETTINGS = re.compile(
     r"(asyncio|atexit|dask$|faulthandler|gc|joblib|multiprocessing|signal|sys|threading"
-    r"|logging\.(config|getLogger|root)|socket|ssl|tqdm"
-    r"|warnings|decimal\.[gs]etcontext|os\.environ|matplotlib\.(use|pyplot\.setp|(.*\.)?rcParams)"
-    r"|.*\.set_?state)\b"
+    r"|logging\.(captureWarnings|config|getLogger|root)|socket|ssl|tqdm"
+    r"|random\.(seed|gauss)|csv\.register_dialect"
+    r"|warnings|decimal\.[gs]etcontext|os\.environ|numpy\.info|uuid\.uuid\d|.*\.set_?state"
+    r"|matplotlib\.(.*\.)?(use|setp|rc(Params|defaults|_file)?|interactive|switch_backend|xkcd))\b"
 )
 
 
 class _Change(NamedTuple):
     target: str
     """A dotted name that starts with the library."""
-    is_assignment: bool
+    kind: str
+    """An "assignment", another "change", or the "mention" of what may be a setter."""
     line: str
 
 
 def library_settings(job: JobPickler) -> list[Step]:
     """The steps that repeat changes to the libraries that the job uses. It warns of the others."""
-    sources = list(_script_sources(job))
-    used = _used_libraries(job, sources)
     steps: dict[str, Step] = {}
-    losses: dict[str, list[str]] = collections.defaultdict(list)
+    losses: dict[str, dict[str, None]] = collections.defaultdict(dict)
+    try:
+        for target, setting in _settings_of(job):
+            if isinstance(setting, Step):
+                steps[target] = setting
+            else:
+                losses[target.partition(".")[0]][setting] = None
+    except Exception as error:
+        losses["libraries"][f"any changes that Lull failed to find ({error!r:.200})"] = None
+    for library, lost in losses.items():
+        _warn_of_losses(library, list(lost))
+    return list(steps.values())
+
+
+def _settings_of(job: JobPickler) -> Iterator[tuple[str, Step | str]]:
+    """Each with the step that repeats it, or else a description."""
+    sources = list(_script_sources(job))
     for source in sources:
         job.requirements.variables |= words_in(source).intersection(os.environ)
-        for target, is_assignment, line in _changes_in(source):
-            library = target.partition(".")[0]
-            if any(line in sent for sent in job.sources):
-                continue
-            is_used = library in used | _ALWAYS_USED
-            if not is_used and not (
-                is_standard_module(library)
-                and _SETTER.fullmatch(target.rpartition(".")[2])
-                and library in _reachable_from(used)
-            ):
-                continue
-            if is_used and is_assignment and (step := _assignment_step(target)):
-                steps[target] = step
+    used = _used_libraries(job, sources)
+    reachable = functools.cache(lambda: _reachable_from(used))
+    inspected, reported = used - {"builtins"}, set()
+    for target, kind, line in (change for source in sources for change in _changes_in(source)):
+        is_used = (library := target.partition(".")[0]) in used | _ALWAYS_USED
+        if kind == "mention" and not (is_used and changes_its_library(target)):
+            continue
+        if any(line in sent for sent in job.sources):
+            reported.add(target)
+        elif is_used and kind == "assignment" and (step := _assignment_step(target)):
+            yield target, step
+        elif is_used or (is_standard_module(library) and library in reachable()):
+            if is_used or _SETTER.fullmatch(target.rpartition(".")[2]):
+                reported.add(target)
+                yield target, f"the effect of `{line:.80}{'...' * (len(line) > 80)}`"
             else:
-                losses[library].append(f"the effect of `{line:.80}{'...' * (len(line) > 80)}`")
+                inspected.add(library)
+    yield from _known_settings(job, used)
+    for target in patched_names(inspected):
+        if target not in reported and not _IGNORED_SETTINGS.match(target):
+            yield target, f"the change to {target}"
+
+
+def _known_settings(job: JobPickler, used: set[str]) -> Iterator[tuple[str, Step]]:
+    """These can be read back, however the script has made them."""
     if "mpmath" in used and (precision := _assignment_step("mpmath.mp.prec")):
-        steps["mpmath"] = precision
-    for library, lost in losses.items():
-        _warn_of_losses(library, list(dict.fromkeys(lost)))
+        yield "mpmath", precision
     if "csv" in used:
-        steps["csv"] = Step("csv_field_limit", sys.modules["csv"].field_size_limit())
+        yield "csv", Step("csv_field_limit", csv.field_size_limit())
+    if used & {"csv", "pandas"}:
+        for name in sorted(set(csv.list_dialects()) - {"excel", "excel-tab", "unix"}):
+            dialect = csv.get_dialect(name)
+            options = {key: getattr(dialect, key) for key in dir(dialect) if key[0] != "_"}
+            job.requirements.add_revision(10)
+            yield f"csv {name}", Step("csv_dialect", name, options)
     if "matplotlib" in used and (style := _plot_style()):
         job.requirements.add_revision(6)
-        steps["matplotlib"] = Step("plot_style", style)
-    return list(steps.values())
+        yield "matplotlib", Step("plot_style", style)
 
 
 def _plot_style() -> dict[str, Any]:
@@ -186,32 +216,44 @@ def _imports_in(source: str) -> dict[str, str]:
 
 @functools.lru_cache(256)
 def _changes_in(source: str) -> list[_Change]:
-    imports = _imports_in(source)
+    imports = dict(_imports_in(source))
+    for statement in _parsed(source).body:
+        if isinstance(statement, ast.Assign) and isinstance(statement.value, ast.Attribute):
+            root, _, rest = ast.unparse(statement.value).partition(".")
+            if root in imports and "(" not in rest:
+                imports.setdefault(ast.unparse(statement.targets[0]), f"{imports[root]}.{rest}")
     lines, changes = source.split("\n"), []
     for node in ast.walk(_parsed(source)):
-        for changed, is_assignment in _changed_by(node):
+        for changed, kind in _changed_by(node):
             root, dot, rest = ast.unparse(changed).partition(".")
-            if root in imports and (is_assignment or "(" not in rest):
+            if root in imports and (kind == "assignment" or "(" not in rest):
                 target, line = imports[root] + dot + rest, lines[changed.lineno - 1].strip()
                 if not _IGNORED_SETTINGS.match(target) and not _selects_scheduler(node):
-                    changes.append(_Change(target, is_assignment, line))
+                    changes.append(_Change(target, kind, line))
     return changes
 
 
-def _changed_by(node: ast.AST) -> Iterator[tuple[ast.expr, bool]]:
+def _changed_by(node: ast.AST) -> Iterator[tuple[ast.expr, str]]:
     if isinstance(node, ast.Attribute) and not isinstance(node.ctx, ast.Load):
-        yield node, True
+        yield node, "assignment"
     elif isinstance(node, ast.Subscript) and not isinstance(node.ctx, ast.Load):
-        yield node, False
+        yield node, "change"
+    elif isinstance(node, (ast.Attribute, ast.Name)):
+        yield node, "mention"
+    elif isinstance(node, (ast.FunctionDef, ast.ClassDef)):
+        for decorator in (getattr(one, "func", one) for one in node.decorator_list):
+            if _SETTER.fullmatch(ast.unparse(decorator).rpartition(".")[2]):
+                yield decorator, "change"
     elif isinstance(node, ast.Call) and _EXCHANGER.fullmatch(callee_of(node)):
-        yield node.func, False
+        yield node.func, "change"
     elif isinstance(node, ast.Expr) and isinstance(call := node.value, ast.Call):
-        if _SETTER.fullmatch(name := callee_of(call)) or name in _MUTATORS:
-            yield call.args[0] if name == "setattr" else call.func, False
+        if _SETTER.fullmatch(name := callee_of(call)) or name in LIBRARY_MUTATORS:
+            given = [*call.args, *(one.value for one in call.keywords if one.arg == "target")]
+            yield given[0] if name == "setattr" and given else call.func, "change"
     elif isinstance(node, ast.withitem) and isinstance(call := node.context_expr, ast.Call):
         name = callee_of(call)
         if _SETTING_CONTEXT.fullmatch(name):
-            yield call.func, False
+            yield call.func, "change"
 
 
 def _selects_scheduler(node: ast.AST) -> bool:

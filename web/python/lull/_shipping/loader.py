@@ -177,6 +177,9 @@ class Loader(ClassLoader):
     def csv_field_limit(self, limit: int) -> None:
         self.library("csv").field_size_limit(min(limit, sys.maxsize))
 
+    def csv_dialect(self, name: str, options: dict[str, Any]) -> None:
+        self.library("csv").register_dialect(name, **options)
+
     def client_module(self, name: str) -> types.ModuleType:
         """The part of `lull` that makes sense inside a job."""
         module = sys.modules.setdefault(name, types.ModuleType(name))
