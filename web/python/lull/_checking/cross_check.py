@@ -17,7 +17,6 @@ from typing import Any, Callable
 
 from lull._base.errors import warn
 from lull._checking.comparison import THOROUGH, Comparison
-from lull._shipping.bundle import needs_task
 
 
 class LocalTask:
@@ -65,12 +64,6 @@ def run_of_module(source: str, file: str = "job.py") -> LocalRun:
     except TypeError:
         return lambda item, _: module.run(item)
     return run
-
-
-def local_run(function: Callable[..., Any] | str) -> LocalRun:
-    if isinstance(function, str):
-        return run_of_module(function)
-    return function if needs_task(function) else lambda item, _: function(item)
 
 
 def spread(size: int, count: int) -> list[int]:

@@ -7,7 +7,8 @@ from collections.abc import Iterable
 from typing import Any
 
 from lull._base.errors import ItemError, LullError
-from lull._checking.cross_check import local_run, mismatches, spread
+from lull._checking.cross_check import LocalRun, mismatches, run_of_module, spread
+from lull._shipping.bundle import needs_task
 
 
 class Results(list[Any]):
@@ -37,7 +38,7 @@ class Results(list[Any]):
         items = self.job.inputs()
         indices = [finished[at] for at in spread(len(finished), count)]
         cases = {index: (items[index], self._original[index]) for index in indices}
-        if found := mismatches(local_run(bundle.local_function), bundle.local_args, cases):
+        if found := mismatches(_local_run(bundle.local_function), bundle.local_args, cases):
             error = LullError("\n".join(found), "mismatch")
             error.results = self
             raise error
@@ -80,6 +81,12 @@ class Results(list[Any]):
         if self._labelled is not None:
             frame.index = self._labelled.index
         return frame
+
+
+def _local_run(function: Any) -> LocalRun:
+    if isinstance(function, str):
+        return run_of_module(function)
+    return function if needs_task(function) else lambda item, _: function(item)
 
 
 def _as_row(value: Any) -> Any:
