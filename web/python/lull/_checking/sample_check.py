@@ -71,7 +71,7 @@ class CrossCheck:
         If that must fail the call, it returns the error.
         """
         if self._obstacle is not None:
-            _notify_once(None, f"the cross-check compares nothing: {self._obstacle}.")
+            _report_finding(None, f"the cross-check compares nothing: {self._obstacle}.")
             return {}
         history = _check_histories[function]
         history.batches += 1
@@ -120,17 +120,17 @@ class CrossCheck:
             if comparison.difference is None:
                 return None
             message = f"{local.label}: {comparison.difference}"
-        _notify_once(function, f"WARNING: {message}")
-        _notify_once(None, _MISMATCH_ADVICE)
+        _report_finding(function, f"WARNING: {message}")
+        _report_finding(None, _MISMATCH_ADVICE)
         return LullError(printable(message), "mismatch") if self._is_strict else None
 
 
 def _report_omission(function: Hashable, what: str, reason: str) -> None:
     text = f"the cross-check did not compare {what} of {function}: {reason}."
-    _notify_once(function, text, reason)
+    _report_finding(function, text, reason)
 
 
-def _notify_once(function: Hashable, text: str, topic: str = "") -> None:
+def _report_finding(function: Hashable, text: str, topic: str = "") -> None:
     notices = _check_histories[function].notices
     if (topic or text) not in notices:
         notices.add(topic or text)
