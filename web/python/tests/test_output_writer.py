@@ -45,6 +45,13 @@ def test_the_outputs_of_every_client(cwd, case):
         assert is_in_place == (case["is"] == "written"), path
 
 
+def test_calls_may_append_only_to_a_script_that_they_created(cwd):
+    first = OutputWriter()
+    for writer, data in ((first, b"0"), (first, b"1"), (OutputWriter(), b"01")):
+        writer.write([(0, "chart5.js", data, True)], [str(cwd)])
+    assert (cwd / "chart5.js").read_text() == "01"
+
+
 def test_an_absolute_path_is_refused(tmp_path):
     with pytest.raises(lull.LullError, match="which is refused"):
         OutputWriter().write([(0, str(tmp_path / "a"), b"0", False)], [str(tmp_path)])

@@ -73,7 +73,8 @@ export class OutputFileWriter {
       );
     const folder = await this.#folderOf(index);
     const names = [basename(folder), ...path.split('/')];
-    const isQuarantined = this.#quarantine.applies(names) || (await followsLink(folder, path));
+    const isQuarantined =
+      this.#quarantine.applies(names, bytes) || (await followsLink(folder, path));
     const file = isQuarantined
       ? join(this.folder, quarantinedPath(names.join('/')))
       : join(folder, path);

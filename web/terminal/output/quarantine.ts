@@ -1,8 +1,8 @@
 // Decides which outputs could be started or loaded, and so are saved under a harmless name.
 // web/python/lull/_files/quarantine.py has the same rule. Both pass output-cases.json.
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
-import { basename, delimiter, dirname, join, resolve, sep } from 'node:path';
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { basename, delimiter, dirname, extname, join, resolve, sep } from 'node:path';
 import type { Environment } from '../../client/node/folders.ts';
 
 const anyOf = (...patterns: RegExp[]) =>
@@ -20,6 +20,12 @@ const codeFile = anyOf(
   /.*\.(py[cdwz]?|_?pth|ipynb|whl|egg|[cm]?[jt]s|[jt]sx|wasm|gyp|so(\.\d+)*|dll|dylib)/,
   /.*\.(bat|cmd|exe|ps1)|tsconfig.*\.json|pyproject\.toml|lull.*\.tgz/,
   /apt-get|lull|node|np[mx]|pip|python3?|wasm-opt/,
+);
+const scriptSuffixes = ['.js', '.cjs', '.mjs', '.jsx', '.ts', '.cts', '.mts', '.tsx'];
+/** What Node, npm and build tools find by convention, and what Windows takes for a command. */
+const entryPoint = anyOf(
+  /(.*\/)?(index|main|server|lull|node|np[mx]|pip|py|python3?|git|wasm-opt)\.\w+/,
+  /(.*[/._-])?(conf|config|spec|tests?)[/._-].*/,
 );
 const environmentFolders = [
   'bin',
@@ -48,6 +54,7 @@ export class Quarantine {
   readonly #output: string;
   readonly #protected: Set<string>;
   readonly #holdsCode: boolean;
+  readonly #created = new Set<string>();
 
   /** The user has named `output`, so it is itself exempt. */
   constructor(output: string, env: Environment) {
@@ -64,7 +71,7 @@ export class Quarantine {
   }
 
   /** To the file at the path `names` below the output. */
-  applies(names: readonly string[]): boolean {
+  applies(names: readonly string[], content: Uint8Array): boolean {
     let folder = this.#output;
     for (const name of names) {
       if (this.#isSoftware(folder, name)) return true;
@@ -72,7 +79,23 @@ export class Quarantine {
     }
     const isHidden = names.some((name) => foldedName(name).startsWith('.'));
     const file = foldedName(basename(folder));
-    return softwareFile.test(file) || (this.#holdsCode && (isHidden || codeFile.test(file)));
+    if (softwareFile.test(file)) return true;
+    if (this.#holdsCode && (isHidden || codeFile.test(file))) {
+      const isFound = isHidden || entryPoint.test(names.map(foldedName).join('/'));
+      if (isFound || !this.#isInertScript(folder, content)) return true;
+    }
+    if (!existsSync(folder)) this.#created.add(folder);
+    return false;
+  }
+
+  /** Whether it is JavaScript that changes nothing which an existing import resolves to. */
+  #isInertScript(path: string, content: Uint8Array): boolean {
+    const suffix = extname(path);
+    if (!scriptSuffixes.includes(suffix)) return false;
+    if (isFile(path) && readFileSync(path).equals(content)) return true;
+    return ['', '.json', '.node', ...scriptSuffixes]
+      .map((other) => path.slice(0, -suffix.length) + other)
+      .every((rival) => this.#created.has(rival) || !existsSync(rival));
   }
 
   #isSoftware(folder: string, name: string): boolean {

@@ -47,7 +47,7 @@ class OutputWriter:
             raise LullError(f"A call may write {_FILES_PER_CALL_MAX} files.", "too-large")
         checked, quarantined = [], []
         for index, below, data, is_appended in files:
-            output = outputs[index]
+            output, data = outputs[index], data and require_type(data, bytes)
             path = _checked_path(output, below)
             # A file or folder that is named beside "." is exempt, whichever the donor refers to.
             nearest = max((top for top in outputs if is_within(path, top)), key=len)
@@ -57,7 +57,7 @@ class OutputWriter:
                     name.startswith(".") or name.casefold().endswith(_PYTHON_CODE) for name in names
                 )
                 or _fault_along(output, below)
-                or self._quarantine.applies(nearest, names, is_file=data is not None)
+                or self._quarantine.applies(nearest, names, data, is_appended)
             ):
                 if data is None:
                     continue
@@ -65,7 +65,7 @@ class OutputWriter:
                 if fault := _fault_along(output, quarantined_path(below)):
                     raise LullError(f"A call wrote {below[:200]!r}, which is refused: {fault}.")
                 quarantined.append((below, path))
-            checked.append((path, data and require_type(data, bytes), is_appended))
+            checked.append((path, data, is_appended))
         for at, (path, data, is_appended) in enumerate(checked):
             try:
                 if begin_append and is_appended and data:

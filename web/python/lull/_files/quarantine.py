@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import pathlib
 import re
 import sys
 import unicodedata
@@ -26,6 +27,12 @@ _CODE_FILE = re.compile(
     r".*\.(py[cdwz]?|_?pth|ipynb|whl|egg|[cm]?[jt]s|[jt]sx|wasm|gyp|so(\.\d+)*|dll|dylib"
     r"|bat|cmd|exe|ps1)|tsconfig.*\.json|pyproject\.toml|lull.*\.tgz"
     r"|apt-get|lull|node|np[mx]|pip|python3?|wasm-opt"
+)
+_SCRIPT_SUFFIXES = (".js", ".cjs", ".mjs", ".jsx", ".ts", ".cts", ".mts", ".tsx")
+# What Node, npm and build tools find by convention, and what Windows takes for a command.
+_ENTRY_POINT = re.compile(
+    r"(^|/)(index|main|server|lull|node|np[mx]|pip|py|python3?|git|wasm-opt)\.\w+$"
+    r"|(^|[/._-])(conf|config|spec|tests?)[/._-]"
 )
 _ENVIRONMENT_FOLDERS = ("bin", "condabin", "etc", "lib", "lib64", "library", "scripts", "share")
 # The file that marks each kind, and the folders to protect if the output is the installation.
@@ -49,19 +56,37 @@ class Quarantine:
         working = _folded_paths(["."])
         self._protected = _folded_paths([*paths, *settings, *archives, sys.prefix]) - working
         self._searched = self._protected | working | _folded_paths(sys.path)
+        self._created: set[str] = set()
 
-    def applies(self, output: str, names: list[str], is_file: bool) -> bool:
+    def applies(self, output: str, names: list[str], data: bytes | None, is_appended: bool) -> bool:
         """To the path `names` below `output`, which the user has named and so is exempt."""
         folder = output
         for name in names:
             if self._is_software(folder, name, is_output=folder == output):
                 return True
             folder = os.path.join(folder, name)
-        file = _folded_name(names[-1]) if is_file and names else ""
+        file = _folded_name(names[-1]) if data is not None and names else ""
         if _SOFTWARE_FILE.fullmatch(file):
             return True
-        is_hidden = any(_folded_name(name).startswith(".") for name in names)
-        return bool(is_hidden or _CODE_FILE.fullmatch(file)) and self._holds_code(output)
+        below = "/".join(_folded_name(name) for name in names)
+        is_hidden = "/." in f"/{below}"
+        if (is_hidden or _CODE_FILE.fullmatch(file)) and self._holds_code(output):
+            is_found = is_hidden or _ENTRY_POINT.search(below)
+            if is_found or not self._is_inert_script(folder, None if is_appended else data):
+                return True
+        if not os.path.lexists(folder):
+            self._created.add(folder)
+        return False
+
+    def _is_inert_script(self, path: str, content: bytes | None) -> bool:
+        """Whether it is JavaScript that changes nothing which an existing import resolves to."""
+        stem, suffix = os.path.splitext(path)
+        if suffix not in _SCRIPT_SUFFIXES:
+            return False
+        if os.path.isfile(path) and pathlib.Path(path).read_bytes() == content:
+            return True
+        rivals = {stem + other for other in ("", ".json", ".node", *_SCRIPT_SUFFIXES)}
+        return not any(os.path.lexists(rival) for rival in rivals - self._created)
 
     def _is_software(self, folder: str, name: str, is_output: bool) -> bool:
         path, folded = os.path.join(folder, name), _folded_name(name)
