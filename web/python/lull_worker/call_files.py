@@ -20,6 +20,7 @@ from lull._base.paths import is_within
 from lull._protocol.effects import NO_EFFECTS, PATH_CHARS_MAX, Effects
 from lull._protocol.use_chain import UseChain
 from lull_worker.memory_maps import replace_mmap, save_mappings
+from lull_worker.name_rules import name_rules
 from lull_worker.notices import log_once
 
 # In the sandbox. Not all of /tmp, because the user's folders may be mirrored there.
@@ -34,6 +35,7 @@ class CallFiles:
     def __init__(self, journal: Any, as_on_caller: Callable[[str], str]) -> None:
         self._as_on_caller, self._scratch = as_on_caller, as_on_caller(_SCRATCH)
         self._journal, self._take_entries = journal, journal.take
+        name_rules.fold_file_system = journal.foldNames
         self.use_chain: UseChain | None = None
         self.configure([], reports_reads=False)
         scratch = self._scratch
@@ -47,7 +49,11 @@ class CallFiles:
 
     def configure(self, outputs: list[str], reports_reads: bool) -> None:
         self._cwd, self._reports_reads = os.getcwd(), reports_reads
-        self._outputs = [os.path.realpath(path) for path in outputs]
+        # /tmp may have become a link, as on macOS.
+        self._scratch = os.path.realpath(self._scratch)
+        # A rename onto an output that is a link replaces that link.
+        spellings = (os.path.realpath, os.path.abspath)
+        self._outputs = [(at, spell(p)) for spell in spellings for at, p in enumerate(outputs)]
         if outputs:
             vars(builtins)["open"] = vars(io)["open"] = staticmethod(_watching_position(open))
 
@@ -85,10 +91,8 @@ class CallFiles:
         removed = [path for path in entries["removed"] if not os.path.lexists(path)]
         written, left_behind = [], []
         for path, offset, is_open in changes:
-            index = self._output_of(path)
-            if index is not None and not os.path.islink(path):
-                below = path[len(self._outputs[index]) :].replace(os.sep, "/").lstrip("/")
-                written.append((index, below, _take(path, offset, is_open), offset is not None))
+            if (place := self._output_of(path)) and not os.path.islink(path):
+                written.append((*place, _take(path, offset, is_open), offset is not None))
             elif not os.path.isdir(path):
                 left_behind.append(path)
             elif not os.listdir(path) and self._reported([path]):
@@ -132,13 +136,15 @@ class CallFiles:
         # sysconfig resolves this, which would be a path on the machine that built the site.
         sys.executable = "/bin/python"
 
-    def _output_of(self, path: str) -> int | None:
-        found = (at for at, output in enumerate(self._outputs) if is_within(path, output))
+    def _output_of(self, path: str) -> tuple[int, str] | None:
+        """Its index, and the path below it."""
+        places = ((at, name_rules.below(path, output)) for at, output in self._outputs)
+        found = ((at, below) for at, below in places if below is not None)
         return None if is_within(path, self._scratch) else next(found, None)
 
     def _reported(self, paths: list[str]) -> list[str]:
         """System calls put the working folder before a relative path, and keep its `..`."""
-        own = (self._scratch, os.path.join(self._cwd, ".lull"))
+        own = (self._scratch, self._as_on_caller(_SCRATCH), os.path.join(self._cwd, ".lull"))
         system = (self._as_on_caller(folder) for folder in _SYSTEM_FOLDERS)
         ignored = [f for f in (*own, *system) if not is_within(self._cwd, f)]
         return sorted(
@@ -157,9 +163,11 @@ def _is_present(path: str) -> bool:
     """Modules need no bytecode, and the user's need no files, though code may resolve those."""
     if not path.endswith(".py"):
         return "__pycache__" in path.split(os.sep)[1:-1] or os.path.isdir(path)
-    names = [os.path.normcase(name) for name in (path, path.removeprefix(os.getcwd() + os.sep))]
     modules = [module for module in sys.modules.values() if type(module) is types.ModuleType]
-    return any(os.path.normcase(str(vars(module).get("__file__"))) in names for module in modules)
+    files = (os.path.normcase(str(vars(module).get("__file__"))) for module in modules)
+    real = os.path.normcase(os.path.realpath(path))
+    name = os.path.basename(real)
+    return any(os.path.normcase(os.path.realpath(f)) == real for f in files if f.endswith(name))
 
 
 def _watching_position(plain_open: Any) -> Any:

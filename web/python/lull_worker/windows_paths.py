@@ -17,7 +17,7 @@ from typing import Any, Protocol
 
 
 class PathMapping(Protocol):
-    def toSandbox(self, path: str) -> str: ...
+    def realPath(self, path: str) -> str: ...
 
     def toWindows(self, path: str) -> str: ...
 
@@ -27,7 +27,7 @@ def use_windows_paths(mapping: PathMapping) -> None:
         if strict:
             os.stat(path)
         absolute = ntpath.abspath(path)
-        real = mapping.toWindows(mapping.toSandbox(os.fsdecode(absolute)))
+        real = mapping.realPath(os.fsdecode(absolute))
         return os.fsencode(real) if isinstance(absolute, bytes) else real
 
     os.environ["USERPROFILE"] = mapping.toWindows(os.path.expanduser("~"))

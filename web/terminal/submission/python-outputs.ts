@@ -95,5 +95,7 @@ export async function withoutOutputFolders(
   const folders = layout.folders.filter((folder) =>
     layout.outputs.every((output) => !isWithin(folder, output) && !isWithin(output, folder)),
   );
-  return { ...shared, [workspaceFile]: { ...layout, folders } };
+  // These only add names for the same files, and jobs of earlier releases lack them.
+  const { links: _links, ignores: _ignores, ...rest } = layout as Record<string, unknown>;
+  return { ...shared, [workspaceFile]: { ...rest, folders } };
 }

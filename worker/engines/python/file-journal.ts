@@ -1,5 +1,6 @@
 // Records what Python does with files. The hooks sit below Python, so they also see C libraries.
 import type { PyodideAPI } from 'pyodide';
+import { type FileTree, foldNames } from './stored-names.ts';
 
 interface FileNode {
   readonly mode: number;
@@ -46,16 +47,21 @@ const newEntries = () => ({
 
 export class FileJournal {
   isRecording = false;
-  readonly #fs: FileSystem;
+  readonly #fs: FileSystem & FileTree;
   /** Files that an append has created. The submitter's file may have more before it. */
   readonly #tails = new WeakSet<FileNode>();
   #entries = newEntries();
 
   constructor(python: PyodideAPI) {
-    this.#fs = python.FS as unknown as FileSystem;
+    this.#fs = python.FS as unknown as FileSystem & FileTree;
     this.#watchLookups();
     this.#watchContents();
     this.#watchNames();
+  }
+
+  /** From now on, other spellings of a name find its file, and are recorded as that name. */
+  foldNames(ignoresCase: boolean, ignoresForm: boolean): void {
+    foldNames(this.#fs, ignoresCase, ignoresForm);
   }
 
   changedFiles(): string[] {

@@ -1,27 +1,16 @@
 // Makes Emscripten's file system take paths as Windows does. The hooks sit below Python, so they
 // also serve C libraries. lull_worker/windows_paths.py is the Python side.
 import type { PyodideAPI } from 'pyodide';
-
-interface FileNode {
-  readonly mode: number;
-  readonly parent: FileNode;
-  /** A folder's nodes by name. Those of /proc have none. */
-  readonly contents?: Readonly<Record<string, FileNode>>;
-}
+import { type FileTree, mapPaths, storedPath } from './stored-names.ts';
 
 interface Internals {
   readonly ERRNO_CODES: { readonly EINVAL: number };
-  readonly FS: {
+  readonly FS: FileTree & {
     readonly ErrnoError: new (code: number) => Error;
-    readonly root: FileNode;
-    cwd(): string;
-    isDir(mode: number): boolean;
     readdir(path: string): string[];
   };
 }
 
-/** All other functions that take a path pass it to one of these. */
-const pathFunctions = 'lookupPath open mknod mkdir readdir rename rmdir symlink unlink'.split(' ');
 const drivePattern = /^(?:[a-z]:|\/\/[^/]+\/[^/]+)/i;
 const otherDrivePrefix = '/.drive-';
 const invalidCharacter = /[<>:"|?*\p{Cc}]/u;
@@ -43,20 +32,21 @@ export class WindowsPaths {
     // NTFS keeps folders in this order, and scripts rely on it.
     FS.readdir = (path) =>
       readdir(path).sort((a, b) => (a.toUpperCase() < b.toUpperCase() ? -1 : 1));
-    const functions = FS as unknown as Record<string, (...args: unknown[]) => unknown>;
-    for (const name of pathFunctions) {
-      const original = functions[name]!;
-      functions[name] = (...args) =>
-        original(...args.map((arg) => (typeof arg === 'string' ? this.#checked(arg) : arg)));
-    }
+    mapPaths(FS, (path) => this.#checked(path), ['symlink']);
+  }
+
+  realPath(path: string): string {
+    return this.toWindows(this.#toSandbox(path, true));
   }
 
   /** An absolute POSIX path, with the case of the names that exist. */
-  toSandbox(path: string): string {
+  #toSandbox(path: string, followsLast = false): string {
     const names = this.#absolute(path)
       .split('/')
       .map((name) => (name === '.' || name === '..' ? name : name.replace(/[. ]+$/, '')));
-    return isSameName(names.at(-1)!, 'nul') ? '/dev/null' : this.#withStoredCase(names).join('/');
+    return isSameName(names.at(-1)!, 'nul')
+      ? '/dev/null'
+      : storedPath(this.#python.FS, names.join('/'), isSameName, followsLast);
   }
 
   /** The reverse, for an absolute path. */
@@ -71,7 +61,7 @@ export class WindowsPaths {
 
   #checked(path: string): string {
     const { FS, ERRNO_CODES } = this.#python;
-    const mapped = path && this.toSandbox(path);
+    const mapped = this.#toSandbox(path);
     if (invalidCharacter.test(mapped)) throw new FS.ErrnoError(ERRNO_CODES.EINVAL);
     return mapped;
   }
@@ -88,20 +78,5 @@ export class WindowsPaths {
     if (drive !== '' && !isSameName(drive, this.#drive))
       return `${otherDrivePrefix}${encodeURIComponent(drive)}/${below.replace(/^\//, '')}`;
     return below.startsWith('/') || drive.startsWith('/') ? below || '/' : cwd + below;
-  }
-
-  #withStoredCase(names: readonly string[]): string[] {
-    const { FS } = this.#python;
-    let node: FileNode | undefined = FS.root;
-    return names.map((name) => {
-      if (name === '..') node = node?.parent;
-      if (name === '' || name === '.' || name === '..') return name;
-      const entries: FileNode['contents'] = (node && FS.isDir(node.mode) && node.contents) || {};
-      const stored = Object.hasOwn(entries, name)
-        ? name
-        : Object.keys(entries).find((other) => isSameName(other, name));
-      node = stored === undefined ? undefined : entries[stored];
-      return stored ?? name;
-    });
   }
 }

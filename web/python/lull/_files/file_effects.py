@@ -26,6 +26,7 @@ _OUTPUT_NOT_SHARED = (
     "Delete it, or add its folder to shared= too."
 )
 _OTHER_PATH = "looked for {}, which donors know by another path. For this one, pass mirror=True."
+_OTHER_LINK = "looked for {}, through a link that donors lack. Name that in shared= or outputs=."
 _OUTDATED = "depends on {}, which changed while it ran. Submit it once that file is final."
 _NOT_AN_OUTPUT = "writes {}, which would stay on the donor. Add it or its folder to outputs=."
 _LINK = "creates the link {}, but donors can return only files and folders."
@@ -82,16 +83,18 @@ def is_outdated(effects: Effects, workspace: Workspace) -> bool:
 
 
 def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, str]]:
+    other_name = _OTHER_LINK if workspace.rules.mirrors else _OTHER_PATH
     for path, real in _resolved(effects.missing, workspace):
         if os.path.exists(real):
-            is_known = real in workspace.versions and not workspace.rules.mirrors
-            yield _why_unseen(real, workspace) or (_OTHER_PATH if is_known else _NOT_SHARED), path
+            reason = other_name if workspace.is_unknown_name(path) else _why_unseen(real, workspace)
+            yield reason or _NOT_SHARED, path
     for path, real in _resolved(effects.read, workspace):
         if workspace.has_changed(real):
             yield _OUTDATED, path
     for path, real in _resolved(effects.unwritable, workspace):
         if os.path.isdir(os.path.dirname(real)):
-            yield _OUTDATED if workspace.is_output(real) else _NOT_AN_OUTPUT, path
+            reason = other_name if workspace.is_unknown_name(path) else _OUTDATED
+            yield reason if workspace.is_output(real) else _NOT_AN_OUTPUT, path
     for path, real in _resolved(effects.left_behind, workspace):
         yield _LINK if workspace.is_output(real) else _NOT_AN_OUTPUT, path
     for path, real in _resolved(effects.removed, workspace):
@@ -100,9 +103,9 @@ def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[
     for real, path in {real: path for path, real in _resolved(effects.listed, workspace)}.items():
         with contextlib.suppress(OSError):
             for name in os.listdir(real):
-                if name == JOURNAL_FOLDER:
-                    continue
                 entry = os.path.join(real, name)
+                if name == JOURNAL_FOLDER or entry in workspace.links:
+                    continue
                 is_seen = entry in workspace.versions or entry in workspace.folders
                 if not is_seen or (workspace.is_output(entry) and workspace.has_changed(entry)):
                     reason = None if name.startswith(".") else _why_unseen(entry, workspace)

@@ -6,7 +6,7 @@ import itertools
 import os
 import pathlib
 import posixpath
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from typing import Any, Callable
 
 from lull._base.errors import LullError
@@ -16,7 +16,9 @@ from lull._files.hidden_files import report_links, screen_hidden_files, skips_hi
 _SHARED_FILES_MAX = 100_000
 
 
-def expand_folders(shared: dict[str, Any], hidden_default: str = "send") -> dict[str, Any]:
+def expand_folders(
+    shared: dict[str, Any], hidden_default: str = "send", kept_links: Container[str] = ()
+) -> dict[str, Any]:
     """Replaces each folder with the files below it."""
     files: dict[str, Any] = {}
     for name, source in shared.items():
@@ -30,8 +32,9 @@ def expand_folders(shared: dict[str, Any], hidden_default: str = "send") -> dict
             raise LullError(f"A job may share at most {_SHARED_FILES_MAX} files.", "too-large")
         folder = os.path.abspath(source)
         # A link may lead out of the folder.
-        report_links(folder, [path for path in found if _is_link(found[path])])
-        for path in screen_hidden_files(folder, [p for p in found if not _is_link(found[p])]):
+        links, real = {p for p in found if is_link_entry(found[p])}, pathlib.Path(folder).resolve()
+        report_links(folder, [p for p in found if p in links and str(real / p) not in kept_links])
+        for path in screen_hidden_files(folder, [p for p in found if p not in links]):
             files[posixpath.normpath(posixpath.join(name, path))] = found[path].path
     return files
 
@@ -43,13 +46,13 @@ def _files_below(
         if entry.name == JOURNAL_FOLDER or (entry.name.startswith(".") and not with_hidden):
             continue
         path = posixpath.join(name, entry.name)
-        if entry.is_dir(follow_symlinks=False) and not _is_link(entry):
+        if entry.is_dir(follow_symlinks=False) and not is_link_entry(entry):
             yield from _files_below(entry.path, path, with_hidden)
-        elif _is_link(entry) or entry.is_file():
+        elif is_link_entry(entry) or entry.is_file():
             yield path, entry
 
 
-def _is_link(entry: os.DirEntry[str]) -> bool:
+def is_link_entry(entry: os.DirEntry[str]) -> bool:
     return entry.is_symlink() or (os.name == "nt" and is_link(entry.stat(follow_symlinks=False)))
 
 

@@ -9,6 +9,7 @@ from typing import Any
 
 from lull._base.errors import LullError
 from lull._base.paths import JOURNAL_FOLDER, drive_of, is_within, relative_path
+from lull._files.other_names import ignored_differences, links_along, links_in
 from lull._files.shared_files import expand_folders, files_by_name
 from lull._options.file_rules import FileRules
 
@@ -52,11 +53,14 @@ class Workspace:
         """By name."""
         self.names_in_outputs: set[str] = set()
         """Of the files that donors find in an output, and not under another path."""
-        for name, source in self._roots.items():
-            self._add(name, source)
         tops = (*self._places.values(), *self._given_outputs)
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
         self._real_roots = roots = [self.resolve(top) for top in self._places.values()]
+        self._named_links = links_along(tops, self.cwd) if self.rules.mirrors else {}
+        self.links = {**self._named_links, **self._nearby_links()} if self.rules.mirrors else {}
+        """Those that donors have too, with their real targets."""
+        for name, source in self._roots.items():
+            self._add(name, source)
         named = (self.cwd, *tops, *roots, *self.outputs)
         self.drives = {drive_of(str(path)) for path in named} - {""}
         """Those that the user has named, including network shares."""
@@ -88,16 +92,53 @@ class Workspace:
         """Whether donors would see this existing path after another scan."""
         roots = self._real_roots if self.rules.is_strict else ()
         tops = [*roots, *(self.outputs if os.path.isdir(path) else ())]
-        rests = [path[len(top.rstrip(os.sep)) :] for top in tops if is_within(path, top)]
-        return any(f"{os.sep}." not in rest for rest in rests) and not os.path.islink(path)
+        return _is_visible_in(tops, path) and not os.path.islink(path)
+
+    def is_unknown_name(self, path: str) -> bool:
+        """Whether it leads to a shared file or an output here, by a way that donors lack."""
+        real, absolute = self.resolve(path), os.path.join(self.cwd, path)
+        if not (real in self.versions or self.would_include(real) or self.is_output(real)):
+            return False
+        if self.rules.mirrors:
+            return not links_along([absolute], self.cwd).keys() <= self.links.keys()
+        tops = (*self._places.values(), *self._given_outputs)
+        return os.path.isabs(path) or not any(
+            pathlib.Path(self.resolve(top), relative_path(absolute, top)) == pathlib.Path(real)
+            for top in tops
+        )
+
+    def _nearby_links(self) -> dict[str, str]:
+        """Those that lead to what donors see anyway. No donor has a say in where this looks."""
+        tops = [*self._real_roots, *self.outputs]
+
+        def is_relevant(path: str) -> bool:
+            real = self.resolve(path)
+            is_seen = _is_visible_in(tops if os.path.exists(real) else self.outputs, real)
+            return is_seen or any(is_within(top, real) for top in tops)
+
+        if not tops:
+            return {}
+        found = links_in([os.path.abspath(os.sep), self.cwd, *self._folders])
+        usual = filter(os.path.isabs, (os.environ.get("PWD", ""), os.path.expanduser("~")))
+        unnamed = (path for path in (*usual, *found) if path not in self._named_links)
+        return links_along(filter(is_relevant, unnamed), self.cwd)
 
     def _layout(self) -> dict[str, Any]:
-        layout = {
+        layout: dict[str, Any] = {
             "folders": [self._on_donors(path) for path in self._folders],
             "outputs": [self._on_donors(path) for path in self._given_outputs],
         }
-        moves = [place for place in self._places.items() if not self._is_in_place(*place)]
-        return {**layout, "cwd": self.cwd, "moves": moves} if self.rules.mirrors else layout
+        if self.rules.mirrors:
+            moves = [place for place in self._places.items() if not self._is_in_place(*place)]
+            layout.update(cwd=self.cwd, moves=moves)
+        paths = [*self._real_roots, *self.outputs, *(self.versions or self._folders)]
+        optional = {
+            "links": list(self._named_links.items()),
+            "aliases": [pair for pair in self.links.items() if pair[0] not in self._named_links],
+            # Donors already follow the rules of Windows.
+            "ignores": os.name != "nt" and ignored_differences(paths),
+        }
+        return {**layout, **{key: value for key, value in optional.items() if value}}
 
     def _is_in_place(self, name: str, path: Any) -> bool:
         return pathlib.Path(self.cwd, name) == pathlib.Path(path)
@@ -107,7 +148,9 @@ class Workspace:
         return absolute if self.rules.mirrors else relative_path(absolute, self.cwd)
 
     def _add(self, root: str, source: Any) -> None:
-        for name, file in expand_folders({root: source}, self.rules.hidden_default).items():
+        for name, file in expand_folders(
+            {root: source}, self.rules.hidden_default, self.links
+        ).items():
             if not isinstance(file, bytes):
                 self.real_paths[name] = self.resolve(file)
                 is_placed = root in self._places or self._is_in_place(name, file)
@@ -119,6 +162,11 @@ class Workspace:
                     continue
                 file = file if self.rules.is_strict else pathlib.Path(file).read_bytes()
             self.files[name] = file
+
+
+def _is_visible_in(tops: list[str], path: str) -> bool:
+    rests = (path[len(top.rstrip(os.sep)) :] for top in tops if is_within(path, top))
+    return any(f"{os.sep}." not in rest for rest in rests)
 
 
 def _version_of(path: Any) -> tuple[int, ...]:
