@@ -191,6 +191,37 @@ def test_a_mask_excuses_only_the_wrapped_elements(donor, script):
     assert [error for error in results if "line 17: a value does not" not in str(error)] == []
 
 
+MASKED_PARTS = """
+return int(x[0] & 0xFFFF)
+return x[0] % 256, x[1] % 256, len(x), x.shape
+v = x[1] >> 16; return v & 0x7FFF
+return [v & 255 for v in x]
+return sum(v & 255 for v in x)
+return x[:1] & 255
+y = x[[1]]; return y & 255
+return (lambda v: v & 255)(x[0])
+box = {0: x}; return box[0][1] & 255
+"""
+UNMASKED_PARTS = """
+return x[0] % 1000
+return x[0] & 255, x[1]
+total = x.sum(); return total, np.arange(4) % 2
+box = {0: x}; low = x[0] & 255; return box
+low = (lambda v: v & 255)(x[0]); return x
+"""
+
+
+def test_a_masked_part_is_enough_if_the_rest_is_not_read(donor):
+    def run(body):
+        lines = f"def f():; x = np.array([5, 6]); x *= 1103515245; {body}"
+        exec(lines.replace("; ", "\n "), scope := {"np": np})
+        return scope["f"]()
+
+    assert_like_here(run, MASKED_PARTS)
+    errors = lull.map(run, UNMASKED_PARTS.strip().splitlines(), return_exceptions=True)
+    assert [error for error in errors if "a value does not fit" not in str(error)] == []
+
+
 REPORTED = {
     "np.random.geometric(1e-13, 3)": "geometric() does not fit",
     "np.random.negative_binomial(10, 1e-9)": "negative_binomial() does not fit",

@@ -6,14 +6,17 @@ the call.
 
 from __future__ import annotations
 
-import dis
-import functools
-import re
-from types import CodeType, FrameType
+import gc
+from types import FrameType
 from typing import Any, NamedTuple
+
+from lull_worker.notices import is_user_frame
+from lull_worker.numerics.later_reads import values_read_later
 
 # No bit of their results depends on a higher bit of an operand.
 _LOW_BIT_UFUNCS = ("add", "subtract", "multiply", "bitwise_xor", "bitwise_or", "left_shift")
+# An array of smaller numbers, such as indexes, is not taken for a copy of wrapped ones.
+_SMALL_BITS = 16
 
 
 class _Wrap(NamedTuple):
@@ -62,6 +65,8 @@ class WrappedArrays:
             self._masked = result
             if source is not None and (result is source or not _is_read_again(source, user)):
                 self._excuse(source, ...)
+            if user is not None and (source is not None or self._may_be_copy(a, b)):
+                self._excuse_unused(user)
 
     def note_assignment(self, array: Any, key: Any, values: Any, user: FrameType | None) -> None:
         """`x[indexes] *= a` and `x[indexes] &= m` change a copy, and assign that."""
@@ -71,6 +76,27 @@ class WrappedArrays:
             self.add(array, key, self._wraps[id(self._owner_of(values))].message)
             if not _is_read_again(values, user):
                 self._excuse(values, ...)
+
+    def _may_be_copy(self, *operands: Any) -> bool:
+        """`x[0]` and `x[indexes]` do not tell which array they came from."""
+        arrays = [one for one in operands if isinstance(one, self._numpy.ndarray)]
+        values = (value for array in arrays for value in self._numpy.ravel(array).tolist())
+        return not arrays or any(type(value) is int and value >> _SMALL_BITS for value in values)
+
+    def _excuse_unused(self, frame: FrameType | None) -> None:
+        """After `x[0] & m`, the other elements do not matter unless something reads them."""
+        unused = set(self._wraps)
+        while frame is not None and unused:
+            values = values_read_later(frame) if is_user_frame(frame) else []
+            # An array may also be an element or an attribute.
+            for _ in range(3):
+                unused -= {id(self._owner_of(one)) for one in values if self._is_wrapped(one)}
+                values = gc.get_referents(*(one for one in values if unused and not callable(one)))
+            frame = frame.f_back
+        for key in unused:
+            del self._wraps[key]
+        if not self._wraps:
+            self.clear()
 
     def _is_mask(self, name: str, a: Any, b: Any, bits: int) -> bool:
         def keeps_low_bits(mask: Any) -> bool:
@@ -112,28 +138,4 @@ class WrappedArrays:
 
 def _is_read_again(array: Any, frame: FrameType | None) -> bool:
     """A masked copy, as in `x[x % 2 == 0]`, leaves the array itself wrong."""
-    if frame is None:
-        return True
-    variables = {**frame.f_globals, **frame.f_locals}
-    names = [name for name, value in variables.items() if value is array]
-    return sum(_reads_of(name, frame.f_code, frame.f_lineno) for name in names) > 1
-
-
-@functools.cache
-def _reads_of(variable: str, code: CodeType, first_line: int) -> int:
-    """From that line on, until it is assigned or the function certainly returns."""
-    reads, has_branched = 0, False
-    for step in dis.get_instructions(code):
-        if (getattr(step.positions, "lineno", None) or 0) < first_line:
-            continue
-        has_branched |= step.opcode in dis.hasjrel
-        if step.opname == "RETURN_VALUE" and not has_branched:
-            break
-        # Some instructions access two variables.
-        names = step.argval if type(step.argval) is tuple else (step.argval,)
-        accesses = re.findall("(LOAD|STORE)_(?:FAST|DEREF|GLOBAL|NAME)", step.opname)
-        for access in (access for access, name in zip(accesses, names) if name == variable):
-            if access == "STORE":
-                return reads
-            reads += 1
-    return reads
+    return frame is None or any(value is array for value in values_read_later(frame))
