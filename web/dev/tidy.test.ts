@@ -558,7 +558,7 @@ const recorded = {
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
     scheduler: '64ebd233a4c59ef4',
-    signed: '9ebbb3e06286e093',
+    signed: '9a49a3ff1d56c385',
     usage: '10470af9394ff89e',
   },
 };

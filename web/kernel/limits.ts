@@ -5,8 +5,8 @@
 export const wireVersion = 16;
 export const wireVersionMin = 16;
 export const manifestVersion = 4;
-/** Of the rules for default integers, in a Python job's manifest and the keys of saved results. */
-export const integersVersion = 2;
+/** Of the rules for default integers, in a Python job's manifest. */
+export const integersVersion = 3;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the
  * same value.

@@ -69,7 +69,8 @@ test.each([
 });
 
 test.each([
-  [{ integers: 2 }, undefined],
+  [{ integers: 3 }, undefined],
+  [{ integers: 2 }, 'narrow-copies'],
   [{ runtime: 'js' }, undefined],
   [{ autoRelease: true }, 'checked'],
   [{ expires: 9 }, 'checked'],

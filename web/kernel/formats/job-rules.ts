@@ -48,11 +48,12 @@ export const hasLanes = (manifest: JobManifest): boolean =>
 const formerLifeMs = 14 * 86_400_000;
 
 /**
- * The rules for default integers under which a Python job without `integers` seems to have begun.
+ * The rules for default integers under which an older Python job seems to have begun.
  * Donors have checked them only since `autoRelease`, which is the default unless an expiry is chosen.
  */
 export function formerIntegersOf(manifest: JobManifest): Semantics['formerIntegers'] {
   const { runtime, integers, autoRelease, createdAt, expires } = manifest;
+  if (integers === 2) return 'narrow-copies';
   if (runtime !== 'python' || integers !== undefined) return undefined;
   return autoRelease || expires !== createdAt + formerLifeMs ? 'checked' : 'unchecked';
 }

@@ -30,7 +30,7 @@ from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath, input_path
 from lull_worker.notices import log_once
-from lull_worker.numerics.integer_limits import DefaultLimit
+from lull_worker.numerics.integer_limits import DefaultLimit, default_limit, widen_copies
 
 register("input-path", input_path, str)
 
@@ -122,6 +122,14 @@ class ResultEncoder(WorkerEncoder):
             del error.path[-2:]
             raise
 
+    def tree(self, value: Any) -> Any:
+        default_limit.cache_clear()
+        self._copied_limits: set[DefaultLimit] = set()
+        tree = super().tree(value)
+        for limit in self._copied_limits:
+            widen_copies(tree, limit)
+        return tree
+
     def _pickled(self, value: Any) -> Any:
         if not self._loader.pickles_results:
             return value
@@ -137,6 +145,8 @@ class ResultEncoder(WorkerEncoder):
 
     def reduce(self, value: Any) -> Reduced | None:
         if type(value) is DefaultLimit:
+            if value.has_copies:
+                self._copied_limits.add(value)
             return "int", hex(value.wide)
         if type(value) is _Pickled:
             return "pickle", *value

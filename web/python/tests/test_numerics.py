@@ -44,6 +44,9 @@ np.random.RandomState(1).randint(0, 10**6, 3) ** 2
 np.random.RandomState(1).randint(0, 2**32)
 np.random.default_rng(1).integers(0, 2**40, 3, dtype=int)
 np.iinfo(int).max, np.iinfo(np.arange(2).dtype).min, np.iinfo(np.int32).max
+(a := np.append(np.full(2, np.iinfo(int).max), 5)), a[0], a.tolist(), np.iinfo(int).max
+(low := np.iinfo(int).min), {0: np.full(2, low, float)}, np.full(1, low, "q"), np.int32([-(2**31)])
+np.iinfo(int).max, np.array([2**31 - 1])
 min(np.iinfo(int).max, 3 * 10**9), max(-3e9, np.iinfo(int).min)
 np.arange(2).min(initial=np.iinfo(int).max), np.array([np.iinfo(int).max, 4], int).min()
 (a := np.arange(3), a.put(0, np.iinfo(int).max), a.argmin(), a[0] == np.iinfo(int).max)[2:]
@@ -271,6 +274,13 @@ def test_a_job_from_before_an_upgrade_keeps_its_answers(donor, script):
 
 
 @pytest.mark.soak_only
+def test_a_job_of_the_second_rules_keeps_narrow_copies_of_a_limit(donor, script):
+    as_former(donor, "narrow-copies")
+    source = "(far := np.iinfo(int).max), np.full(1, far).tolist()"
+    assert lull.map(script(EVALUATE).evaluate, [source]) == [(2**63 - 1, [2**31 - 1])]
+
+
+@pytest.mark.soak_only
 def test_a_job_that_may_have_begun_unchecked_fails_where_it_would_differ(donor, script):
     as_former(donor, "unchecked")
     *errors, limit = lull.map(script(EVALUATE).evaluate, FORMER_ANSWERS, return_exceptions=True)
@@ -314,6 +324,7 @@ def test_matrix_products_in_all_layouts(donor):
 
 IN_LIBRARIES = """
 pd.Series([1.7e12]).astype(int)
+(far := np.iinfo(int).max), pd.DataFrame({"d": np.array([far, 5])})
 pd.Series(np.arange(70_000, 70_003)) ** 2, pd.Series(np.arange(100_000)).sum()
 pd.DataFrame({"k": [0, 0, 1], "v": np.full(3, 2 * 10**9)}).groupby("k").v.sum()
 pd.Series(np.array([2**30, 2**30])).unique() * 4, pd.Series([2**30]).astype("int32") * 4

@@ -205,7 +205,7 @@ export const jobManifestSchema = v.strictObject({
    */
   votes: v.optional(v.literal(2)),
   /** The version of the rules for default integers, in a Python job (formats/job-rules.ts). */
-  integers: v.optional(v.literal(integersVersion)),
+  integers: v.optional(v.picklist([2, integersVersion])),
   /**
    * With 'adaptive': donors that the submitter trusts from earlier jobs. Their results need no
    * second vote.

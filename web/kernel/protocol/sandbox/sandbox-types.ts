@@ -40,7 +40,7 @@ export interface Semantics {
   /** A reduce step: the code is loaded and called only once. */
   readonly runsOnce?: true;
   /** A Python job from before the current rules for default integers (formats/job-rules.ts). */
-  readonly formerIntegers?: 'checked' | 'unchecked';
+  readonly formerIntegers?: 'checked' | 'unchecked' | 'narrow-copies';
 }
 
 export interface SandboxJob extends Semantics {

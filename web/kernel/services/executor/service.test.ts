@@ -413,7 +413,7 @@ test('closes an idle sandbox after a while', async () => {
   expect(sandbox.alive()).toBe(0);
 });
 
-const currentRules = { v: 3, integers: 2 };
+const currentRules = { v: 3, integers: 3 };
 
 /** Runs a part of each job on one core, and counts the interpreters that were started. */
 async function startsIn(turns: string, changes: Record<string, object> = {}, world: World = {}) {

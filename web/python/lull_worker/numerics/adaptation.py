@@ -8,7 +8,7 @@ from lull_worker.numerics.dtype_tests import adapt_dtype_tests
 from lull_worker.numerics.explicit_int32 import separate_int32
 from lull_worker.numerics.former_pandas import adapt_pandas_as_formerly
 from lull_worker.numerics.int32_data import recognize_int32_data
-from lull_worker.numerics.integer_limits import widen_limits
+from lull_worker.numerics.integer_limits import DefaultLimit, widen_limits
 from lull_worker.numerics.libraries import adapt_when_imported, widen_in_libraries
 from lull_worker.numerics.native import Native
 from lull_worker.numerics.overflow import watch_overflows
@@ -31,7 +31,10 @@ def adapt_numpy(former_rules: str | None) -> OverflowReports | None:
 
     A job from before an upgrade must keep its answers. `former_rules` says whether its manifest
     suggests that it began "checked" or "unchecked". If its wheel disagrees, an overflow fails.
+    "narrow-copies" differs from today's rules only in the copies of a returned limit.
     """
+    if former_rules == "narrow-copies":
+        DefaultLimit.tracks_copies, former_rules = False, None
     version = getattr(sys.modules["numpy"], "__version__", "")
     wheel_rules = "checked" if version == _FIRST_CHECKED else "unchecked"
     if not version.startswith(_KNOWN_RELEASE) or former_rules == wheel_rules == "unchecked":
