@@ -24,13 +24,13 @@ from lull._values.encoder import Encoder, label_of
 from lull._values.instances import find_class, is_record_class
 from lull._values.library_results import reduce_library_result
 from lull._values.registry import Reduced, UnsupportedValue, register
-from lull._values.result_pickles import dump_result
 from lull._values.scipy_values import reduce_function_object
 from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath, input_path
 from lull_worker.notices import log_once
 from lull_worker.numerics.integer_limits import DefaultLimit, default_limit, widen_copies
+from lull_worker.result_pickler import dump_result
 
 register("input-path", input_path, str)
 
