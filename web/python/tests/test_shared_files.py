@@ -8,7 +8,8 @@ import joblib
 import pytest
 
 import lull
-from lull import LullError, _shared_files
+from lull import LullError
+from lull._files import shared_files
 from lull._files.shared_files import expand_folders
 from lull._protocol.effects import WORKSPACE_FILE
 from lull._transport.request_body import job_with_files
@@ -24,7 +25,7 @@ def folder(tmp_path):
 
 
 def test_too_many_files_are_refused(folder, monkeypatch):
-    monkeypatch.setattr(_shared_files, "_SHARED_FILES_MAX", 1)
+    monkeypatch.setattr(shared_files, "_SHARED_FILES_MAX", 1)
     with pytest.raises(LullError, match="at most 1 files"):
         expand_folders({"d": folder})
 

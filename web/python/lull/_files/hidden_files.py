@@ -7,7 +7,7 @@ import os
 import re
 import sys
 
-from lull._base.errors import LullError
+from lull._base.errors import LullError, notify
 
 CREDENTIAL_PATH = re.compile(
     r"(^|/)\.(aws|azure|config|docker|env(\.[^/]*)?|envrc|git|git-credentials|gnupg|kube|netrc"
@@ -74,5 +74,4 @@ def _confirm_once(question: str) -> bool:
 
 @functools.cache
 def _warn_once(message: str) -> None:
-    """Bypasses `warnings`, which many scripts silence altogether."""
-    print(f"lull: warning: {message}", file=sys.stderr, flush=True)
+    notify(f"warning: {message}")

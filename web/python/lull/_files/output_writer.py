@@ -10,7 +10,7 @@ import sys
 from collections.abc import Sequence
 from typing import Any, Callable
 
-from lull._base.errors import LullError, warn
+from lull._base.errors import LullError, notify, warn
 from lull._base.paths import is_link, is_within
 from lull._files.quarantine import Quarantine, quarantined_path
 from lull._values.registry import require_type
@@ -75,10 +75,9 @@ class OutputWriter:
                 raise LullError(f"{path} cannot be written: {error.strerror}.", "storage") from None
         for below, path in quarantined[:_WARNINGS_PER_CALL_MAX]:
             # Not through `warnings`: if that is silenced, an older file would pass for this one.
-            print(
-                f"lull: warning: {below[:200]!r} could be run or loaded here, so it is saved as "
-                f"{path}. To allow it, name it in the outputs.",
-                file=sys.stderr,
+            notify(
+                f"warning: {below[:200]!r} could be run or loaded here, so it is saved as "
+                f"{path}. To allow it, name it in the outputs."
             )
 
     def _write(self, path: str, data: bytes | None, is_appended: bool) -> None:

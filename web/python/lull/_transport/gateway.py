@@ -15,7 +15,7 @@ import urllib.parse
 from collections.abc import Iterable
 from typing import Any
 
-from lull._base.errors import PACKAGE, LullError
+from lull._base.errors import PACKAGE, LullError, notify
 from lull._base.interruptible import InterruptibleConnection
 from lull._base.secrets import Sensitive, load_secret, save_secret
 from lull._base.unknown_names import notice_near_misses
@@ -25,7 +25,8 @@ _JSON = "application/json"
 # An older gateway ignores this, and sends bytes as base64.
 _ACCEPT = "application/vnd.lull.attachments, */*;q=0.5"
 _PROBE_TIMEOUT_SECONDS = 60
-_EMBEDDED_NOTICE = "lull: No site is named or running, so this machine computes alone."
+_OLD_GATEWAY = "The gateway is too old for this. Update it."
+_EMBEDDED_NOTICE = "No site is named or running, so this machine computes alone."
 
 
 class DefaultSite(str):
@@ -61,7 +62,7 @@ class Gateway:
 
     def manage_storage(self, method: str, path: str) -> Any:
         if not self.has("releases"):
-            raise LullError("The gateway is too old for this. Update it.", "not-built")
+            raise LullError(_OLD_GATEWAY, "not-built")
         return self.request(method, path)
 
     def is_private(self) -> bool:
@@ -109,9 +110,7 @@ class Gateway:
             except LullError as error:
                 if error.code != "not-found":
                     raise
-                raise LullError(
-                    "The gateway is too old for this. Update it.", "not-built"
-                ) from None
+                raise LullError(_OLD_GATEWAY, "not-built") from None
         return list(self._info["pythonVersions"])
 
     def sole_copies(self) -> list[str]:
@@ -130,7 +129,7 @@ class Gateway:
             if self._address is None or self._address == instead_of:
                 self._address, self._info = self._find()
                 if self._info.get("embedded"):
-                    print(_EMBEDDED_NOTICE, file=sys.stderr)
+                    notify(_EMBEDDED_NOTICE)
             return self._address
 
     def _find(self) -> tuple[str, dict[str, Any]]:

@@ -27,13 +27,7 @@ from lull._values.instances import (
 from lull._values.library_results import register_library_results
 from lull._values.msgpack import unpack
 from lull._values.nans import nan_for
-from lull._values.registry import (
-    CHARGES,
-    add_signature,
-    build,
-    require_subclass,
-    require_type,
-)
+from lull._values.registry import CHARGES, add_signature, build, require_subclass, require_type
 from lull._values.result_pickles import load_result
 from lull._values.scipy_values import register_function_objects
 from lull._values.shapes import (

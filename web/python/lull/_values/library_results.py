@@ -9,19 +9,8 @@ from typing import Any
 
 from lull._values.budget import Budget
 from lull._values.numpy_values import PLAIN_ARRAY, PLAIN_VIEW, charge_arrays
-from lull._values.registry import (
-    Reduced,
-    register,
-    require_type,
-)
-from lull._values.shapes import (
-    INTEGER_TUPLE,
-    LIST,
-    OPAQUE_DICT,
-    TUPLE,
-    Elements,
-    NoneType,
-)
+from lull._values.registry import Reduced, register, require_type
+from lull._values.shapes import INTEGER_TUPLE, LIST, OPAQUE_DICT, TUPLE, Elements, NoneType
 
 _SPARSE_CLASS = re.compile(r"(coo|csc|csr)_(array|matrix)")
 

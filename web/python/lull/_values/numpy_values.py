@@ -13,13 +13,7 @@ from lull._base.modules import is_installed
 from lull._values.budget import Budget
 from lull._values.instances import sequence_of
 from lull._values.msgpack import FloatBuffer
-from lull._values.registry import (
-    Reduced,
-    UnsupportedValue,
-    add_signature,
-    register,
-    require_type,
-)
+from lull._values.registry import Reduced, UnsupportedValue, add_signature, register, require_type
 from lull._values.shapes import (
     INTEGER_TUPLE,
     LIST,

@@ -11,13 +11,7 @@ from lull._base.errors import warn
 from lull._base.modules import is_installed
 from lull._values.budget import Budget
 from lull._values.numpy_values import OBJECT_ARRAY, PLAIN_ARRAY, PLAIN_VIEW, array_of, charge_arrays
-from lull._values.registry import (
-    Reduced,
-    add_signature,
-    build,
-    register,
-    require_subclass,
-)
+from lull._values.registry import Reduced, add_signature, build, register, require_subclass
 from lull._values.shapes import (
     LIST,
     OPAQUE,

@@ -19,10 +19,7 @@ from typing import Any, Callable
 from lull._base.file import File
 from lull._values.instances import without_hooks
 from lull._values.msgpack import FloatBuffer
-from lull._values.registry import (
-    Reduced,
-    register,
-)
+from lull._values.registry import Reduced, register
 from lull._values.shapes import (
     INTEGER_TUPLE,
     LIST,
