@@ -543,7 +543,7 @@ const recorded = {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: 'd5aa6826b5751ccc',
+    directory: 'bfc9ef531bdf2e9c',
     executor: '08c6481e18f33418',
     frame: 'f35b2af241253d8d',
     gossip: 'f323161034d9294f',
