@@ -332,6 +332,41 @@ def test_a_package_that_imports_by_computed_name(network, script):
     assert "plugins/.secrets.py" not in network.jobs[0]["shared"]
 
 
+@pytest.mark.parametrize("name, items", [("f'model_{x}'", "ab"), ("x", ["model_a", "model_b"])])
+def test_only_modules_that_a_computed_name_may_mean_are_sent(network, script, name, items):
+    source = f"""
+        import importlib, model_a
+        model_a.N = 7
+        def fn(x): return importlib.import_module({name}).N
+    """
+    files = {"model_a.py": "N = 1", "model_b.py": "from config import BETA as N", **MODULES}
+    assert_like_loop(script(source, files).fn, list(items))
+    assert list(network.jobs[0]["shared"]) == ["model_b.py"]
+
+
+def test_a_function_may_have_moved_in_its_file(network, script):
+    source = "add = lambda x: x + 1\nsub = lambda x: x - 1\ndef fn(x):\n return add(x), sub(x)"
+    main = script("from edited import fn", {"edited.py": source})
+    pathlib.Path("edited.py").write_text("# One.\n" + source.replace(":\n", ":\n # Two.\n"))
+    assert_like_loop(main.fn, [2])
+
+
+def test_a_function_of_a_test_module_does_not_need_pytest(network):
+    def positive(x):
+        assert x > 0
+
+    lull.submit(positive, [1])
+    assert "pytest" not in network.jobs[0]["code"]
+
+
+def test_diagnostics_give_one_warning_and_never_fail(network, script):
+    source = "".join(f"def f{n}(): seen.append(f{n + 1})\n" for n in range(30))
+    source += "def f30(): import broken\nseen, f1.__signature__, fn = [], 1, lambda x: x or f0()"
+    with pytest.warns(lull.LullWarning, match="(?s)f0 updates seen.*20 more") as caught:
+        lull.submit(script(source, {"broken.py": "1 / 0"}).fn, [1])
+    assert len(caught) == 1
+
+
 def test_import_module_with_a_literal_name(network, script):
     main = script(
         "import importlib\nfn = lambda x: importlib.import_module('config').BETA", MODULES

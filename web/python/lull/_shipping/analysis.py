@@ -22,7 +22,9 @@ _FILE_TIMES = {"st_mtime", "st_mtime_ns", "st_ctime", "getmtime", "getctime"}
 
 def global_names(code: types.CodeType) -> list[str]:
     instructions = (one for inner in nested_code(code) for one in dis.get_instructions(inner))
-    return list(dict.fromkeys(one.argval for one in instructions if one.opname in _GLOBAL_READS))
+    names = dict.fromkeys(one.argval for one in instructions if one.opname in _GLOBAL_READS)
+    # pytest adds names such as @pytest_ar, which the source lacks.
+    return [name for name in names if name.isidentifier()]
 
 
 def words_in(value: Any) -> set[str]:
@@ -68,7 +70,7 @@ class Usage:
         """The names that those imports bind, each with the module and attribute it stands for."""
         self.attributes: set[str] = set()
         self.called: set[str] = set()
-        self.has_error_number = self.has_native_long = False
+        self.has_error_number = self.has_native_long = self.computes_import = False
         self.strings: set[str] = set()
         self.accumulators: set[str] = set()
         """Outer variables that the code updates in place, as in `global total; total += x`."""
@@ -79,16 +81,15 @@ class Usage:
             node, optional = pending.pop()
             if isinstance(node, (ast.Global, ast.Nonlocal)):
                 declared.update(node.names)
-            guard = ast.unparse(node.test) if isinstance(node, ast.If) else ""
+            test = ast.walk(node.test) if isinstance(node, ast.If) else ()
+            guard = [getattr(one, "attr", getattr(one, "id", "")) for one in test]
             optional = optional or isinstance(node, ast.Try) or "TYPE_CHECKING" in guard
             pending += [(child, optional) for child in self._visit(node, optional)]
         self.accumulators &= declared
 
-    def hazards(self, outer_names: set[str], mirrors_folders: bool) -> Iterator[str]:
+    def hazards(self, mirrors_folders: bool) -> Iterator[str]:
         """What may give another answer on a donor without raising an error."""
         roots = {chain[0] for chain in self.chains}
-        for name in sorted(self.accumulators & outer_names):
-            yield f"updates {name}, but every donor has its own copy of it"
         for name in sorted(self.called & _PROCESS_STATE):
             yield f"calls {name}(), but donors have other arguments, variables and folders"
         if "getcwd" in self.called and not mirrors_folders:
@@ -134,16 +135,18 @@ class Usage:
             self.has_error_number |= isinstance(node.args[0], ast.Constant)
         if name in _BINARY_FORMATS and node.args and isinstance(node.args[0], ast.Constant):
             self.has_native_long |= bool(re.match(r"[^<>=!]*[lL]", texts[0]))
-        if name == "import_module" and len(arguments) == 1 and texts:
+        if name == "import_module" and len(arguments) == 1 and texts and texts[0][:1] != ".":
             # As for `from module import *`, any of its attributes may be needed.
             self._add_import(ast.ImportFrom(texts[0], [ast.alias("*")], 0), optional)
+        elif name in ("import_module", "__import__"):
+            self.computes_import = True
 
     def _add_import(self, node: ast.Import | ast.ImportFrom, optional: bool) -> None:
         for alias in node.names:
             if isinstance(node, ast.Import):
                 module, top = alias.name, alias.name.partition(".")[0]
                 self.aliases.append((alias.asname or top, (module if alias.asname else top,)))
-            elif node.level == 0 or self._package:
+            elif node.level <= (self._package.count(".") + 1 if self._package else 0):
                 relative = "." * node.level + (node.module or "")
                 module = importlib.util.resolve_name(relative, self._package)
                 self.aliases.append((alias.asname or alias.name, (module, alias.name)))

@@ -12,7 +12,7 @@ from typing import Any
 _ACCUMULATING_METHODS = {"append", "appendleft", "extend", "insert", "add", "update"}
 
 
-def accumulated_objects(tree: ast.AST) -> list[str]:
+def _accumulated_objects(tree: ast.AST) -> list[str]:
     """Their dotted names. One that the code also assigns or clears is taken to start afresh."""
     updated: set[str] = set()
     reset: set[str] = set()
@@ -42,9 +42,10 @@ def _dotted_name(node: ast.AST) -> str:
 
 
 def lasting_updates(
-    function: Any, accumulated: list[str], outer: Mapping[str, Any], is_entry_method: bool
+    function: Any, tree: ast.AST, outer: Mapping[str, Any], is_entry_method: bool
 ) -> Iterator[str]:
     """Those of an `outer` variable, a default, a class, or the mapped method's object."""
+    accumulated = _accumulated_objects(tree)
     if not accumulated or function.__name__ == "__init_subclass__":
         return
     parameters = inspect.signature(function, follow_wrapped=False).parameters

@@ -6,7 +6,6 @@ import count, and unrelated variables such as credentials stay on this machine.
 
 from __future__ import annotations
 
-import contextlib
 import copyreg
 import importlib
 import importlib.util
@@ -19,10 +18,11 @@ import types
 from collections.abc import Iterable, Mapping
 from typing import Any, Callable
 
-from lull._base.errors import is_lull_module, warn
+from lull._base.errors import is_lull_module, notify
 from lull._base.generators import default_generators
 from lull._base.modules import is_own_module, is_own_path
 from lull._shipping.analysis import Usage, imported_modules
+from lull._shipping.definition import parse_if_valid
 from lull._shipping.ordering import LoadOrder
 from lull._shipping.requirements import Requirements
 from lull._shipping.steps import Lazy, Step
@@ -54,6 +54,8 @@ class Namespaces:
         self.reached: dict[object, dict[tuple[int, str], dict[str, Any]]] = {}
         """The globals that each function names. Under None: those that any code may find."""
         self.reader: object = None
+        self.hazards: list[str] = []
+        """What the user has yet to be warned of."""
         self._requirements = requirements
         self._wheels = {name.partition("-")[0].lower() for name in wheels}
         self._order = order
@@ -170,11 +172,24 @@ class Namespaces:
                 if is_entry and name:
                     self._requirements.add_revision(10)
                     steps.append(Step("withhold", name, message))
-                warn(message)
+                self.hazards.append(message)
         for text in usage.strings:
             if _ZONE_KEY.fullmatch(text):
                 self._requirements.add_zone(text)
         return steps
+
+    def offer(self, path: str, file: pathlib.Path) -> list[Any]:
+        """Makes a module importable. One that is not imported yet must not run on this machine."""
+        name = path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+        if path in self._requirements.files or not self.is_own(name):
+            return []
+        notify(f"sending {path}, which the function may import by name.")
+        if name in sys.modules:
+            return [self.module(sys.modules[name]), *self.whole(sys.modules[name])]
+        source = self._requirements.files[path] = file.read_bytes()
+        usage = Usage(parse_if_valid(source), path.rpartition("/")[0].replace("/", "."))
+        parent = self._import_own(name.rpartition(".")[0]) if "." in name else None
+        return [parent, *self.follow(usage, {}, name)]
 
     def _resolve(self, value: Any, path: list[str], steps: list[Any]) -> Any:
         """Follows attributes for as long as they belong to modules."""
@@ -202,7 +217,7 @@ class Namespaces:
         """Imports one of the user's modules, as running the code here would."""
         if is_lull_module(name):
             return sys.modules.get(name)
-        with contextlib.suppress(ImportError):
+        try:
             top = name.partition(".")[0]
             if top not in sys.modules:
                 spec = importlib.util.find_spec(top)
@@ -212,7 +227,10 @@ class Namespaces:
                 if not any(os.path.exists(p) and is_own_path(p) for p in places):
                     return None
             return importlib.import_module(name) if self.is_own(top) else None
-        return None
+        except (Exception, SystemExit) as error:
+            if not isinstance(error, ImportError):
+                self.hazards.append(f"{name} is not sent, because importing it raised {error!r}.")
+            return None
 
     def _add_package_files(self) -> list[Any]:
         """Code that imports by a computed name may need any module of the packages it uses."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import copyreg
 import enum
@@ -30,9 +31,10 @@ from lull._shipping.classes import (
     registration_steps,
 )
 from lull._shipping.compiled_state import import_name, reduce_compiled
+from lull._shipping.computed_imports import ComputedImports
 from lull._shipping.definition import parse_definition, parse_if_valid
 from lull._shipping.loader import CLIENT_CLASSES
-from lull._shipping.mutations import accumulated_objects, lasting_updates
+from lull._shipping.mutations import lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.parts import walk_parts
@@ -56,6 +58,7 @@ from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
 _METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
 _INTROSPECTION = {"__subclasses__", "__import__", "import_module"}
+_HAZARDS_SHOWN_MAX = 10
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__doc__")
 
 
@@ -63,7 +66,7 @@ class _Code(NamedTuple):
     step: Step
     usage: Usage
     global_names: list[str]
-    accumulated: list[str]
+    tree: ast.AST
 
 
 class JobPickler(pickle.Pickler):
@@ -102,6 +105,7 @@ class JobPickler(pickle.Pickler):
         self._filled: set[int] = set()
         self._undefined: list[Any] = []
         self._unscanned: list[Any] = []
+        self._computed_imports, self._unsearched = ComputedImports(), list[Any]()
         self._words: set[str] = set()
         self._library_names = functools.cache(_names_by_id)
 
@@ -121,7 +125,7 @@ class JobPickler(pickle.Pickler):
     def finish(self, items: list[Any]) -> None:
         """Adds what the items refer to, and what the code finds only by introspection."""
         while True:
-            steps = self._dynamic_globals(items)
+            steps = self._dynamic_globals(items) + self._dynamic_modules(items)
             if any("__subclasses__" in code.usage.attributes for code in self._code.values()):
                 for cls in [one for one in self.objects.values() if isinstance(one, type)]:
                     if self.namespaces.is_own(cls.__module__):
@@ -130,8 +134,13 @@ class JobPickler(pickle.Pickler):
             steps += [Step("define", self.number(value), value) for value in self._undefined]
             self._undefined = []
             if not steps:
-                return
+                break
             self.dump(steps)
+        hazards, self.namespaces.hazards = list(dict.fromkeys(self.namespaces.hazards)), []
+        if omitted := hazards[_HAZARDS_SHOWN_MAX:]:
+            hazards[_HAZARDS_SHOWN_MAX:] = [f"There are {len(omitted)} more such places."]
+        if hazards:
+            warn("\n".join(hazards))
 
     def persistent_id(self, value: Any) -> object:
         """The only hook that pickle calls for floats."""
@@ -289,12 +298,10 @@ class JobPickler(pickle.Pickler):
             place = self._alias(definition.file), self._line(definition.line)
             step = Step("code", len(self.sources) - 1, *place, *definition[3:])
             self.introspects |= not _INTROSPECTION.isdisjoint({*usage.attributes, *usage.called})
-            names = global_names(code)
-            self._code[id(code)] = _Code(step, usage, names, accumulated_objects(tree))
-            for hazard in usage.hazards(
-                {*names, *code.co_freevars}, self.namespaces.mirrors_folders
-            ):
-                warn(f"{code.co_name} {hazard}.")
+            self._code[id(code)] = _Code(step, usage, global_names(code), tree)
+            self._unsearched.append(usage.strings)
+            if usage.computes_import:
+                self._computed_imports.add_code(tree)
         return self._code[id(code)]
 
     def _line(self, line: int) -> int | Step:
@@ -330,10 +337,9 @@ class JobPickler(pickle.Pickler):
                 continue
             contents = {"cell_contents": self.namespaces.variable(name, roots[name])}
             steps.append(self.order.defer(roots[name], Step("set_attributes", cell, contents)))
-        for name in lasting_updates(
-            function, code.accumulated, roots, function is self.entry_method
-        ):
-            warn(f"{function.__name__} updates {name}, but every donor has its own copy of it.")
+        # A diagnostic must not stop the job.
+        with contextlib.suppress(Exception):
+            self._note_hazards(function, code, roots)
         reads_modules = ("sys", "modules") in code.usage.chains
         if reads_modules or {"eval", "exec", "globals"} & set(code.global_names):
             self.namespaces.dynamic[id(variables)] = variables
@@ -348,6 +354,22 @@ class JobPickler(pickle.Pickler):
         steps += self.namespaces.follow(code.usage, roots, function.__name__, is_entry)
         self.namespaces.reader = None
         return steps
+
+    def _note_hazards(self, function: Any, code: _Code, roots: dict[str, Any]) -> None:
+        name, hazards = function.__name__, self.namespaces.hazards
+        outer = {*code.global_names, *function.__code__.co_freevars}
+        hazards += (f"{name} {one}." for one in code.usage.hazards(self.namespaces.mirrors_folders))
+        updated = sorted(code.usage.accumulators & outer)
+        updated += lasting_updates(function, code.tree, roots, function is self.entry_method)
+        hazards += (f"{name} updates {k}, but every donor has its own copy of it." for k in updated)
+
+    def _dynamic_modules(self, items: list[Any]) -> list[Any]:
+        if not self._computed_imports.patterns:
+            return []
+        files = list(self._computed_imports.new_files([items, self._unsearched]))
+        if "*" in self._computed_imports.patterns:
+            self._unsearched.clear()
+        return [step for file in files for step in self.namespaces.offer(*file)]
 
     def _dynamic_globals(self, items: list[Any]) -> list[Any]:
         """For `eval` and `globals()`: the variables that a string in the job could name."""
@@ -427,7 +449,7 @@ class JobPickler(pickle.Pickler):
             imports = self.namespaces.follow(usage, {}, holder.name)
             place = self.namespaces.module(module), self.sources.index(source), holder.name
             step = Step("recreate", place, path, type(value).__name__, *step.call[1:])
-            warn(
+            self.namespaces.hazards.append(
                 f"{holder.module}.{holder.name}{''.join(path or ())} cannot be sent, so donors run "
                 f"the source of {holder.module} to create it. They miss later changes to it."
             )
@@ -458,6 +480,7 @@ class JobPickler(pickle.Pickler):
         if value is None:
             return None
         self._unscanned.append(value)
+        self._unsearched.append(value)
         enter = Lazy(lambda: self.order.enter(Variable(name, module, value)))
         return Step("second", enter, value, Lazy(self.order.leave))
 

@@ -24,8 +24,8 @@ class _SourceFile:
     def __init__(self, text: str) -> None:
         self.lines = text.split("\n")
         self.imported: set[str] = set()
-        # By first line: the node, its qualified name, and the class around it.
-        self.functions: dict[int, list[tuple[Any, str, str | None]]] = collections.defaultdict(list)
+        # By name: the first line, the node, its qualified name, and the class around it.
+        self.functions: dict[str, list[tuple[Any, ...]]] = collections.defaultdict(list)
         pending: list[tuple[Any, str, str | None]] = [(parse_if_valid(text), "", None)]
         while pending:
             node, prefix, enclosing = pending.pop()
@@ -34,17 +34,19 @@ class _SourceFile:
             elif isinstance(node, ast.ClassDef):
                 prefix, enclosing = f"{prefix}{node.name}.", node.name
             elif isinstance(node, _FUNCTION_NODES):
-                qualname = prefix + getattr(node, "name", "<lambda>")
+                qualname = prefix + (name := getattr(node, "name", "<lambda>"))
                 first = min(part.lineno for part in [node, *getattr(node, "decorator_list", ())])
-                self.functions[first].append((node, qualname, enclosing))
+                self.functions[name].append((first, node, qualname, enclosing))
                 prefix = f"{qualname}.<locals>."
             pending += [(child, prefix, enclosing) for child in ast.iter_child_nodes(node)]
 
     def candidates(self, code: types.CodeType) -> Iterator[Definition]:
+        """The nearest first, since edits elsewhere in the file may have moved it."""
         postponed = bool(code.co_flags & __future__.annotations.compiler_flag)
-        for node, qualname, enclosing in self.functions[code.co_firstlineno]:
-            if qualname.rpartition(".")[2] == code.co_name:
-                place = code.co_filename, node.lineno, code.co_name, qualname
+        line, namesakes = code.co_firstlineno, self.functions[code.co_name]
+        for first, node, qualname, enclosing in sorted(namesakes, key=lambda f: abs(f[0] - line)):
+            if first == line or not _is_rewritten(code):
+                place = code.co_filename, node.lineno + line - first, code.co_name, qualname
                 yield Definition(self._text(node), *place, code.co_freevars, enclosing, postponed)
 
     def _text(self, node: Any) -> str:
@@ -87,9 +89,13 @@ def _source_versions(function: types.FunctionType) -> Iterator[list[str]]:
         yield inspect.findsource(function.__code__)[0]
 
 
+def _is_rewritten(code: types.CodeType) -> bool:
+    """pytest rewrites assertions, so there is nothing to compare the source with."""
+    return any("@pytest_ar" in inner.co_names for inner in nested_code(code))
+
+
 def _compiles_to(definition: Definition, imported: Any, code: types.CodeType) -> bool:
-    if any("@pytest_ar" in inner.co_names for inner in nested_code(code)):
-        # pytest rewrites assertions, so there is nothing to compare with.
+    if _is_rewritten(code):
         return True
     try:
         return bool(_fingerprint(compile_definition(definition, imported)) == _fingerprint(code))

@@ -1,0 +1,59 @@
+"""Finds the user's modules that code may import by a name that it computes."""
+
+from __future__ import annotations
+
+import ast
+import functools
+import os
+import pathlib
+import re
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+from lull._base.modules import is_own_path
+from lull._shipping.analysis import callee_of
+from lull._shipping.parts import walk_parts
+
+_MODULE_NAME = re.compile(r"\w{1,99}(\.\w{1,99}){0,9}")
+
+
+class ComputedImports:
+    """Only modules that the job's strings name, since their neighbours may hold secrets."""
+
+    def __init__(self) -> None:
+        self.patterns: set[str] = set()
+        """Such as "model_*". A lone "*" means that any string in the job may be the name."""
+        self._searched = {"*"}
+
+    def add_code(self, tree: ast.AST) -> None:
+        nodes = list(ast.walk(tree))
+        assigned = {getattr(n.targets[0], "id", 0): n.value for n in nodes if type(n) is ast.Assign}
+        for node in nodes:
+            if isinstance(node, ast.Call) and callee_of(node) in ("import_module", "__import__"):
+                for argument in node.args[:1]:
+                    name = assigned.get(getattr(argument, "id", ""), argument)
+                    start = re.match(r"""f?['"](\w[\w.]*)""", ast.unparse(name))
+                    rest = "" if isinstance(name, ast.Constant) else "*"
+                    self.patterns.add(start[1] + rest if start else "*")
+
+    def new_files(self, values: Any) -> Iterator[tuple[str, pathlib.Path]]:
+        """Each with its path from `sys.path`."""
+        parts = walk_parts(values) if "*" in self.patterns else ()
+        names = {part for _, part in parts if type(part) is str and _MODULE_NAME.fullmatch(part)}
+        script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", ""))
+        for pattern in sorted((names | self.patterns) - self._searched):
+            self._searched.add(pattern)
+            stem = pattern.replace(".", "/")
+            for folder in self._folders:
+                for file in sorted(
+                    [*folder.glob(f"{stem}.py"), *folder.glob(f"{stem}/__init__.py")]
+                ):
+                    path = file.relative_to(folder).as_posix()
+                    if is_own_path(str(file)) and str(file) != script and path.count(".") == 1:
+                        yield path, file
+
+    @functools.cached_property
+    def _folders(self) -> list[pathlib.Path]:
+        folders = (pathlib.Path(os.path.abspath(folder)) for folder in sys.path)
+        return [folder for folder in folders if is_own_path(str(folder / "module.py"))]
