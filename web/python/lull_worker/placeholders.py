@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import sys
+import types
 from collections.abc import Iterator, Sequence
 from typing import Any, NoReturn
 
@@ -105,14 +106,37 @@ class DonorLoader(Loader):
             withheld_variables[os.fsencode(name)] = message
 
     def library(self, name: str) -> Any:
-        """Browsers lack parts of the standard library, such as tkinter."""
+        """Browsers lack some standard modules, and compiled packages that libraries import."""
         try:
             return super().library(name)
         except ImportError as error:
-            if name.partition(".")[0] not in (*sys.stdlib_module_names, "test"):
+            top, missing = name.partition(".")[0], error.name or name
+            message = f"Donors cannot import {missing}. Use it outside the function."
+            if top in (*sys.stdlib_module_names, "test"):
+                return _CallablePlaceholder(message)
+            if missing.partition(".")[0] == top or missing in sys.modules:
                 raise
-            return _CallablePlaceholder(f"Donors cannot import {name}: {error}")
+            # Only now, because a library with a fallback must see the ImportError.
+            sys.modules[missing] = _module_of_placeholders(missing, message)
+            try:
+                return self.library(name)
+            except (Exception, UnsentValueError):
+                raise error from None
+            finally:
+                del sys.modules[missing]
 
     def library_attribute(self, module: str, name: str) -> Any:
-        library = self.library(module)
-        return library if type(library) is _CallablePlaceholder else getattr(library, name)
+        if type(library := self.library(module)) is _CallablePlaceholder:
+            return library
+        return super().library_attribute(module, name)
+
+
+def _module_of_placeholders(name: str, message: str) -> types.ModuleType:
+    def attribute(key: str) -> Any:
+        if key.startswith("__"):
+            raise AttributeError(key)
+        return _CallablePlaceholder(message) if _is_unpickling else refuse_use(message)
+
+    module = types.ModuleType(name)
+    vars(module).update(__getattr__=attribute, __path__=[])
+    return module

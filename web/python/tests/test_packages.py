@@ -97,6 +97,28 @@ def test_the_site_supplies_what_it_has_and_compiled_packages_stay(network, insta
     assert list(wheels_of(network.jobs[0])) == ["wrapper-1.0-py3-none-any.whl"]
 
 
+def test_a_compiled_requirement_fails_only_the_calls_that_use_it(open_gateway, install, script):
+    install("front", {"front.py": "import core\ndef run(x): return x or core.N"}, ["core"])
+    install("core", {"core/__init__.py": "N = 1", "core/fast.so": ""})
+    run = script("from front import run").run
+    with pytest.warns(lull.LullWarning, match="front needs core"), lull.Pool() as pool:
+        assert pool.apply(run, [2]) == 2
+        with pytest.raises(lull.ItemError, match="cannot import core"):
+            pool.apply(run, [0])
+
+
+def test_a_class_that_a_library_makes_at_run_time_is_made_again(network, install, script):
+    code = """
+        import copyreg
+        class Meta(type): pass
+        def create(name): return globals().setdefault(name, Meta(name, (list,), {}))
+        copyreg.pickle(Meta, lambda cls: (create, (cls.__name__,)))
+    """
+    install("maker", {"maker.py": code})
+    main = script("import maker\nmaker.create('Row')\ndef fn(x): return len(maker.Row([x]))")
+    assert_like_loop(main.fn, [2])
+
+
 def test_a_compiled_package_is_downloaded_for_pyodide_in_the_local_version(
     network, install, tmp_path, monkeypatch, capsys
 ):

@@ -49,7 +49,7 @@ class _Unpickler(pickle.Unpickler):
     def find_class(self, module: str, name: str) -> Any:
         if name == "_lull_step":
             return lambda step, *arguments: getattr(self._loader, step)(*arguments)
-        return super().find_class(module, name)
+        return self._loader.library_attribute(module, name)
 
 
 class Loader(ClassLoader):
@@ -152,7 +152,7 @@ class Loader(ClassLoader):
         return importlib.import_module(name)
 
     def library_attribute(self, module: str, name: str) -> Any:
-        return getattr(self.library(module), name)
+        return functools.reduce(getattr, name.split("."), self.library(module))
 
     def library_setting(self, target: str, value: Any) -> None:
         owner, _, name = target.rpartition(".")

@@ -32,7 +32,7 @@ class _LocalPackage:
         self.name = _canonical(distribution.metadata["Name"])
         self.version = distribution.version
         self._files = _installed_files(distribution)
-        self._packed: tuple[object, tuple[str, bytes]] | None = None
+        self._packed: dict[frozenset[str], tuple[object, tuple[str, bytes]]] = {}
         self._published: tuple[str, bytes] | None = None
         self._is_unpublished = False
         self.is_pure = not any(COMPILED_FILE.search(name) for name in self._files)
@@ -46,7 +46,7 @@ class _LocalPackage:
 
     def wheel(self) -> tuple[str, bytes] | None:
         if self.is_pure:
-            return self._own_wheel()
+            return self.own_wheel()
         if self._published is None and not self._is_unpublished:
             try:
                 self._published = published_wheel(self._distribution, self._files)
@@ -56,20 +56,25 @@ class _LocalPackage:
                 _report_once(f"no wheel of {self.name} {self.version} is sent: {error}")
         return self._published
 
-    def _own_wheel(self) -> tuple[str, bytes]:
+    def own_wheel(self, lacking: frozenset[str] = frozenset()) -> tuple[str, bytes]:
         """Packed again after an edit, since a notebook may have reloaded it."""
         root = pathlib.Path(str(self._distribution.locate_file("")))
         paths = {name: path for name in self._files if (path := root / name).is_file()}
         stats = (path.stat() for path in paths.values())
         stamps = [(stat.st_size, stat.st_mtime_ns) for stat in stats]
-        if self._packed is None or self._packed[0] != stamps:
-            self._packed = stamps, self._pack(paths)
-        return self._packed[1]
+        if lacking not in self._packed or self._packed[lacking][0] != stamps:
+            self._packed[lacking] = stamps, self._pack(paths, lacking)
+        return self._packed[lacking][1]
 
-    def _pack(self, paths: dict[str, pathlib.Path]) -> tuple[str, bytes]:
+    def _pack(self, paths: dict[str, pathlib.Path], lacking: frozenset[str]) -> tuple[str, bytes]:
         read = self._distribution.read_text
         info = {name: text for name in _METADATA_FILES if (text := read(name)) is not None}
-        info["METADATA"] = read("METADATA") or read("PKG-INFO") or ""
+        # The site refuses a wheel whose requirements it lacks, although no call may use them.
+        info["METADATA"] = re.sub(
+            r"(?m)^Requires-Dist: *([\w.-]+).*\n?",
+            lambda line: "" if _canonical(line[1]) in lacking else line[0],
+            read("METADATA") or read("PKG-INFO") or "",
+        )
         files = {name: path.read_bytes() for name, path in paths.items()}
         return _make_wheel(self.name, self.version, files, info)
 
@@ -83,6 +88,7 @@ def local_wheels(
     """
     wheels: dict[str, bytes] = {}
     downloaded: set[str] = set()
+    unsent: set[str] = set()
     seen = {_canonical(name.partition("-")[0]) for name in given}
 
     def add(package: _LocalPackage, needed_by: str | None) -> None:
@@ -96,9 +102,10 @@ def local_wheels(
                 # The site will name it. A package that needs it must still get the warning.
                 seen.remove(package.name)
                 return
+            unsent.add(package.name)
             warn(
                 f"{needed_by} needs {package.name}, which is compiled for this machine, and the "
-                "site does not have it. Importing it will fail; pass a wheel for Pyodide."
+                "site does not have it. If calls use it, pass a wheel for Pyodide."
             )
             return
         wheels.update([wheel])
@@ -106,6 +113,8 @@ def local_wheels(
             downloaded.add(wheel[0])
         for requirement in package.requirements():
             add(requirement, package.name)
+        if package.is_pure and (lacking := unsent & {one.name for one in package.requirements()}):
+            wheels.update([package.own_wheel(frozenset(lacking))])
 
     # Donors have their own part of Lull.
     for module in sorted(set(modules) - {"lull"}):
