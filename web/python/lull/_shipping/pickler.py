@@ -58,6 +58,7 @@ from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
 _METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
 _INTROSPECTION = {"__subclasses__", "__import__", "import_module"}
+_SINGLETON_TYPES = (type(None), type(...), type(NotImplemented))
 _HAZARDS_SHOWN_MAX = 10
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__doc__")
 
@@ -260,7 +261,10 @@ class JobPickler(pickle.Pickler):
         if meta in copyreg.dispatch_table and not self.namespaces.is_own(meta.__module__):
             # A library that makes classes at run time, as DEAP does, says how to repeat that.
             return False
-        is_builtin = any(definition is type(one) for one in (None, ..., NotImplemented))
+        # Before Python 3.11, `list[str]` passes for a class.
+        is_builtin = module == "builtins" and (
+            meta is types.GenericAlias or definition in _SINGLETON_TYPES
+        )
         return self.namespaces.is_own(module) or not (is_builtin or _is_importable(definition))
 
     def _reduce_definition(self, value: Any) -> Any:
