@@ -102,7 +102,7 @@ def test_raw_memory_is_refused_with_its_class_and_the_remedy(network):
         lull.map(len, [Padded(POINTS)])
     tree = Padded(POINTS)
     with pytest.raises(lull.ItemError, match=f"tree was not sent to donors: it {refusal}"):
-        lull.map(lambda at: tree.query(at), [AT])
+        lull.map(lambda at: tree.query(at), [0])
 
 
 def test_a_donor_narrows_only_the_indexes_that_an_object_refuses():
