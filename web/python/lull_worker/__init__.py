@@ -18,25 +18,33 @@ from types import FrameType
 from typing import Any, Callable
 
 from lull._base.modules import is_installed
+from lull._protocol.call_context import CallContext
 from lull._protocol.effects import SKIPPED, WORKSPACE_FILE
 from lull._protocol.increments import split_code
 from lull._protocol.revision import REVISION
 from lull._protocol.use_chain import UseChain
 from lull._protocol.warning_filters import ignore_pyodide_warnings, import_filters
+from lull._shipping.changed_variables import ChangedVariables
+from lull._values.msgpack import unpack
 from lull._values.registry import Reduced
 from lull_worker.blocking_loop import run_blocking
 from lull_worker.call_files import CallFiles
 from lull_worker.caller_emulation import emulate_caller, take_job_file
-from lull_worker.calls import CallRunner
+from lull_worker.calls import CallRunner, CallTask
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
-from lull_worker.diagnostics.kept_generators import KeptGenerators
 from lull_worker.diagnostics.local_generators import LocalGenerators
 from lull_worker.diagnostics.missing_imports import MissingImports
-from lull_worker.diagnostics.one_time_seeds import OneTimeSeeds
 from lull_worker.diagnostics.process_traits import watch_process, watch_time_zone
-from lull_worker.effect_recorder import EffectLogger, EffectRecorder, ItemRecorder, OutputRecorder
+from lull_worker.effect_recorder import (
+    EffectLogger,
+    EffectRecorder,
+    ItemRecorder,
+    OutputRecorder,
+    ResultWithEffects,
+)
 from lull_worker.folder_layout import mirror_folders
 from lull_worker.input_files import InputFiles
+from lull_worker.item_randomness import ItemRandomness
 from lull_worker.linalg_errors import raise_linalg_errors
 from lull_worker.loaded_code import LoadedCode
 from lull_worker.missing_features import name_missing_features, refuse_programs
@@ -45,22 +53,23 @@ from lull_worker.numerics.adaptation import adapt_numpy
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.placeholders import DonorLoader, forget_swallowed_use, raise_swallowed_use
 from lull_worker.recursive_caches import allow_recursive_caches
-from lull_worker.seedings import Seedings
-from lull_worker.streams import Streams
 from lull_worker.strftime import portable_strftime
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
-__all__ += ["skip_items", "take_increments", "track_uses", "watch_time_zone"]
+__all__ += [
+    "skip_items",
+    "take_contexts",
+    "take_increments",
+    "track_draws",
+    "track_uses",
+    "watch_time_zone",
+]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
     "or dtype=np.int64. To compare a few items with your own Python, use "
     "lull.map(...).cross_check(), or `lull map --cross-check 3`."
-)
-_STREAMS_NOTICE = (
-    "Lull: a random generator created outside the function has a separate stream for each item, "
-    "so its numbers differ from those of a loop."
 )
 _CHECKPOINT_NOTICE = (
     "Lull: checkpoints are skipped once an item has written an output, which they would lose. "
@@ -70,7 +79,10 @@ _CHECKPOINT_NOTICE = (
 _loader = DonorLoader()
 _call_files: CallFiles | None = None
 _overflows: OverflowReports | None = None
-_takes_increments = False
+_takes_increments = _takes_contexts = False
+_changes = ChangedVariables(_loader)
+_output: OutputRecorder | None = None
+_worker: Worker
 _code: LoadedCode | None = None
 
 
@@ -100,10 +112,18 @@ def take_increments() -> None:
     _takes_increments = True
 
 
+def take_contexts() -> None:
+    """Like `take_increments`, but calls bring a whole `CallContext`."""
+    global _takes_increments, _takes_contexts
+    _takes_increments = _takes_contexts = True
+
+
 def record_effects(**settings: Any) -> EffectRecorder:
     """Called before `load`, so that modules find their files in place."""
+    global _output
     _arrange_files(**settings)
-    return OutputRecorder(_call_files)
+    _output = OutputRecorder(_call_files, _worker.is_checked)
+    return _output
 
 
 def pickle_results() -> None:
@@ -121,15 +141,29 @@ def track_uses(is_checked: bool) -> None:
         _call_files.use_chain = UseChain(is_checked)
 
 
+def track_draws() -> None:
+    _worker.randomness.track_draws()
+
+
 def call_runner(
     initializer: int | None, recorder: EffectRecorder | None = None, watches_arguments: bool = False
 ) -> Any:
     """The `run` of a job whose items are calls. `initializer` is the number of a loaded object."""
+    recorder = recorder or _output
     _loader.uses_getstate = recorder is not None
     start = None if initializer is None else _loader.objects[initializer]
+    if start is not None and _takes_contexts:
+        start = functools.partial(_changes.initialize, start)
     recorder = recorder or EffectRecorder(None)
-    runner = CallRunner(_loader, start, recorder, _overflows, watches_arguments)
-    return lambda call, _task: runner.run(call)
+    runner = CallRunner(
+        _loader,
+        start,
+        recorder,
+        _overflows,
+        watches_arguments,
+        lambda row: _worker.randomness.begin_row(row),
+    )
+    return lambda call, task: runner.run(call, CallTask(task, _worker.resume_generators))
 
 
 @functools.cache
@@ -175,18 +209,19 @@ class Worker:
         sandbox: Any = None,
         former_integers: str | None = None,
     ) -> None:
-        global _call_files, _overflows
+        global _call_files, _overflows, _worker
+        _worker, self.is_checked = self, checked
         if sandbox is not None:
             # First, so that it sees paths after their translation.
             journal = sandbox.fileJournal()
             _call_files = CallFiles(journal, emulate_caller(sandbox.windowsPaths))
-        self._seeded, self._checked = seeded, checked
         self._files = InputFiles(_call_files)
         self._decode_input = InputDecoder(_loader, self._files).decode
         self.decode_untrusted = PeerDecoder(_loader.objects).decode
         self.encode_result = ResultEncoder(_loader, reduce_foreign).encode
         self._encode_checkpoint = CheckpointEncoder(_loader, reduce_foreign).encode
-        self._saved_generators: Any = None
+        self._restored: list[Any] = [None]
+        """The parts of the item's checkpoint: its state, its generators, and its printed text."""
         os.environ["PYTHONTZPATH"] = os.path.abspath(".lull/zoneinfo")
         vars(time)["strftime"] = portable_strftime
         name_missing_features()
@@ -199,7 +234,7 @@ class Worker:
         if "numpy.random" in sys.modules:
             sys.modules["numpy.random"].seed()
         _overflows = import_numpy(former_integers) if is_installed("numpy") else None
-        self._seedings = Seedings()
+        self.randomness = ItemRandomness(_loader, seeded, checked)
         self._recorder = _item_recorder(self._files)
         self._recorder.begin()
 
@@ -211,31 +246,24 @@ class Worker:
         self._watch_generators()
 
     def decode_input(self, data: bytes) -> Any:
-        if _code is not None:
-            code, data = split_code(data)
-            _code.require(code, self._on_new_code)
-        return self._decode_input(data)
-
-    def _on_new_code(self) -> None:
-        known = len(self.streams.shared_generators)
-        self._watch_generators()
-        if len(self.streams.shared_generators) > known and self._index > 0:
-            log_once(_STREAMS_NOTICE)
-        self.begin_item(self._index, None)
+        if _code is None:
+            return self._decode_input(data)
+        code, call = split_code(data)
+        context = CallContext(*unpack(code)) if _takes_contexts else None
+        if not _code.is_current(code := context.code if context else code):
+            # Code loads on top of the variables as the job has them.
+            if _changes.apply([]):
+                self._watch_generators()
+            _code.require(code, self._watch_generators)
+        if context and _changes.apply(context.changes):
+            self._watch_generators()
+        self._start(context)
+        return self._decode_input(call)
 
     def _watch_generators(self) -> None:
-        module, args = self._module, self._args
-        roots = [module, args, *_loader.objects.values()]
-        self.streams = Streams(roots, _loader.default_seeds, _loader.salt, self._is_overridden)
-        self._kept_generators = KeptGenerators(
-            roots, self.streams.generator_ids, self._seedings, self._seeded or self._checked
+        self.randomness.discover(
+            [self._module, self._args, *_loader.objects.values()], self._engine
         )
-        self._one_time_seeds = OneTimeSeeds(roots, self.streams.shared_generators, self._engine)
-        self._seedings.listener = self._one_time_seeds.record
-
-    def _is_overridden(self, generator: Any) -> bool:
-        """The others already follow from the job's seed, and must keep their numbers."""
-        return self._seeded and not self._seedings.is_unseeded(generator)
 
     def checkpoint(self, state: Any, callers: Iterable[FrameType]) -> list[bytes] | None:
         """None if resuming from this state could change the item's result."""
@@ -248,7 +276,8 @@ class Worker:
             return None
         if not self._local_generators.can_resume_from(encoded, callers):
             return None
-        return [encoded, self._encode_checkpoint(self.streams.snapshot())]
+        others = self.randomness.snapshot(), *([_output.printed()] if _output else ())
+        return [encoded, *map(self._encode_checkpoint, others)]
 
     def placeholder(self, index: int) -> bytes | None:
         """The result of an item that is skipped."""
@@ -257,19 +286,20 @@ class Worker:
 
     def begin_item(self, index: int, checkpoint: list[bytes] | None) -> Any:
         """Returns the state that the item resumes from."""
-        self._index = index
+        self._index, self._checkpoint = index, checkpoint
         self._files.remove()
-        self.streams.begin_item(index)
-        self._one_time_seeds.begin_item()
-        self._local_generators = LocalGenerators(self.streams.generator_ids)
         if index == 0 and "numpy" in sys.modules and _overflows is None:
             print(_UNKNOWN_NUMPY_NOTICE, file=sys.stderr)
-        if index == 0 and self.streams.replaces_captured:
-            print(_STREAMS_NOTICE, file=sys.stderr)
-        parts = [self.decode_untrusted(part) for part in checkpoint or ()]
-        state, self._saved_generators = parts or (None, None)
+        # A call starts once it has brought its code.
+        state = self._start(None) if _code is None else None
         self._recorder.begin()
         return state
+
+    def _start(self, context: CallContext | None) -> Any:
+        self.randomness.begin_item(self._index, context)
+        self._local_generators = LocalGenerators(self.randomness.streams.generator_ids)
+        self._restored = [self.decode_untrusted(part) for part in self._checkpoint or ()] or [None]
+        return self._restored[0]
 
     def abandon_item(self) -> None:
         forget_swallowed_use()
@@ -283,14 +313,17 @@ class Worker:
         if _overflows is not None:
             _overflows.end_call()
         self._local_generators.report_draws()
-        self.streams.end_item(index)
-        self._one_time_seeds.end_item()
-        self._kept_generators.end_item()
-        return self._recorder.end_call(value)
+        drawn, result = self.randomness.end_item(index), self._recorder.end_call(value)
+        if drawn:
+            result = result if type(result) is ResultWithEffects else ResultWithEffects(result, {})
+            result.effects["drawn"] = drawn
+        return result
 
-    def resume_generators(self) -> None:
-        if self._saved_generators is not None:
-            self.streams.restore(self._saved_generators)
-            for generator in self.streams.shared_generators:
-                self._one_time_seeds.record(generator, None)
-            self._saved_generators = None
+    def resume_generators(self) -> Any:
+        """When the code first asks for the state of its checkpoint, which this returns."""
+        (state, *others), self._restored = self._restored, self._restored[:1]
+        if others:
+            self.randomness.restore(others[0])
+        if others[1:] and _output:
+            _output.replace_printed(others[1])
+        return state

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import errno
+import functools
 import inspect
 import io
 import pickle
+import random
 import types
 from typing import Any, Callable
 
 from lull._base.generators import default_generators, generator_state
+from lull._protocol.call_context import lacks_task
 from lull._protocol.report import RAISED, Report
 from lull._shipping.loader import Loader
 from lull._values.instances import attributes_of, content_of
@@ -27,12 +30,25 @@ _TRACEBACK_FRAMES_MAX = 50
 _TRACEBACK_CHARS_MAX = 20_000
 _INITIALIZER_SEED_NOTICE = (
     "Lull: the initializer's seed has no effect, because each call has its own random stream. "
-    "Seed inside the function for repeatable numbers."
+    "Seed in the script, or pass seed=, for repeatable numbers."
 )
 _CHANGED_ARGUMENT_NOTICE = (
     "Lull: {} changed its object or an argument, but that is a copy, unlike in Dask's threads. "
     "Return it, and pass it to the tasks that need it."
 )
+
+
+class CallTask:
+    """An item's task, for a call. Its checkpoint can be read only once its code has loaded."""
+
+    def __init__(self, task: Any, restore: Callable[[], Any]) -> None:
+        self._task, self._restore = task, restore
+
+    def __getattr__(self, name: str) -> Any:
+        return self._restore() if name == "restored" else getattr(self._task, name)
+
+    def random(self) -> float:
+        return random.SystemRandom().random()
 
 
 class CallRunner:
@@ -45,8 +61,9 @@ class CallRunner:
         recorder: EffectRecorder,
         overflows: OverflowReports | None,
         watches_arguments: bool,
+        begin_row: Callable[[int], None],
     ) -> None:
-        self._watches_arguments = watches_arguments
+        self._watches_arguments, self._begin_row = watches_arguments, begin_row
         self._loader, self._recorder, self._overflows = loader, recorder, overflows
         self._failure: dict[str, Any] | None = None
         self._has_lost_seed = False
@@ -56,10 +73,17 @@ class CallRunner:
             self._initialize(initializer)
             recorder.end_initializer()
 
-    def run(self, call: tuple[Any, ...]) -> Any:
+    def run(self, call: tuple[Any, ...], task: CallTask) -> Any:
+        function, args, kwargs = call
+        if (
+            args and lacks_task(function, args[0])
+            if kwargs is None
+            else lacks_task(function, args, kwargs)
+        ):
+            function = functools.partial(function, task=task)
         self._recorder.begin()
         try:
-            value = self._call(*call)
+            value = self._call(function, args, kwargs)
         except BaseException:
             self._recorder.abandon_call()
             raise
@@ -77,7 +101,11 @@ class CallRunner:
         self._calls += 1
         try:
             if kwargs is None:
-                return [self._checked(function(*row)) for row in args]
+                values: list[Any] = []
+                for row in args:
+                    self._begin_row(len(values))
+                    values.append(self._checked(function(*row)))
+                return values
             if self._watches_arguments:
                 return self._checked(self._call_watching_arguments(function, args, kwargs))
             return self._checked(function(*args, **kwargs))

@@ -12,7 +12,6 @@ from typing import Any, Callable
 from lull._base.generators import is_generator
 from lull._base.modules import is_own_module
 from lull._values.instances import attributes_of
-from lull_worker.seedings import Seedings
 
 # A collection whose first elements lead to no generator is taken to be plain data.
 _SAMPLE = 32
@@ -113,8 +112,8 @@ def _state(value: Any) -> Iterable[Any]:
     kind = type(value)
     if kind in _COLLECTIONS or issubclass(kind, (type, types.ModuleType)):
         return ()
-    # The hook behind `random.seed` leads into the worker's own bookkeeping.
-    if kind is Seedings:
+    # The worker's own bookkeeping would pass for a collection of all generators.
+    if str(kind.__module__).partition(".")[0] == "lull_worker":
         return ()
     if kind is types.FunctionType:
         defaults = [*(value.__defaults__ or ()), *(value.__kwdefaults__ or {}).values()]

@@ -106,18 +106,34 @@ class EffectLogger(EffectRecorder):
 class OutputRecorder(EffectRecorder):
     """Also collects standard output."""
 
-    def __init__(self, files: CallFiles | None) -> None:
+    def __init__(self, files: CallFiles | None, is_checked: bool) -> None:
         super().__init__(files)
+        self._is_checked = is_checked
         self._printed = _Printed()
         # Not `io.TextIOWrapper`, which may write CRLF. The caller's own stream does that.
         self._stdout = sys.stdout = TextIOWrapper(self._printed, "utf-8", "surrogateescape")
 
-    def _take(self) -> Effects:
+    def end_initializer(self) -> None:
+        if self._is_checked:
+            # In the result of an interpreter's first call, it would make honest donors disagree.
+            sys.stderr.write(self.printed().decode(errors="replace"))
+            self.replace_printed(b"")
+        super().end_initializer()
+
+    def printed(self) -> bytes:
         for stream in (self._stdout, sys.stdout):
             if getattr(stream, "buffer", None) is self._printed:
                 stream.flush()
-        if not (printed := self._printed.getvalue()):
-            return super()._take()
+        return self._printed.getvalue()
+
+    def replace_printed(self, data: bytes) -> None:
+        self.printed()
         self._printed.seek(0)
         self._printed.truncate()
+        self._printed.write(data)
+
+    def _take(self) -> Effects:
+        if not (printed := self.printed()):
+            return super()._take()
+        self.replace_printed(b"")
         return super()._take()._replace(stdout=printed)

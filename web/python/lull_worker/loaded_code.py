@@ -19,9 +19,12 @@ class LoadedCode:
         """Of the last increment."""
         self._last_code: bytes | None = b""
 
+    def is_current(self, code: bytes) -> bool:
+        return code == self._last_code
+
     def require(self, code: bytes, on_change: Callable[[], None]) -> None:
         """Earlier calls of a pool also run with the later increments, which only add to theirs."""
-        if code == self._last_code:
+        if self.is_current(code):
             return
         self._last_code, needed = None, increments_in(code)
         if any(one != other for one, other in zip(needed, self._loaded)):

@@ -9,6 +9,8 @@ import sys
 from types import FrameType
 from typing import Any, Callable
 
+from lull._base.generators import seed_sequence_of
+
 # NumPy gives an unseeded generator 128 bits of entropy.
 _ENTROPY_MIN = 2**96
 _HASH_MODULUS = 2**61 - 1
@@ -32,7 +34,8 @@ class Seedings:
     `listener` gets the generator, and the calling frame if that chose the seed.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, entropy: Callable[[], bytes | None]) -> None:
+        self._entropy = entropy
         self.recent: set[int] = set()
         self.listener: Callable[[Any, FrameType | None], None] | None = None
         self._explicit: set[int] = set()
@@ -45,7 +48,7 @@ class Seedings:
 
         def recording_seed(generator: Any, a: Any = None, version: int = 2) -> None:
             self._record(generator, a is not None, None if a is None else sys._getframe(1))
-            seed(generator, _portable_seed(a), version)
+            seed(generator, self._entropy() if a is None else _portable_seed(a), version)
 
         def recording_setstate(generator: Any, state: Any) -> None:
             self._record(generator, True, None)
@@ -88,14 +91,8 @@ class Seedings:
 
     @staticmethod
     def mark(generator: Any) -> object:
-        """NumPy's RandomState cannot be hooked, but reseeding it drops its seed sequence."""
         if not isinstance(generator, random.Random) and hasattr(generator, "get_state"):
-            bits = generator._bit_generator
-            if bits._seed_seq is None:
-                state = generator.get_state(legacy=False)
-                bits.__init__(0)
-                generator.set_state(state)
-            return bits._seed_seq
+            return seed_sequence_of(generator)
         return None
 
     def is_reseeded(self, generator: Any, mark: object) -> bool:

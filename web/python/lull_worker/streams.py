@@ -63,6 +63,8 @@ class Streams:
                     set_generator_state(generator, initial)
             self._begun.add(index)
             self._previous_failed = True
+
+    def seed_by_index(self, index: int) -> None:
         for generator, base in self._shared:
             seed_generator(generator, base << 64 | index)
 
@@ -82,11 +84,11 @@ class Streams:
 
     def snapshot(self) -> Any:
         indexed = {at: generator_state(self._indexed[at][0]) for at in self._used(self._indexed)}
-        return [generator_state(generator) for generator, _ in self._shared], indexed
+        return [generator_state(generator) for generator in self.shared_generators], indexed
 
     def restore(self, snapshot: Any) -> None:
         shared, indexed = snapshot
-        for (generator, _), state in zip(self._shared, shared):
+        for generator, state in zip(self.shared_generators, shared):
             set_generator_state(generator, state)
         for at, state in indexed.items():
             set_generator_state(self._indexed[at][0], state)

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import json
 import random
 import sys
 from typing import Any
+
+from lull._base.digests import digest_of
 
 
 def is_generator(value: Any) -> bool:
@@ -29,6 +32,22 @@ def generator_state(generator: Any) -> Any:
     if hasattr(generator, "get_state"):
         return generator.get_state(legacy=False)
     return generator.bit_generator.state
+
+
+def generator_digest(generator: Any) -> str:
+    """Of its state. It is the same on donors."""
+    text = json.dumps(generator_state(generator), default=lambda one: one.tolist(), sort_keys=True)
+    return digest_of(text.encode())
+
+
+def seed_sequence_of(generator: Any) -> object:
+    """NumPy's RandomState cannot be hooked, but reseeding it drops this. It gets a new one then."""
+    bits = generator._bit_generator
+    if bits._seed_seq is None:
+        state = generator.get_state(legacy=False)
+        bits.__init__(0)
+        generator.set_state(state)
+    return bits._seed_seq
 
 
 def set_generator_state(generator: Any, state: Any) -> None:

@@ -34,6 +34,8 @@ class Effects(NamedTuple):
     """Their last names, in a job that another process may collect."""
     uses: Sequence[str] = ()
     """With `resume=`, a link of the interpreter's `UseChain`."""
+    drawn: Sequence[str] = ()
+    """With `resume=`, the random sources that it has drawn from."""
 
 
 NO_EFFECTS = Effects()

@@ -65,7 +65,7 @@ class Loader(ClassLoader):
         self.pickles_results = False
         self.default_seeds: dict[str, int] = {}
         self.salt: int | None = 0
-        self._modules: dict[str, types.ModuleType] = {}
+        self.modules: dict[str, types.ModuleType] = {}
         self._reimports: dict[str, dict[str, Any]] = {}
         self._job_stream: tuple[io.BytesIO, _Unpickler] | None = None
         self._keeps_globals = False
@@ -87,9 +87,9 @@ class Loader(ClassLoader):
 
     def reset(self) -> None:
         """Forgets the job's functions, classes and modules. Libraries stay imported."""
-        for name in self._modules.keys() - {"__main__"}:
+        for name in self.modules.keys() - {"__main__"}:
             sys.modules.pop(name, None)
-        for loaded in (self.objects, self.numbers, self._modules, self._reimports):
+        for loaded in (self.objects, self.numbers, self.modules, self._reimports):
             loaded.clear()
         self.sources, self.first_lines, self._job_stream = [], (), None
 
@@ -188,8 +188,8 @@ class Loader(ClassLoader):
         return module
 
     def module(self, name: str, is_package: bool) -> types.ModuleType:
-        if name not in self._modules:
-            module = self._modules[name] = sys.modules[name] = types.ModuleType(name)
+        if name not in self.modules:
+            module = self.modules[name] = sys.modules[name] = types.ModuleType(name)
             parent, _, child = name.rpartition(".")
             path = os.path.abspath(name.replace(".", "/"))
             module.__spec__ = importlib.machinery.ModuleSpec(name, None, is_package=is_package)
@@ -199,7 +199,7 @@ class Loader(ClassLoader):
                 module.__path__ = [path]
             if parent:
                 vars(self.module(parent, True)).setdefault(child, module)
-        return self._modules[name]
+        return self.modules[name]
 
     def namespace(self, module: Any, name: str | None, package: str | None) -> dict[str, Any]:
         variables = {} if module is None else vars(module)
@@ -211,7 +211,7 @@ class Loader(ClassLoader):
     def set_global(self, variables: dict[str, Any], name: str, value: Any) -> None:
         # As in a process pool, what the initializer or an earlier call has assigned stays.
         if self._keeps_globals and name in variables and not name.startswith("__"):
-            is_submodule = any(variables[name] is module for module in self._modules.values())
+            is_submodule = any(variables[name] is module for module in self.modules.values())
             if not is_submodule:
                 return
         variables[name] = value

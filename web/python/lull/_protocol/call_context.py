@@ -1,0 +1,40 @@
+"""What a pool's call brings besides its function and arguments."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from collections.abc import Collection, Sequence
+from typing import Any, NamedTuple
+
+ENTROPY, CAPTURED = "entropy", "captured"
+RANDOM_SOURCES = ("random", "numpy.random", ENTROPY, CAPTURED)
+"""The default generators, the system's entropy, and the generators in the code's variables."""
+STREAM_KEY_BYTES = 8
+
+
+class CallContext(NamedTuple):
+    code: bytes
+    """A packed list of increments."""
+    changes: list[bytes]
+    """Each is a pickled list of values, which ends with the list of their slots."""
+    generators: list[str]
+    """The digests of the captured generators. Their positions tell their streams apart."""
+    keys: list[bytes]
+    """For each source, a key for each call of the chunk. Without one, it follows the entropy."""
+
+
+def lacks_task(function: Any, args: Sequence[Any], kwargs: Collection[str] = ()) -> bool:
+    """Whether `task` is a required parameter, and the only one that the call leaves out."""
+    inner = function
+    while isinstance(inner, functools.partial):
+        inner = inner.func
+    try:
+        # Reading a signature takes longer than many calls.
+        if "task" not in inspect.unwrap(inner).__code__.co_varnames:
+            return False
+        signature = inspect.signature(function, follow_wrapped=False)
+        signature.bind(*args, **dict.fromkeys(kwargs), task=None)
+        return signature.parameters["task"].default is signature.empty
+    except Exception:
+        return False

@@ -1,0 +1,90 @@
+"""Gives a loaded job's variables the values that a call has brought (captures.py)."""
+
+from __future__ import annotations
+
+import functools
+import types
+from typing import Any, Callable
+
+from lull._base.modules import is_own_module
+from lull._protocol.slots import UNSET, Slot, read_place, write_place
+from lull._shipping.loader import Loader
+
+# Larger and deeper containers count as one value.
+_ENTRIES_MAX = 10_000
+_ENTRY_DEPTH_MAX = 6
+
+_EntryPath = tuple[Any, ...]
+
+
+class ChangedVariables:
+    def __init__(self, loader: Loader) -> None:
+        self._loader = loader
+        self._changes: list[bytes] = []
+        self._replaced: list[tuple[Any, str, Any]] = []
+        self._initialized: dict[_EntryPath, Any] = {}
+
+    def initialize(self, initializer: Callable[[], Any]) -> None:
+        """What it sets stays, even inside a dictionary or an object that a call replaces."""
+        before = self._entries()
+        initializer()
+        for path, (value, size) in self._entries().items():
+            former, former_size = before.get(path, (UNSET, 0))
+            is_inside = any(path[:end] in self._initialized for end in range(2, len(path)))
+            if not is_inside and (value is not former or size != former_size):
+                self._initialized[path] = value
+
+    def apply(self, changes: list[bytes]) -> bool:
+        """They replace those of the last call. Returns whether they differ."""
+        if changes == self._changes:
+            return False
+        self._changes = []
+        while self._replaced:
+            write_place(*self._replaced.pop())
+        loaded = [self._loader.unpickle(data) for data in changes]
+        for slot, value in [pair for *values, slots in loaded for pair in zip(slots, values)]:
+            owner, name = Slot(*slot).place()
+            if (id(owner), name) not in self._initialized:
+                self._replaced.append((owner, name, read_place(owner, name)))
+                write_place(owner, name, value)
+                self._restore_initialized((id(owner), name), value)
+        self._changes = changes
+        return True
+
+    def _restore_initialized(self, place: _EntryPath, value: Any) -> None:
+        for path, entry in self._initialized.items():
+            if path[:2] == place:
+                parent = functools.reduce(
+                    lambda one, key: _entries_of(one).get(key), path[2:-1], value
+                )
+                _entries_of(parent)[path[-1]] = entry
+
+    def _entries(self) -> dict[_EntryPath, tuple[Any, int]]:
+        """By the place of a variable and the keys below it, with the sizes of the leaves."""
+        scopes = {id(vars(module)): vars(module) for module in self._loader.modules.values()}
+        for one in self._loader.objects.values():
+            if issubclass(type(one), (type, types.FunctionType)):
+                scopes[id(one)] = dict(vars(one))
+                for cell in one.__closure__ or () if type(one) is types.FunctionType else ():
+                    scopes[id(cell)] = {"cell_contents": read_place(cell, "cell_contents")}
+        pending: list[tuple[_EntryPath, Any]] = [
+            ((key, name), value) for key, scope in scopes.items() for name, value in scope.items()
+        ]
+        entries = {}
+        for path, value in pending:
+            inner = _entries_of(value)
+            is_leaf = len(path) > _ENTRY_DEPTH_MAX or len(pending) + len(inner) > _ENTRIES_MAX
+            pending += () if is_leaf else [((*path, key), part) for key, part in inner.items()]
+            entries[path] = (
+                value,
+                len(value) if type(value) in (list, set) else is_leaf * len(inner),
+            )
+        return entries
+
+
+def _entries_of(value: Any) -> Any:
+    kind = type(value)
+    is_record = kind is types.SimpleNamespace or is_own_module(str(kind.__module__))
+    if issubclass(kind, dict):
+        return value
+    return vars(value) if is_record and kind.__dictoffset__ and not issubclass(kind, type) else {}
