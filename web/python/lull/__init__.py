@@ -25,23 +25,22 @@ from typing import Any, Callable
 from lull._base.errors import ItemError, LullError, LullWarning, warn
 from lull._base.file import File
 from lull._base.secrets import Sensitive
-from lull._files.job_outputs import JobOutputs
 from lull._front_ends.app import App, app_request
 from lull._front_ends.dask_scheduler import register_with_dask
 from lull._front_ends.executor import Executor
 from lull._front_ends.import_hooks import when_imported
 from lull._front_ends.joblib_backend import register_with_joblib
+from lull._front_ends.mapping import submit_command, submit_function
 from lull._front_ends.pool import Pool
-from lull._jobs.job import Job, take_check_option
+from lull._jobs.job import Job
 from lull._jobs.results import Results
-from lull._jobs.resumable_job import ResumableJob
-from lull._jobs.submit import submit_command, submit_function
+from lull._options.front_ends import MAP
 from lull._options.inputs import Inputs
-from lull._options.unpickling import take_unpickle_option
+from lull._options.options import Options
 from lull._progress.display import show_expiry, showing_uploads
 from lull._progress.job_links import show_link
-from lull._progress.resume_suggestion import resume_suggestion
-from lull._resume.saved_results import take_resume_option
+from lull._receiving.receiver import Receiver
+from lull._shipping.session import Session
 from lull._transport.gateway import DefaultSite, current_gateway
 from lull._transport.sole_copies import watch_copies
 
@@ -91,17 +90,11 @@ def map(
     raises ItemError at the end, unless `return_exceptions` is set. Ctrl-C cancels the job, which
     keeps its finished results.
     """
-    inputs, check = Inputs(rows, options), take_check_option(options)
-    if inputs.items == []:
+    parsed = Options(MAP, options)
+    if (inputs := Inputs(rows, parsed.table)).items == []:
         return Results()
     with showing_uploads(current_gateway(), progress):
-        if (saved := take_resume_option(options)) is None:
-            resume_suggestion.begin()
-            submitted = submit_function(fn, inputs, options)
-        else:
-            submitted = ResumableJob(fn, inputs, options, saved)
-            submitted.submit()
-    submitted.start_check(fn, check)
+        submitted = submit_function(fn, inputs, parsed, is_detached=False)
     return submitted.wait_or_cancel(return_exceptions, progress)
 
 
@@ -113,10 +106,9 @@ def submit(
     **options: Any,
 ) -> Job:
     """Like `map`, but returns the job without waiting for it."""
-    check = take_check_option(options)
+    parsed = _without_resume(options)
     with showing_uploads(current_gateway(), progress):
-        submitted = submit_function(fn, Inputs(rows, options), options, is_detached=True)
-    submitted.start_check(fn, check)
+        submitted = submit_function(fn, Inputs(rows, parsed.table), parsed, is_detached=True)
     if progress:
         show_link(current_gateway(), submitted.id)
     watch_copies(current_gateway(), submitted.id, is_job=True)
@@ -136,19 +128,24 @@ def run(
 
     For example: run("fasttree -nt {}", Path().glob("*.fa"), programs=["fasttree.wasm"])
     """
-    inputs = Inputs(rows, options)
+    inputs = Inputs(rows, table := _without_resume(options).table)
+    settings = {name: value for name, value in options.items() if name not in (*table, "resume")}
     with showing_uploads(current_gateway(), progress):
-        submitted = submit_command(command, inputs, {**options, "programs": programs})
+        submitted = submit_command(command, inputs, {**settings, "programs": programs})
     return submitted.wait_or_cancel(return_exceptions, progress)
+
+
+def _without_resume(options: dict[str, Any]) -> Options:
+    if (parsed := Options(MAP, options)).resume:
+        raise LullError("resume= is for lull.map and pools. Collect other jobs with lull.job(id).")
+    return parsed
 
 
 def job(id: str, *, outputs: Any = None, strict: bool = True, unpickle: bool = False) -> Job:
     """Finds a job that was submitted earlier. Pass the options that it had."""
-    found = Job(
-        id,
-        outputs=None if outputs is None else JobOutputs({"outputs": outputs, "strict": strict}),
-        trusts_donors=take_unpickle_option({"unpickle": unpickle}, current_gateway()),
-    )
+    files = {} if outputs is None else {"outputs": outputs, "strict": strict}
+    session = Session(Options(MAP, {**files, "unpickle": unpickle}), current_gateway())
+    found = Job(id, receiver=Receiver(session))
     show_expiry(found.status())
     if not current_gateway().has("encodedValues"):
         warn("The gateway is too old to keep the types of this job's results. Update Lull.")

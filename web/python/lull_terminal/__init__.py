@@ -15,7 +15,9 @@ from typing import Any, Callable
 
 from lull._base.errors import LullError, LullWarning
 from lull._checking.cross_check import mismatches, run_of_module
+from lull._files.file_session import FileSession
 from lull._files.job_outputs import JobOutputs
+from lull._options.file_rules import FileRules
 from lull._protocol.caller_platform import PLATFORM_REVISION, platform_files
 from lull._protocol.effects import WITH_EFFECTS, WORKSPACE_FILE, split_effects
 from lull._protocol.revision import revision_check
@@ -60,13 +62,13 @@ class _Outputs:
         # After these, the command still has files to write. It then closes standard input.
         for name in {"SIGINT", "SIGTERM", "SIGHUP"} & vars(signal).keys():
             signal.signal(getattr(signal, name), signal.SIG_IGN)
-        self._outputs = JobOutputs(options)
+        self._outputs = JobOutputs(FileSession(FileRules(options)))
 
     def share(self, _: Send, folder: str) -> dict[str, Any]:
         files = self._outputs.shared_files()
         settings = pathlib.Path(folder, "workspace.json")
         settings.write_bytes(files[WORKSPACE_FILE])
-        return {"files": {**files, WORKSPACE_FILE: str(settings)}, "code": JobOutputs.CODE}
+        return {"files": {**files, WORKSPACE_FILE: str(settings)}, "code": self._outputs.code}
 
     def apply(self, _: Send, job: str, index: int, effects: Any) -> None:
         self._outputs.apply(job, index, split_effects({WITH_EFFECTS: (None, effects)})[1])

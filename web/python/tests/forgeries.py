@@ -29,9 +29,10 @@ import lull
 from lull._protocol.effects import WITH_EFFECTS
 from lull._protocol.report import RAISED
 from lull._values.data_objects import reduce_data_object
-from lull._values.encoder import DICT, LIST, TUPLE, Encoder
+from lull._values.encoder import Encoder
 from lull._values.msgpack import unpack
 from lull._values.scipy_values import reduce_function_object
+from lull._values.shapes import DICT, LIST, TUPLE
 
 Tree = Any
 Place = tuple[int, ...]

@@ -334,9 +334,8 @@ def test_a_path_from_a_donor_does_not_send_its_file(manual, tmp_path):
 
 
 def test_refuses_what_it_cannot_honour(manual):
-    for options in ({"seed": 1}, {"redundancy": "adaptive"}, {"max_tasks_per_child": 1}):
-        with pytest.raises(lull.LullError, match=next(iter(options))):
-            lull.Executor(**options)
+    with pytest.raises(lull.LullError, match="redundancy"):
+        lull.Executor(redundancy="adaptive")
     with pytest.raises(lull.LullError, match="only dask.delayed graphs"):
         dask.array.ones(4, chunks=2).sum().compute(scheduler="lull")
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from lull._jobs.submit import _as_arguments
+from lull._front_ends.mapping import _as_arguments
 
 
 @pytest.mark.parametrize(

@@ -318,7 +318,7 @@ def test_local_modules_travel_in_their_current_state(network, script):
     """
     assert_like_loop(script(source, MODULES).fn, [2, 3])
     code = network.jobs[0]["code"]
-    sent = code.encode() + base64.b64decode(code.rpartition('data="""')[2])
+    sent = code.encode() + base64.b64decode(code.rpartition('data="""')[2].partition('"')[0])
     assert b"BETA" in sent
     for private in ("hunter2", "pandas", str(pathlib.Path.cwd())):
         assert private.encode() not in sent

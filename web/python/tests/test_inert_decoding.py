@@ -43,9 +43,9 @@ from lull._protocol.report import RAISED
 from lull._receiving.outcomes import OutcomeDecoder
 from lull._receiving.result_decoder import ResultDecoder
 from lull._values.decoder import ENCODED_VALUE, Decoder
-from lull._values.encoder import DICT, LIST, TUPLE
 from lull._values.msgpack import pack
 from lull._values.registry import SIGNATURES
+from lull._values.shapes import DICT, LIST, TUPLE
 from lull._values.validation import CONTAINER_TAGS
 
 pytestmark = pytest.mark.filterwarnings("ignore")
@@ -63,7 +63,7 @@ def decode(tree: Tree) -> Any:
 
 def outcome(tree: Tree) -> Any:
     line = {"value": {ENCODED_VALUE: pack(tree)}}
-    return OutcomeDecoder(BUNDLE, {}, None).outcome(line, "call", None)
+    return OutcomeDecoder(BUNDLE, {}, None).outcome("", line, "call", None)[2:]
 
 
 def tags_in(tree: Tree) -> set[Any]:

@@ -7,8 +7,10 @@ import threading
 
 import pytest
 
+from lull._files.file_session import FileSession
 from lull._files.job_outputs import JobOutputs
 from lull._files.output_writer import OutputWriter
+from lull._options.file_rules import FileRules
 from lull._protocol.effects import Effects
 
 
@@ -20,7 +22,7 @@ def log(tmp_path, monkeypatch):
 
 
 def collect(count, job="job", is_appended=True, **effects):
-    outputs = JobOutputs({"outputs": ["log"]})
+    outputs = JobOutputs(FileSession(FileRules({"outputs": ["log"]})))
     for index in range(count):
         outputs.apply(job, index, Effects(written=[(0, "", b"ab", is_appended)], **effects))
 
@@ -35,7 +37,7 @@ def test_collecting_again_appends_only_what_is_new(log):
 
 
 def test_two_collectors_may_take_turns(log):
-    first, second = (JobOutputs({"outputs": ["log"]}) for _ in range(2))
+    first, second = (JobOutputs(FileSession(FileRules({"outputs": ["log"]}))) for _ in range(2))
     for index in range(3):
         for outputs in (first, second):
             outputs.apply("job", index, Effects(written=[(0, "", b"ab", True)]))

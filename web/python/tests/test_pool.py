@@ -8,6 +8,7 @@ import subprocess
 import sys
 import threading
 import types
+from unittest import mock
 
 import pytest
 from open_gateway import encoded, sent
@@ -142,3 +143,27 @@ def test_standard_output_may_be_any_object_that_writes(manual, monkeypatch):
         future = pool.submit(abs, 1)
         manual.deliver(sent(manual, 1), encoded(0, {WITH_EFFECTS: (1, {"stdout": b"a"})}))
     assert (future.result(), written) == (1, ["a"])
+
+
+def test_an_interpreter_is_replaced_after_its_tasks(open_gateway, script):
+    main = script("seen = {}\ndef count(n): return len(seen.setdefault(n, seen))")
+    with lull.Pool(maxtasksperchild=2) as pool:
+        assert sorted(pool.map(main.count, range(3))) == [1, 1, 2]
+    with lull.Executor(max_tasks_per_child=1) as executor:
+        assert list(executor.map(main.count, range(2))) == [1, 1]
+
+
+def test_later_calls_do_not_queue_behind_an_interrupted_iterator(manual):
+    with lull.Pool() as pool:
+        other, results = pool.apply_async(abs, [0]), pool.imap(abs, range(3))
+        job = sent(manual, 4)
+        with (
+            mock.patch.object(results, "_wait_for", side_effect=KeyboardInterrupt),
+            pytest.raises(KeyboardInterrupt),
+        ):
+            next(results)
+        later = pool.apply_async(abs, [1])
+        manual.deliver(job, encoded(0, 0))
+        manual.deliver(sent(manual, 1, job=1), encoded(0, 1))
+        assert (other.get(), later.get()) == (0, 1)
+        manual.until(lambda: job.ended_by == "cancel")

@@ -10,7 +10,8 @@ from unittest import mock
 
 from jupyter_client.manager import run_kernel
 
-from lull import LullError, _display
+from lull import LullError
+from lull._progress import display as _display
 from lull._progress.bars import NotebookBar, TerminalBar
 from lull._progress.display import _progress_of
 

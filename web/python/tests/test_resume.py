@@ -12,14 +12,15 @@ from unittest import mock
 import dask
 import joblib
 import pytest
+from front_ends import restart
 from open_gateway import encoded, sent
 
 import lull
 from lull._files.file_session import FileSession
+from lull._options.file_rules import FileRules
 from lull._progress import resume_suggestion as suggestion
 from lull._protocol.effects import WITH_EFFECTS
 from lull._protocol.report import RAISED
-from lull._resume import saved_results
 from lull._resume.file_state import FileState
 from lull._resume.journal import Journal
 from lull._shipping.local_packages import _make_wheel
@@ -52,11 +53,6 @@ class CountingDonor:
 def donor(open_gateway):
     open_gateway.donor = CountingDonor()
     return open_gateway.donor
-
-
-def restart():
-    saved_results._resume_folders.clear()
-    lull._transport.gateway._gateways.clear()
 
 
 def with_executor(function, items, **options):
@@ -171,6 +167,8 @@ def test_whatever_may_change_a_result_computes_it_again(open_gateway, donor, rer
 
 
 def test_a_map_is_keyed_by_its_seeds_args_and_table(donor, folder):
+    donor.effects = {"drawn": ["random"]}
+
     def run(outer=None, table="x\n1\n", **options):
         restart()
         random.seed(outer)
@@ -317,7 +315,7 @@ def test_calls_that_use_their_outputs_are_reused_after_a_failed_one(open_gateway
 def test_an_output_whose_reads_go_unreported_counts_as_an_input(folder, options):
     def digest(content):
         (folder / "out/a").write_text(content)
-        return FileState(FileSession({**options, "outputs": ["out"]}).workspace).digest
+        return FileState(FileSession(FileRules({**options, "outputs": ["out"]})).workspace).digest
 
     (folder / "out").mkdir()
     assert digest("1") != digest("22")
@@ -391,10 +389,10 @@ def test_two_writers_keep_each_others_records():
 
 
 def test_a_full_disk_is_reported_once_and_the_run_goes_on(donor, rerun, monkeypatch, capsys):
-    plain_open, failures = pathlib.Path.open, [OSError(errno.ENOSPC, "No space left")] * 2
+    plain_open, failures = pathlib.Path.open, [OSError(errno.ENOSPC, "No space left")] * 4
 
     def open_full(path, mode="r", *args, **options):
-        if path.suffix == ".calls" and mode == "ab" and failures:
+        if path.suffix == ".calls" and mode == "ab" and donor.count and failures:
             path.write_bytes(b"part of a line")
             raise failures.pop()
         return plain_open(path, mode, *args, **options)
@@ -413,3 +411,58 @@ def test_a_wrong_option_is_refused(network, folder):
             lull.Pool(resume=resume)
     with pytest.raises(lull.LullError, match="is for lull.map"):
         lull.submit(abs, [0], resume="saved")
+
+
+def test_a_file_is_not_updated_twice_after_another_has_changed(donor, rerun, script, folder):
+    script("", {"out/a": "1", "out/factor": "10"})
+    donor.effects = {"read": ["out/a"], "written": [(0, "a", b"10", False)]}
+    assert rerun(shared=["out"], outputs=["out"]) == [1]
+    (folder / "out/factor").write_text("2")
+    with pytest.raises(lull.LullError, match="out/factor has changed.*already changed out/a"):
+        rerun(shared=["out"], outputs=["out"])
+    assert donor.count == 1
+
+
+def test_a_result_finds_its_class_although_an_earlier_stage_is_skipped(open_gateway, script):
+    main = script("""
+        class A: pass
+        class B: pass
+        def first(): return A()
+        def second(): return B()
+    """)
+    for stages in ([main.first, main.second], [main.second]):
+        restart()
+        with lull.Pool(resume="saved") as pool:
+            assert type([pool.apply(stage) for stage in stages][-1]) is main.B
+    assert len(open_gateway.jobs) == 1
+
+
+SAVED_BY_040 = """
+import os, lull
+WORDS = {"a", "b"}
+def work(n):
+    with open("out/log", "a") as log:
+        print(n, file=log)
+    return os.urandom(4), len(WORDS)
+options = dict(resume="saved", shared=["out"], outputs=["out"])
+with lull.Pool(**options) as pool:
+    print(pool.map(work, [0, 0]))
+del options["shared"]
+print(lull.map(work, [1, 2], **options), open("out/log").read())
+"""
+
+
+def test_a_journal_of_0_4_0_is_resumed(open_gateway, folder):
+    client = pathlib.Path(__file__).parents[1]
+    archive = subprocess.check_output(["git", "archive", "a7f4a54a", "lull"], cwd=client)
+    for name in ("former", "out"):
+        (folder / name).mkdir()
+    subprocess.run(["tar", "-xC", "former"], input=archive, check=True)
+    (folder / "main.py").write_text(SAVED_BY_040)
+    before, after = (
+        subprocess.check_output(
+            [sys.executable, "-B", "main.py"], env={**os.environ, "PYTHONPATH": path}
+        )
+        for path in ("former", str(client))
+    )
+    assert (after, len(open_gateway.jobs)) == (before, 2)

@@ -17,8 +17,9 @@ from compare import assert_like_loop
 
 import lull
 from lull._values.decoder import Decoder
-from lull._values.encoder import DICT, LIST, TUPLE, Encoder
+from lull._values.encoder import Encoder
 from lull._values.msgpack import pack
+from lull._values.shapes import DICT, LIST, TUPLE
 
 
 def test_aliases_and_cycles_survive(network):

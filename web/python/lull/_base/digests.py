@@ -6,14 +6,6 @@ import hashlib
 import os
 from typing import Any
 
-from lull._options.file_rules import FILE_OPTIONS
-
-# These decide whether and when there is a result, but not its value. Files count by content.
-_UNKEYED_OPTIONS = (
-    *("autoRelease", "expiresAt", "failuresMax", "limits", "name", "priority", "purpose"),
-    *("transient", "packages", "shared", "args", *FILE_OPTIONS),
-)
-
 
 def digest_of(*parts: Any) -> str:
     """Of bytes, and of plain values by their text."""
@@ -39,5 +31,7 @@ def files_digest(files: dict[str, Any]) -> str:
     return digest_of(sorted((name, content_digest(source)) for name, source in files.items()))
 
 
-def options_digest(options: dict[str, Any]) -> str:
-    return digest_of(sorted(pair for pair in options.items() if pair[0] not in _UNKEYED_OPTIONS))
+def without_working_folder(text: str, folder: str) -> str:
+    """So that a path into a project has the same digest after that has moved."""
+    rest = text.removeprefix(folder)
+    return f"\0{rest}" if rest != text and rest[:1] in ("", os.sep) else text

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import re
 import sys
 import warnings
 from typing import Any
 
 from lull._base.secrets import redact
 
+_CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 UNPICKLE_REMEDY = "On your own cores or in a private network, unpickle=True accepts more types."
 
 
@@ -81,6 +83,11 @@ def warn(message: str) -> None:
         warnings.warn_explicit(message, LullWarning, PACKAGE, 0, registry=_thread_warnings)
     else:
         warnings.warn(message, LullWarning, stacklevel=level)
+
+
+def printable(text: str) -> str:
+    """Donors write logs and errors, and a terminal would obey their escape sequences."""
+    return _CONTROL_CHARACTER.sub("\ufffd", text)
 
 
 def notify(message: str) -> None:

@@ -24,10 +24,14 @@ from lull._checking.cross_check import LocalTask, run_of_module
 from lull._checking.isolation import Isolation
 from lull._checking.repeatability import Repeatability
 from lull._checking.snapshots import Omitted, snapshot
+from lull._protocol.call_context import CallContext, lacks_task
+from lull._protocol.increments import split_code
 from lull._shipping.bundle import JobContents
+from lull._shipping.changed_variables import ChangedVariables
 from lull._shipping.loader import Loader
 from lull._values.budget import Budget
 from lull._values.decoder import Decoder
+from lull._values.msgpack import unpack
 
 CHECK_SECONDS_MAX = 60
 # Beyond this many calls, the sample grows only while they are quick.
@@ -41,7 +45,7 @@ _MEMORY_BYTES_MAX = 8 * 2**30
 class CheckRequest(NamedTuple):
     contents: JobContents
     items: list[tuple[int, Any]]
-    """Each with a number, in the gateway's form `encoded`."""
+    """Each with a number, in the gateway's form `encoded`. Calls are bytes, with their context."""
     are_calls: bool = False
     initializer: int | None = None
     module_text: str | None = None
@@ -116,20 +120,27 @@ class _LocalJob:
         self._args = request.args and self._decoder.decode(request.args)
         if request.module_text is not None:
             self._entry_point = run_of_module(request.module_text)
+        self._changes = ChangedVariables(loader)
         if request.initializer is not None:
-            loader.objects[request.initializer]()
+            self._changes.initialize(loader.objects[request.initializer])
 
     def prepare(self, number: int, encoded: Any) -> tuple[str, Callable[[], Any]]:
         """The call's label, and the call with its own copy of the arguments."""
-        item, shortener = self._decoder.unwrap(encoded), reprlib.Repr()
+        shortener = reprlib.Repr()
         shortener.maxstring, shortener.maxlevel = 60, 2
         if self._request.are_calls:
+            context, call = split_code(encoded)
+            self._changes.apply(CallContext(*unpack(context)).changes)
+            item = self._decoder.decode(call)
             # A chunk has no `kwargs`.
             function, args, kwargs = (item[0], item[1][-1], {}) if item[2] is None else item
             texts = [shortener.repr(one) for one in args]
             texts += [f"{name}={shortener.repr(one)}" for name, one in kwargs.items()]
             label = f"{function_name(function, 'call')}({', '.join(texts):.200})"
+            if lacks_task(function, args, kwargs):
+                kwargs["task"] = LocalTask(number, None)
         else:
+            item = self._decoder.unwrap(encoded)
             function, args, kwargs = self._entry_point, (item, LocalTask(number, self._args)), {}
             label = f"item {number} ({shortener.repr(item)})"
         return label, lambda: _attempt(function, args, kwargs)

@@ -10,13 +10,12 @@ import time
 from collections.abc import Hashable
 from typing import Any, Callable, NamedTuple
 
-from lull._base.errors import LullError, notify
+from lull._base.errors import LullError, notify, printable
 from lull._base.function_names import function_name
 from lull._base.interruptible import wait_interruptibly
 from lull._checking.comparison import Comparison
 from lull._checking.cross_check import spread
 from lull._checking.recomputation import CHECK_SECONDS_MAX, CheckRequest, LocalOutcome, recompute
-from lull._progress.display import printable
 
 SAMPLE_SIZE_MAX = 16
 _FIRST_BATCHES = 4

@@ -9,12 +9,11 @@ import contextlib
 import os
 from collections.abc import Iterator, Sequence
 
-from lull._base.errors import LullError, warn
+from lull._base.errors import LullError, printable, warn
 from lull._base.paths import JOURNAL_FOLDER, is_safe_to_look_up
 from lull._files.hidden_files import CREDENTIAL_PATH
 from lull._files.output_writer import BeginAppend, OutputWriter
 from lull._files.workspace import Workspace
-from lull._progress.display import printable
 from lull._protocol.effects import Effects
 
 _NOT_SHARED = (

@@ -14,14 +14,13 @@ from lull._files.file_effects import FileEffects, is_outdated
 from lull._files.workspace import Workspace
 from lull._options.file_rules import FileRules
 from lull._protocol.effects import Effects
-from lull._protocol.revision import revision_check
 
 
 class FileSession:
-    def __init__(self, options: dict[str, Any]) -> None:
-        self.rules = rules = FileRules(options)
+    def __init__(self, rules: FileRules) -> None:
+        self.rules = rules
         self.is_strict = rules.is_strict
-        self.workspace = Workspace(options.get("shared", ()), options.get("outputs", ()), rules)
+        self.workspace = Workspace(rules.shared, rules.outputs, rules)
         self.effects = FileEffects()
         self._needs_scan = False
         if self.is_strict and self.workspace.files:
@@ -63,8 +62,3 @@ class FileSession:
         # So would what a call reads, which depends on its interpreter's caches.
         reports_reads = self.is_strict and not self.rules.is_checked
         return {**self.workspace.layout, "reports_reads": reports_reads}
-
-    def use_tracking_code(self) -> str:
-        """For a job with `resume=`."""
-        call = f'__import__("lull_worker").track_uses({self.rules.is_checked})\n'
-        return revision_check(8) + call if self.workspace.outputs else ""

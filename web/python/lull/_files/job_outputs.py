@@ -15,13 +15,11 @@ from lull._protocol.revision import revision_check
 
 
 class JobOutputs:
-    CODE = f"\n{revision_check(5)}"
-    """Follows the job's own."""
-
-    def __init__(self, options: dict[str, Any]) -> None:
-        if "reduce" in options:
-            raise LullError("A job with outputs=, strict= or mirror= cannot have a reduce step.")
-        self.session = FileSession(options)
+    def __init__(self, session: FileSession) -> None:
+        self.session = session
+        has_other_names = session.workspace.layout.keys() & {"aliases", "ignores", "links"}
+        self.code = f"\n{revision_check(10 if has_other_names else 5)}"
+        """Follows the job's own."""
         self._is_submitter = False
         self._written: set[int] = set()
         self._journal: OutputJournal | None = None

@@ -16,14 +16,17 @@ from collections.abc import Iterator
 from typing import BinaryIO
 
 from lull._base.errors import warn
+from lull._base.paths import is_within
 
 # Longer than any job's results are retained.
 _JOURNAL_SECONDS = 92 * 24 * 3600
 
 
 class OutputJournal:
-    def __init__(self, file: pathlib.Path) -> None:
-        self._file = file
+    """With a `project` folder, its paths are relative to that, which may then move."""
+
+    def __init__(self, file: pathlib.Path, project: str = "") -> None:
+        self._file, self._project = file, project
         self.items: set[int | str] = set()
         """Those that have a record."""
         # For each file, where each write of an item starts, in ascending order.
@@ -70,6 +73,8 @@ class OutputJournal:
 
     def record(self, item: int | str, write: int = 0, path: str = "", offset: int = 0) -> None:
         self._replay(item, write, path, offset)
+        if self._project and is_within(path, self._project):
+            path = os.path.relpath(path, self._project)
         try:
             with self._file.open("a") as file:
                 file.write(f"\n{json.dumps([item, write, path, offset])}")
@@ -78,7 +83,7 @@ class OutputJournal:
 
     def _replay(self, item: int | str, write: int, path: str, offset: int) -> None:
         self.items.add(item)
-        offsets = self._offsets.setdefault(path, {})
+        offsets = self._offsets.setdefault(os.path.join(self._project, path), {})
         offsets.pop((item, write), None)
         # The file ended here, so what was recorded beyond is gone.
         while offsets and next(reversed(offsets.values())) >= offset:

@@ -13,10 +13,14 @@ import types
 from typing import Any
 
 from lull._base.errors import LullError
+from lull._base.occurrences import Occurrences
 from lull._base.unknown_names import notice_near_misses
 from lull._jobs.dispatcher import Dispatcher
-from lull._options.options import CALL_OPTIONS
+from lull._jobs.request import Request
+from lull._options.front_ends import DASK
+from lull._options.options import POOL_OPTIONS, Options
 from lull._shipping.call_bundle import Invocation
+from lull._shipping.call_seeds import plain_outline
 
 # These only rearrange values, which is not worth a round trip.
 _STRUCTURAL_FUNCTIONS = (operator.getitem, tuple, list, set, dict, slice)
@@ -30,36 +34,50 @@ def _dask_get(graph: Any, keys: Any, **given: Any) -> Any:
 
     if "dask._task_spec" not in sys.modules:
         raise LullError("The scheduler needs Dask 2025.1 or later.")
-    notice_near_misses(given, CALL_OPTIONS, "option")
-    options = {name: given.pop(name) for name in CALL_OPTIONS if name in given}
+    notice_near_misses(given, POOL_OPTIONS, "option")
+    options = {name: given.pop(name) for name in POOL_OPTIONS if name in given}
     settings = {name: value for name, value in given.items() if name not in _LOCAL_POOL_OPTIONS}
-    dispatcher = Dispatcher(
-        options, shares_jobs=True, watches_arguments=True, shares_memory_maps=True
-    )
+    request = Request(dispatcher := Dispatcher(Options(DASK, options)))
     tasks = sys.modules["dask._task_spec"].convert_legacy_graph(
         graph.__dask_graph__() if hasattr(graph, "__dask_graph__") else graph
     )
     try:
-        _declare_functions(dispatcher, tasks)
-        submit = functools.partial(_submit_task, dispatcher)
+        _declare_functions(request, tasks)
+        submit = functools.partial(_submit_task, request, _positions(tasks, keys))
         return dask.local.get_async(submit, sys.maxsize, tasks, keys, chunksize=1, **settings)
     finally:
         dispatcher.cancel_all()
         dispatcher.wait()
 
 
-def _declare_functions(dispatcher: Dispatcher, tasks: dict[Any, Any]) -> None:
+def _declare_functions(request: Request, tasks: dict[Any, Any]) -> None:
     """In a fixed order, so that a similar graph has the same code, and `resume=` the same keys."""
     functions = {id(task.func): task.func for task in tasks.values() if hasattr(task, "func")}
     own = [f for f in functions.values() if isinstance(f, types.FunctionType) and not _in_dask(f)]
     for function in sorted(own, key=lambda f: (f.__code__.co_filename, f.__code__.co_firstlineno)):
-        dispatcher.declare(function)
+        request.declare(function)
     if any(isinstance(f, sys.modules["dask.utils"].methodcaller) for f in functions.values()):
-        dispatcher.declare(operator.methodcaller)
+        request.declare(operator.methodcaller)
+
+
+def _positions(tasks: dict[Any, Any], keys: Any) -> dict[Any, int]:
+    """Numbers like tasks by their place in the graph, since keys and timing vary between runs."""
+    spec, alike, positions = sys.modules["dask._task_spec"], Occurrences(), {}
+    pending = [spec.TaskRef(key) for key in sys.modules["dask.core"].flatten([keys])]
+    for node in pending:
+        if isinstance(node, spec.Task):
+            pending += [*node.args, *node.kwargs.values()]
+        elif isinstance(node, (spec.TaskRef, spec.Alias)):
+            key = getattr(node, "target", node.key)
+            if key not in positions and key in tasks:
+                parts = [getattr(tasks[key], name, None) for name in ("func", "args", "kwargs")]
+                positions[key] = alike.take(ascii(plain_outline(parts)))
+                pending.append(tasks[key])
+    return positions
 
 
 def _submit_task(
-    dispatcher: Dispatcher, _execute: Any, chunk: list[Any]
+    request: Request, positions: dict[Any, int], _execute: Any, chunk: list[Any]
 ) -> concurrent.futures.Future[Any]:
     """The future has what `dask.local.batch_execute_tasks` would return for the chunk."""
     key, (task, dependencies), *_ = chunk[0]
@@ -80,7 +98,7 @@ def _submit_task(
     if _is_structural(call.function):
         finish(call.function(*call.args, **(call.kwargs or {})))
     else:
-        dispatcher.submit(call).add_done_callback(on_done)
+        request.submit(call, positions.get(key, 0)).add_done_callback(on_done)
     return outer
 
 

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import concurrent.futures
+import operator
 import os
+import threading
 from collections.abc import Iterable, Iterator
 from typing import Any, Callable, TypeVar
 
-from lull._base.errors import LullError
 from lull._jobs.dispatcher import Dispatcher
+from lull._jobs.request import Request
+from lull._options.front_ends import EXECUTOR
+from lull._options.options import Options
 from lull._shipping.call_bundle import Invocation
 
 _Value = TypeVar("_Value")
@@ -18,7 +22,7 @@ class Executor(concurrent.futures.Executor):
     """Replaces a ProcessPoolExecutor. All idle donors compute, whatever `max_workers` says.
 
     `initializer(*initargs)` runs once in each interpreter. `progress=True` shows a bar. Other
-    options are those of `map`, such as limits, redundancy and shared.
+    options are those of `Pool`.
     """
 
     def __init__(
@@ -33,19 +37,21 @@ class Executor(concurrent.futures.Executor):
     ) -> None:
         if max_workers is not None and max_workers <= 0:
             raise ValueError("max_workers must be greater than 0")
-        if max_tasks_per_child is not None:
-            raise LullError(
-                "Donors cannot restart after a number of calls: omit max_tasks_per_child."
-            )
+        if max_tasks_per_child is not None and operator.index(max_tasks_per_child) < 1:
+            raise ValueError("max_tasks_per_child must be >= 1")
         # Scripts read this to decide how to split their data.
         self._max_workers = max_workers or os.cpu_count() or 1
-        self._dispatcher = Dispatcher(options, initializer, initargs, front_end=Executor)
+        self._dispatcher = Dispatcher(
+            Options(EXECUTOR, options, Executor), initializer, initargs, max_tasks_per_child
+        )
+        # By thread, because the inherited `map` calls `submit`.
+        self._maps: dict[int, Request] = {}
 
     def submit(
         self, fn: Callable[..., _Value], /, *args: Any, **kwargs: Any
     ) -> concurrent.futures.Future[_Value]:
-        self._dispatcher.refresh_files()
-        return self._dispatcher.submit(Invocation(fn, args, kwargs))
+        request = self._maps.get(threading.get_ident()) or Request(self._dispatcher)
+        return request.submit(Invocation(fn, args, kwargs))
 
     def map(
         self, fn: Callable[..., _Value], *iterables: Iterable[Any], **options: Any
@@ -53,20 +59,19 @@ class Executor(concurrent.futures.Executor):
         """`chunksize` has no effect, because donors size their parts themselves."""
         if options.get("chunksize", 1) < 1:
             raise ValueError("chunksize must be >= 1.")
-        with self._dispatcher.batching():
-            return super().map(fn, *iterables, **options)
+        request = self._maps[threading.get_ident()] = Request(self._dispatcher, *iterables)
+        try:
+            with self._dispatcher.batching(), request.calls.blocking():
+                return super().map(fn, *iterables, **options)
+        finally:
+            self._maps.pop(threading.get_ident(), None)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         self._dispatcher.close()
         if cancel_futures:
             self._dispatcher.cancel_all()
-        if not wait:
-            return
-        try:
+        if wait:
             self._dispatcher.wait()
-        except KeyboardInterrupt:
-            self._dispatcher.cancel_all()
-            raise
 
     def terminate_workers(self) -> None:
         """Cancels all calls without waiting. Donors have no signals, so killing is the same."""
@@ -77,3 +82,5 @@ class Executor(concurrent.futures.Executor):
     def __exit__(self, kind: type[BaseException] | None, *_: Any) -> None:
         # Ctrl-C reaches the workers of a process pool too.
         self.shutdown(cancel_futures=kind is not None and issubclass(kind, KeyboardInterrupt))
+        if kind is not None:
+            self._dispatcher.leave()

@@ -10,8 +10,10 @@ from typing import Any, Callable
 from lull._base.unknown_names import notice_near_misses
 from lull._front_ends.local_fallback import LocalFallback
 from lull._jobs.dispatcher import Dispatcher
-from lull._options.options import CALL_OPTIONS
+from lull._options.front_ends import JOBLIB
+from lull._options.options import POOL_OPTIONS, Options
 from lull._shipping.call_bundle import Invocation
+from lull._shipping.call_seeds import Seed
 
 _DEFAULT_PRE_DISPATCH = "2 * n_jobs"
 _CALLS_IN_FLIGHT = 10_000
@@ -30,6 +32,7 @@ class _JoblibBackend:
         self._defaults = self._settings = options
         self._lock = threading.Lock()
         self._active_calls = 0
+        self._seeds: dict[str | None, Seed | None] = {}
 
     def configure(self, n_jobs: int | None = 1, parallel: Any = None, **given: Any) -> int:
         from joblib.parallel import FallbackToBackend, ThreadingBackend, get_active_backend
@@ -38,8 +41,8 @@ class _JoblibBackend:
         # `Parallel(backend="lull")` still overrides the hint.
         if given.get("prefer") == "threads" and get_active_backend()[0] is self:
             raise FallbackToBackend(ThreadingBackend(nesting_level=self.nesting_level))
-        notice_near_misses(given, CALL_OPTIONS, "option")
-        known = given.keys() & {"initializer", "initargs", *CALL_OPTIONS}
+        notice_near_misses(given, POOL_OPTIONS, "option")
+        known = given.keys() & {"initializer", "initargs", *POOL_OPTIONS}
         self._settings = {**self._defaults, **{name: given[name] for name in known}}
         # By default joblib would keep only a few donors busy.
         if getattr(parallel, "pre_dispatch", None) == _DEFAULT_PRE_DISPATCH:
@@ -62,14 +65,15 @@ class _JoblibBackend:
         """Calls overlap if they return generators, and joblib does not say whose a batch is."""
         with self._lock:
             if self._active_calls:
-                self._calls.dispatcher.renew()
+                self._calls.renew()
             else:
                 options = dict(self._settings)
                 start = options.pop("initializer", None), options.pop("initargs", ())
+                dispatcher = Dispatcher(parsed := Options(JOBLIB, options), *start)
+                # Like the maps of a pool, the loops of one configuration have different numbers.
+                dispatcher.seed = self._seeds.setdefault(parsed.seed, dispatcher.seed)
                 self._calls: LocalFallback = LocalFallback(
-                    Dispatcher(options, *start, shares_jobs=True, shares_memory_maps=True),
-                    self._start_processes,
-                    bool(options.get("unpickle")),
+                    dispatcher, self._start_processes, parsed.unpickles
                 )
             self._active_calls += 1
 

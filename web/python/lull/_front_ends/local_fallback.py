@@ -12,6 +12,7 @@ from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, notify
 from lull._jobs.dispatcher import Dispatcher
+from lull._jobs.request import Request
 from lull._shipping.call_bundle import Invocation
 from lull._values.data_objects import is_returnable_estimator
 
@@ -35,6 +36,12 @@ class LocalFallback:
         self._lock = threading.Lock()
         self._processes: Any = None
         self._running: set[concurrent.futures.Future[Any]] = set()
+        self.renew()
+
+    def renew(self) -> None:
+        """For each `Parallel`, which sees the current values of globals."""
+        self.dispatcher.renew()
+        self._request = Request(self.dispatcher)
 
     def submit(self, call: Invocation) -> concurrent.futures.Future[Any]:
         outcome: concurrent.futures.Future[Any] = concurrent.futures.Future()
@@ -44,7 +51,7 @@ class LocalFallback:
             self._run_locally(call, outcome)
         else:
             on_done = functools.partial(self._on_remote_done, call, outcome)
-            self.dispatcher.submit(call).add_done_callback(on_done)
+            self._request.submit(call).add_done_callback(on_done)
         return outcome
 
     def stop(self) -> None:

@@ -10,9 +10,13 @@ import threading
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Callable
 
-from lull._base.errors import LullError, warn
+from lull._base.errors import LullError
 from lull._front_ends.pool_results import AnyFuture, AsyncResult, Callback, ResultIterator
 from lull._jobs.dispatcher import Dispatcher
+from lull._jobs.request import Request
+from lull._options.front_ends import POOL
+from lull._options.options import Options
+from lull._protocol.call_context import lacks_task
 from lull._shipping.call_bundle import Invocation
 
 _Function = Callable[..., Any]
@@ -26,8 +30,9 @@ class Pool:
     shared     the files and folders that calls read
     outputs    the folders or files that calls write
     resume     a folder that saves results, so that another run computes only the missing ones
+    seed       makes all random numbers repeatable
 
-    `progress=True` shows a bar. Other options are those of `map`, such as limits.
+    `progress=True` shows a bar. The manual has the other options, such as limits and redundancy.
     """
 
     def __init__(
@@ -41,17 +46,18 @@ class Pool:
     ) -> None:
         if processes is not None and processes < 1:
             raise ValueError("Number of processes must be at least 1")
-        if maxtasksperchild is not None:
-            if not isinstance(maxtasksperchild, int) or maxtasksperchild < 1:
-                raise ValueError("maxtasksperchild must be a positive int or None")
-            warn("maxtasksperchild has no effect: a call may see globals that others have changed.")
+        if maxtasksperchild is not None and (
+            not isinstance(maxtasksperchild, int) or maxtasksperchild < 1
+        ):
+            raise ValueError("maxtasksperchild must be a positive int or None")
+        self._counts_tasks = maxtasksperchild is not None
         # Scripts read these two to decide how to split their data.
         self._processes = processes or os.cpu_count() or 1
         self._pool = [None] * self._processes
-        options = {"outputs": (), **options}
         self._dispatcher = Dispatcher(
-            options, initializer, initargs, is_daemon=True, front_end=Pool
+            Options(POOL, options, Pool), initializer, initargs, maxtasksperchild
         )
+        self._dispatcher.inherit()
         self._callback_lock = threading.RLock()
         self._iterators: list[ResultIterator] = []
         self._is_running, self._is_terminated = True, False
@@ -69,13 +75,15 @@ class Pool:
         callback: Callback | None = None,
         error_callback: Callback | None = None,
     ) -> AsyncResult:
-        self._begin_request()
-        futures = [self._dispatcher.submit(Invocation(func, tuple(args), dict(kwds or {})))]
+        request = self._request()
+        futures = [request.submit(Invocation(func, tuple(args), dict(kwds or {})))]
         callbacks = callback, error_callback
-        return AsyncResult(futures, operator.itemgetter(0), callbacks, self._callback_lock)
+        return AsyncResult(
+            request.calls, futures, operator.itemgetter(0), callbacks, self._callback_lock
+        )
 
     def map(self, func: _Function, iterable: Iterable[Any], chunksize: int | None = None) -> Any:
-        return self.map_async(func, iterable).get()
+        return self.map_async(func, iterable, chunksize).get()
 
     def map_async(
         self,
@@ -90,7 +98,7 @@ class Pool:
     def starmap(
         self, func: _Function, iterable: Iterable[Iterable[Any]], chunksize: int | None = None
     ) -> Any:
-        return self.starmap_async(func, iterable).get()
+        return self.starmap_async(func, iterable, chunksize).get()
 
     def starmap_async(
         self,
@@ -100,15 +108,18 @@ class Pool:
         callback: Callback | None = None,
         error_callback: Callback | None = None,
     ) -> AsyncResult:
-        """Ignores `chunksize`, which was chosen for a few cores and would leave donors idle."""
         self._require_running()
         rows = [tuple(row) for row in iterable]
-        self._begin_request()
-        with self._dispatcher.batching():
-            futures = list(
-                self._submit_chunks(func, rows, math.ceil(len(rows) / _CALLS_PER_MAP_MAX))
-            )
-        return AsyncResult(futures, _flattened, (callback, error_callback), self._callback_lock)
+        # `chunksize` was chosen for a few cores, and would leave donors idle.
+        size = math.ceil(len(rows) / _CALLS_PER_MAP_MAX) or 1
+        if self._counts_tasks:
+            size = min(size, chunksize or size)
+        request = self._request(range(0, len(rows), size))
+        with self._dispatcher.batching(), request.calls.blocking():
+            futures = list(self._submit_chunks(request, func, rows, size))
+        return AsyncResult(
+            request.calls, futures, _flattened, (callback, error_callback), self._callback_lock
+        )
 
     def imap(self, func: _Function, iterable: Iterable[Any], chunksize: int = 1) -> ResultIterator:
         return self._iterate(func, iterable, chunksize, is_ordered=True)
@@ -133,7 +144,8 @@ class Pool:
             raise ValueError("Pool is still running")
         for iterator in () if self._is_terminated else self._iterators:
             iterator.stop_waiting_for_reader()
-            iterator.wait_until_fed()
+            with self._dispatcher.blocking():
+                iterator.wait_until_fed()
         self._dispatcher.close()
         self._dispatcher.wait()
 
@@ -152,21 +164,20 @@ class Pool:
         if not self._is_running:
             raise ValueError("Pool not running")
 
-    def _begin_request(self) -> None:
+    def _request(self, *inputs: Iterable[Any]) -> Request:
         self._require_running()
-        self._dispatcher.refresh_files()
+        return Request(self._dispatcher, *inputs)
 
     def _iterate(
         self, function: _Function, items: Iterable[Any], size: int, is_ordered: bool
     ) -> ResultIterator:
         if size < 1:
             raise ValueError(f"Chunksize must be 1+, not {size}")
-        self._begin_request()
-        # Its globals are captured now, not when the thread gets to it.
-        self._dispatcher.declare(function)
-        iterator = ResultIterator(
-            self._submit_chunks(function, self._paced(items), size), is_ordered
-        )
+        request = self._request(items)
+        # Its variables are captured now, not when the thread gets to it.
+        request.declare(function, is_only=True)
+        futures = self._submit_chunks(request, function, self._paced(items), size)
+        iterator = ResultIterator(request.calls, futures, is_ordered)
         self._iterators = [*(other for other in self._iterators if not other.is_fed), iterator]
         return iterator
 
@@ -176,13 +187,20 @@ class Pool:
             self._dispatcher.wait_for_room()
 
     def _submit_chunks(
-        self, function: _Function, rows: Iterable[tuple[Any, ...]], size: int
+        self, request: Request, function: _Function, rows: Iterable[tuple[Any, ...]], size: int
     ) -> Iterator[AnyFuture]:
         rest = iter(rows)
-        while chunk := tuple(itertools.islice(rest, size)):
+        for first in rest:
+            # A checkpoint belongs to one call.
+            chunk = (
+                first,
+                *itertools.islice(
+                    rest, 0 if size == 1 or lacks_task(function, first) else size - 1
+                ),
+            )
             if self._is_terminated:
                 raise LullError("The pool was terminated before its input ended.", "job-ended")
-            yield self._dispatcher.submit(Invocation(function, chunk, None))
+            yield request.submit(Invocation(function, chunk, None))
 
 
 def _flattened(chunks: list[list[Any]]) -> list[Any]:

@@ -10,7 +10,7 @@ from typing import Any, Callable
 
 from lull._base.errors import LullError
 from lull._base.interruptible import wait_interruptibly
-from lull._jobs.call import CallThread
+from lull._jobs.call import CallGroup, CallThread
 
 AnyFuture = concurrent.futures.Future[Any]
 Callback = Callable[[Any], Any]
@@ -27,7 +27,9 @@ def _timeout_error() -> Exception:
 
 def _error_of(future: AnyFuture) -> BaseException | None:
     if future.cancelled():
-        return LullError("The pool was terminated before the call finished.", "job-ended")
+        return LullError(
+            "The pool was terminated or interrupted before the call finished.", "job-ended"
+        )
     return future.exception()
 
 
@@ -36,13 +38,14 @@ class AsyncResult:
 
     def __init__(
         self,
+        calls: CallGroup,
         futures: Sequence[AnyFuture],
         combine: Callable[[list[Any]], Any],
         callbacks: tuple[Callback | None, Callback | None],
         lock: threading.RLock,
     ) -> None:
         self._futures, self._combine, self._callbacks = futures, combine, callbacks
-        self._lock = lock
+        self._calls, self._lock = calls, lock
         self._left = len(futures)
         self._value: Any = []
         self._error: BaseException | None = None
@@ -61,12 +64,15 @@ class AsyncResult:
         return self._error is None
 
     def wait(self, timeout: float | None = None) -> None:
-        wait_interruptibly(self._ready.wait, timeout)
+        with self._calls.blocking():
+            wait_interruptibly(self._ready.wait, timeout)
 
     def get(self, timeout: float | None = None) -> Any:
-        if not wait_interruptibly(self._ready.wait, timeout):
+        self.wait(timeout)
+        if not self.ready():
             raise _timeout_error()
         if self._error is not None:
+            self._calls.on_raise()
             raise self._error
         return self._value
 
@@ -97,8 +103,8 @@ class ResultIterator:
     A thread advances `futures`, because the user's input may block until a result has been used.
     """
 
-    def __init__(self, futures: Iterator[AnyFuture], is_ordered: bool) -> None:
-        self._is_ordered = is_ordered
+    def __init__(self, calls: CallGroup, futures: Iterator[AnyFuture], is_ordered: bool) -> None:
+        self._calls, self._is_ordered = calls, is_ordered
         self._changed = threading.Condition()
         self._futures: collections.deque[AnyFuture] = collections.deque()
         self._values: collections.deque[Any] = collections.deque()
@@ -111,7 +117,7 @@ class ResultIterator:
         return self
 
     def next(self, timeout: float | None = None) -> Any:
-        with self._changed:
+        with self._calls.blocking(), self._changed:
             while not self._values:
                 if not self._wait_for(self._has_news, timeout):
                     raise _timeout_error()
@@ -133,7 +139,7 @@ class ResultIterator:
             self._changed.notify_all()
 
     def wait_until_fed(self) -> None:
-        with self._changed:
+        with self._calls.blocking(), self._changed:
             self._wait_for(lambda: self.is_fed)
 
     def _wait_for(self, is_met: Callable[[], bool], timeout: float | None = None) -> bool:

@@ -4,34 +4,68 @@ from __future__ import annotations
 
 import concurrent.futures
 import contextlib
-import dataclasses
 import threading
-from collections.abc import Hashable, Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any, Callable
 
 from lull._base.interruptible import wait_interruptibly
-from lull._files.workspace import Workspace
+from lull._checking.sample_check import function_key
 from lull._jobs.pieces import SplitItem
-from lull._resume.saved_results import ResultKey
-from lull._shipping.call_bundle import CallBundle, CodeVersion
+from lull._receiving.outcomes import OutcomeDecoder
+from lull._receiving.receiver import Expected
+from lull._resume.identity import CallIdentity
+from lull._shipping.call_bundle import CallBundle, Invocation
+
+
+class CallGroup:
+    """The calls of one request, which the script gives up together."""
+
+    def __init__(self, abandon: Callable[[list[CallIdentity]], None]) -> None:
+        self._abandon = abandon
+        self.unfinished: set[Any] = set()
+        self.identities: list[CallIdentity] = []
+        self.is_interrupted = False
+
+    @contextlib.contextmanager
+    def blocking(self) -> Iterator[None]:
+        """Ctrl-C cancels the calls, since the pool may live on, as in a notebook."""
+        try:
+            yield
+        except KeyboardInterrupt:
+            self.is_interrupted = True
+            for future in self.unfinished.copy():
+                future.cancel()
+            self._abandon(self.identities)
+            raise
+
+    def on_raise(self) -> None:
+        """One call's error costs the script the results of the others."""
+        if len(self.identities) > 1:
+            self._abandon(self.identities)
 
 
 class CallFuture(concurrent.futures.Future[Any]):
     """Can be cancelled until its result arrives, since its effects arrive with that."""
 
-    def __init__(self, on_settled: Callable[[CallFuture], None]) -> None:
+    def __init__(self, group: CallGroup, on_settled: Callable[[CallFuture], None]) -> None:
         super().__init__()
         self.is_sent, self._on_settled = False, on_settled
-        self._claimed = threading.Lock()
+        self._group, self._claimed = group, threading.Lock()
+        group.unfinished.add(self)
+        self.add_done_callback(group.unfinished.discard)
 
     def running(self) -> bool:
         return self.is_sent and not self.done()
 
-    def result(self, timeout: float | None = None) -> Any:
+    def exception(self, timeout: float | None = None) -> BaseException | None:
         if not self.done():
-            wait_interruptibly(
-                lambda seconds: concurrent.futures.wait([self], seconds).done, timeout
-            )
+            with self._group.blocking():
+                wait_interruptibly(lambda s: concurrent.futures.wait([self], s).done, timeout)
+        return super().exception(0)
+
+    def result(self, timeout: float | None = None) -> Any:
+        if self.exception(timeout) is not None:
+            self._group.on_raise()
         return super().result(0)
 
     def claim(self) -> bool:
@@ -65,23 +99,21 @@ class CallThread(threading.Thread):
     """One that runs the callbacks of futures, and so must never wait for all of them."""
 
 
-@dataclasses.dataclass(eq=False)
-class Call:
-    name: str
-    function: Hashable
-    """Its `function_key`."""
-    future: CallFuture
-    bundle: CallBundle
-    item: SplitItem
-    """Empty once a large one has been sent."""
-    chunk_size: int | None
+class Call(Expected):
     on_result: Callable[[Call, str, dict[str, Any]], None]
-    identity: tuple[CodeVersion, str] | None
-    """With `resume=`: its code, and its arguments and occurrence."""
-    key: ResultKey | None = None
-    workspace: Workspace = dataclasses.field(init=False)
-    """The files that it was sent with."""
-    compare: Callable[[Any], Exception | None] | None = None
-    """Set if this machine computes it too."""
-    runs: int = 1
-    sent_bytes: int = 0
+
+    def __init__(
+        self,
+        invocation: Invocation,
+        future: CallFuture,
+        bundle: CallBundle,
+        item: SplitItem,
+        decoder: OutcomeDecoder,
+    ) -> None:
+        super().__init__(
+            invocation.name, decoder, len(invocation.args) if invocation.kwargs is None else None
+        )
+        self.function, self.future, self.bundle = function_key(invocation.function), future, bundle
+        self.item = item
+        """Empty once a large one has been sent."""
+        self.runs, self.sent_bytes = 1, 0

@@ -6,42 +6,35 @@ import contextlib
 import datetime
 import itertools
 import json
-import os
 import time
 from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, notify, warn
 from lull._checking.recomputation import CheckRequest
-from lull._checking.sample_check import SAMPLE_SIZE_MAX, CrossCheck, function_key
+from lull._checking.sample_check import SAMPLE_SIZE_MAX, function_key
 from lull._files.job_outputs import JobOutputs
 from lull._jobs.results import Results
+from lull._jobs.submit import post_job
+from lull._options.front_ends import MAP
+from lull._options.options import Options
 from lull._progress.advice import show_advice
 from lull._progress.display import Display, activity_kind
 from lull._progress.job_links import show_link
 from lull._progress.resume_suggestion import resume_suggestion
-from lull._protocol.effects import SKIPPED, Effects, has_only
-from lull._receiving.result_decoder import ResultDecoder
+from lull._protocol.effects import NO_EFFECTS, Effects
+from lull._receiving.receiver import Expected, Receiver
+from lull._receiving.result_decoder import Outcome, ResultDecoder
+from lull._resume.identity import CallIdentity
 from lull._shipping.bundle import Bundle
+from lull._shipping.session import Session
 from lull._transport.gateway import Gateway, current_gateway
 from lull._transport.lines import follow_results, read_lines
 from lull._transport.sole_copies import unwatch_copies
 from lull._transport.typed_json import as_utc
 from lull._values.decoder import ENCODED_VALUE, Decoder
 
-
-def take_check_option(options: dict[str, Any]) -> CrossCheck | None:
-    # Not the default of outputs=, which would rerun programs that never asked for it.
-    is_strict = bool(options.get("strict"))
-    if not isinstance(is_wanted := options.pop("cross_check", is_strict), bool):
-        raise LullError("cross_check= must be True or False.")
-    obstacle = "the job has packages=" if options.get("packages") else None
-    if isinstance(shared := options.get("shared"), dict) and any(
-        isinstance(source, bytes) or os.path.abspath(name) != os.path.abspath(source)
-        for name, source in shared.items()
-    ):
-        obstacle = "shared= gives files other names"
-    return CrossCheck(is_strict, obstacle) if is_wanted else None
+_IN_JOURNAL: list[Any] = [None]
 
 
 class Job:
@@ -54,24 +47,24 @@ class Job:
         items: Any = None,
         labelled: Any = None,
         bundle: Bundle | None = None,
-        outputs: JobOutputs | None = None,
-        trusts_donors: Callable[[], bool] | None = None,
-        is_submitter: bool = False,
+        receiver: Receiver | None = None,
     ) -> None:
-        self.id = id
-        self._is_submitter = is_submitter
-        self._labelled = labelled
+        self.id, self.bundle = id, bundle
         self._gateway = gateway or current_gateway()
-        self._items = items
-        self.bundle = bundle
+        self._items, self._labelled = items, labelled
+        self._receiver = receiver or Receiver(Session(Options(MAP, {}), self._gateway))
+        session = self._receiver.session
         self._decoder = Decoder(bundle.objects if bundle else {})
-        self._result_decoder = ResultDecoder(bundle, trusts_donors)
-        self._unpickles = trusts_donors is not None
-        self.outputs = outputs
+        self._result_decoder = ResultDecoder(bundle, session.trusts_donors)
+        self.outputs = JobOutputs(session.files) if session.options.files.needs_layout else None
         self._encoded_items = bundle.items if bundle else []
+        self._is_submitter, self.needs_donors = False, True
         # Whether the last reading lacked something that another one could get, such as files.
         self._has_omissions = False
-        self._checks: dict[int, Callable[[Any], LullError | None]] = {}
+        self._expected: dict[int, Expected] = {}
+        """The items that are resumable or compared."""
+        self._arrived: dict[int, Outcome] = {}
+        """With `resume=`. Their files wait in the journal."""
 
     def __repr__(self) -> str:
         return f"<Job {self.id}>"
@@ -183,9 +176,10 @@ class Job:
     def wait_or_cancel(self, return_exceptions: bool, progress: bool) -> Results:
         """Like `results`, but Ctrl-C cancels the job."""
         try:
-            if progress:
-                show_link(self._gateway, self.id)
-            return self.results(return_exceptions, progress)
+            with self._receiver.abandoning_on_error():
+                if progress := progress and self.needs_donors:
+                    show_link(self._gateway, self.id)
+                return self.results(return_exceptions, progress)
         except KeyboardInterrupt:
             try:
                 self.cancel()
@@ -196,9 +190,33 @@ class Job:
             resume_suggestion.on_interruption()
             raise
 
-    def start_check(self, function: Any, check: CrossCheck | None) -> None:
-        if check is None or (bundle := self.bundle) is None:
+    def start(self, spec: dict[str, Any], is_detached: bool = False) -> None:
+        # The next run of a resumable job will not wait for this one, so it ends with its script.
+        saved = self._receiver.saved
+        self.id = post_job(
+            self._gateway, spec, "/jobs?attached=on" if saved else "/jobs", is_detached
+        )
+        self._is_submitter = True
+        if saved:
+            saved.verify(self._receiver.session.files.workspace)
+
+    def look_up(self, identify: Callable[[int], CallIdentity], count: int) -> list[bool]:
+        """Whether each of the first items has a saved result."""
+        indexes = range(len(self._expected), count)
+        new = [Expected("", self._result_decoder, identity=identify(at)) for at in indexes]
+        self._receiver.look_up(new, self._receiver.session.files.workspace)
+        for index, item in zip(indexes, new):
+            self._expected[index] = item
+            if outcome := self._receiver.replay(item):
+                self.id = self.id or outcome.job
+                self._hold(index, outcome)
+        self.needs_donors = len(self._arrived) < count
+        return [index in self._arrived for index in range(count)]
+
+    def start_check(self) -> None:
+        if (check := self._receiver.check) is None or (bundle := self.bundle) is None:
             return
+        function = bundle.local_function
         # A range is not encoded, and only the gateway can read a table.
         items = [{ENCODED_VALUE: item} for item in bundle.items] or self._items
         if items is None:
@@ -209,10 +227,16 @@ class Job:
             numbered = [(at, items[at]) for at in positions]
             return CheckRequest(bundle.contents, numbered, module_text=text, args=bundle.args)
 
-        self._checks = check.sample(function_key(function), len(items), request)
+        for index, compare in check.sample(function_key(function), len(items), request).items():
+            item = self._expected.setdefault(index, Expected("", self._result_decoder))
+            item.compare = compare
+            if index in self._arrived:
+                self._arrived[index] = item.compared(self._arrived[index])
 
     def _recovery_advice(self) -> str:
-        options = ", unpickle=True" if self._unpickles else ""
+        if self._receiver.saved:
+            return "Its results are saved: run it again to continue."
+        options = ", unpickle=True" if self._receiver.session.trusts_donors else ""
         if self.outputs is not None:
             session = self.outputs.session
             options += f", outputs={session.workspace.outputs!r}, strict={session.is_strict}"
@@ -235,53 +259,92 @@ class Job:
 
     def _outcomes(self, display: Display) -> Iterator[tuple[int, Any]]:
         """In ascending order. Gaps occur only if the job ends early, and then this raises."""
-        query = "&acknowledge=off" if self._gateway.has("releases") else ""
-        self._has_omissions, last = False, -1
+        self._has_omissions = False
+        for outcome in self._reordered() if self._receiver.saved else self._streamed():
+            display.log(self.id, outcome.line)
+            yield outcome.line["index"], self._deliver(outcome.line["index"], outcome)
+        unwatch_copies(self.id)
+
+    def _streamed(self) -> Iterator[Outcome]:
+        query, last = "&acknowledge=off" if self._gateway.has("releases") else "", -1
         for form in ("encoded", "typed") if self._gateway.has("encodedValues") else ("typed",):
-            path = f"/jobs/{self.id}/results?form={form}{query}"
-            try:
-                for line in follow_results(self._gateway, path, lambda index: index > last):  # noqa: B023
-                    outcome, last = self._outcome(line), line["index"]
-                    display.log(self.id, line)
-                    yield last, outcome
-                unwatch_copies(self.id)
+            for outcome in self._receive(f"form={form}{query}", lambda index: index > last):  # noqa: B023
+                if isinstance(error := outcome.error, ImportError) and form == "encoded":
+                    warn(
+                        f"{error.name} is not installed here, so results arrive as lists and dicts."
+                    )
+                    break
+                last = outcome.line["index"]
+                yield outcome
+            else:
                 return
-            except ImportError as error:
-                if form == "typed":
-                    raise
-                warn(f"{error.name} is not installed here, so results arrive as lists and dicts.")
+
+    def _reordered(self) -> Iterator[Outcome]:
+        """Results are saved as they finish, but delivered in order, as their files require."""
+        query = "form=encoded&order=completed&acknowledge=off&attached=on"
+        arrived, turn, ending = self._arrived, 0, None
+        try:
+            for outcome in (
+                self._receive(query, lambda at: at not in arrived) if self.needs_donors else ()
+            ):
+                self._hold(outcome.line["index"], outcome)
+                while turn in arrived:
+                    yield arrived[turn]
+                    turn += 1
+            self.needs_donors = False
+        except LullError as error:
+            if (ending := error).code != "job-ended":
+                raise
+        yield from (arrived[index] for index in sorted(arrived)[turn:])
+        if ending is not None:
+            raise ending
+
+    def _receive(self, query: str, is_new: Callable[[int], bool]) -> Iterator[Outcome]:
+        plain = Expected("", self._result_decoder)
+        for line in follow_results(self._gateway, f"/jobs/{self.id}/results?{query}", is_new):
+            yield self._receiver.receive(self._expected.get(line["index"], plain), self.id, line)
+
+    def _hold(self, index: int, outcome: Outcome) -> None:
+        effects = outcome.effects
+        if self._expected[index].is_saved and effects.written:
+            effects = effects._replace(written=_IN_JOURNAL)
+        self._arrived[index] = outcome._replace(
+            line={**outcome.line, "index": index}, effects=effects
+        )
 
     def _lines(self, resource: str) -> Iterator[Any]:
         return read_lines(self._gateway, f"/jobs/{self.id}/{resource}")
 
-    def _outcome(self, line: dict[str, Any]) -> Any:
-        index = line["index"]
-        if "error" in line:
-            return self._error(index, **line["error"])
+    def _deliver(self, index: int, outcome: Outcome) -> Any:
+        """Its value or its ItemError."""
+        if "error" in outcome.line:
+            return self._error(index, **outcome.line["error"])
         try:
-            return self._receive(index, line.get("value"))
-        except (LullError, ValueError) as error:
+            if outcome.error is not None:
+                raise outcome.error
+            self._write_files(index, outcome.effects)
+            return outcome.value
+        except (ImportError, LookupError, LullError, ValueError) as error:
             self._has_omissions = True
             name = "UnreadableResult"
             if isinstance(error, LullError):
                 name = "Mismatch" if error.code == "mismatch" else "FileError"
             return self._error(index, name=name, message=str(error))
 
-    def _receive(self, index: int, encoded: Any) -> Any:
-        value, effects = self._result_decoder.result(encoded)
-        if has_only(value, SKIPPED):
-            raise ValueError("An earlier run computed it. It is in the folder of resume=.")
-        if index in self._checks and (mismatch := self._checks[index](value)):
-            raise mismatch
-        self._write_files(index, effects)
-        return value
-
     def _write_files(self, index: int, effects: Effects) -> None:
-        if self.outputs is not None:
+        if self.outputs is None:
+            if effects.written:
+                self._has_omissions = True
+                warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
+        elif self._receiver.saved is None:
             self.outputs.apply(self.id, index, effects)
-        elif effects.written:
-            self._has_omissions = True
-            warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
+        else:
+            item = self._expected[index]
+            if effects.written is _IN_JOURNAL:
+                effects = effects._replace(written=self._receiver.reload(item).effects.written)
+            self._receiver.write(item, effects, "The code")
+            # Another reading must not write them again.
+            self._arrived[index] = self._arrived[index]._replace(effects=NO_EFFECTS)
 
     def _unfinished(self, start: int, stop: int) -> list[ItemError]:
         error = {"name": "Unfinished", "message": "The job ended before this item finished."}

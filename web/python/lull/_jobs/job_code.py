@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from lull._base.errors import LullError
 from lull._jobs.pieces import ItemPart, Piece
-from lull._protocol.increments import OWN_CODE, CodeLoadError, Increment, code_header
+from lull._protocol.increments import OWN_CODE, CodeLoadError, Increment
 from lull._shipping.bundle import PICKLE_FILE
 from lull._shipping.call_bundle import CodeSnapshot
 from lull._shipping.local_packages import local_version
@@ -57,16 +57,13 @@ class JobCode:
         return self._increments_for(key, calls, is_idle) is not None
 
     def adopt(self, key: JobKey, calls: int, is_idle: bool) -> list[ItemPart] | None:
-        """What each of the calls must begin with. None if they need another job."""
+        """The increments that each of the calls must bring. None if they need another job."""
         if (increments := self._increments_for(key, calls, is_idle)) is None:
             return None
         self._latest, self._increments = key, increments
         self._settings |= key.code.library_settings
-        if increments == [OWN_CODE]:
-            return []
-        sizes = [len(increment) for increment in increments]
-        self._copied_bytes += calls * sum(sizes)
-        return [code_header(sizes), *increments]
+        self._copied_bytes += calls * sum(len(one) for one in increments)
+        return increments
 
     def _increments_for(self, key: JobKey, calls: int, is_idle: bool) -> list[ItemPart] | None:
         increments = self._increments if self.is_current(key) else self._changed_to(key, is_idle)
@@ -95,7 +92,7 @@ class JobCode:
         # The results of a checked job must not depend on what an interpreter has yet to load.
         is_unchecked = spec.get("redundancy", 1) == 1
         has_time = spec["limits"]["itemMs"] >= _CALL_MS_MIN
-        return is_unchecked and has_time and self._own.gateway.has("itemPieces")
+        return bool(is_unchecked and has_time)
 
     def _has_packages_for(self, key: JobKey) -> bool:
         wheels, own = key.spec.get("packages", {}), self._own

@@ -16,6 +16,7 @@ from lull._jobs.job_code import JobCode, JobKey
 from lull._jobs.pieces import Carriers, ItemPart, SplitItem
 from lull._jobs.submit import post_job
 from lull._progress.resume_suggestion import resume_suggestion
+from lull._protocol.increments import OWN_CODE
 from lull._transport.lines import follow_results
 from lull._transport.request_body import post_fields
 from lull._values.decoder import ENCODED_VALUE
@@ -35,15 +36,12 @@ class OpenJob:
     def __init__(self, key: JobKey, calls: list[Call]) -> None:
         self.key = key
         self._gateway = key.gateway
-        spec = key.spec
-        if key.gateway.has("transientJobs"):
-            spec = {**spec, "transient": True}
-        # An attached job ends even if this process is killed.
-        path = "/jobs?attached=on" if key.gateway.has("attachedJobs") else "/jobs"
         self._carriers = Carriers()
         self._appends = self._size = 0
-        items = self._encode(calls, [])
-        self.id = post_job(key.gateway, {**spec, "open": True, "inputs": items}, path)
+        items = self._encode(calls, [OWN_CODE])
+        spec = {**key.spec, "transient": True, "open": True, "inputs": items}
+        # An attached job ends even if this process is killed.
+        self.id = post_job(key.gateway, spec, "/jobs?attached=on")
         self.code = JobCode(key, self.id)
         self._closes_at = time.time() + _OPEN_SECONDS_MAX
         self._is_open, self._has_ended = True, False
@@ -67,10 +65,10 @@ class OpenJob:
         return self._sent_bytes - self._returned_bytes
 
     @property
-    def is_abandoned(self) -> bool:
-        """Whether donors compute nothing but cancelled calls."""
+    def cancelled_share(self) -> float:
+        """Of the calls that donors still compute."""
         calls = list(self._pending.values())
-        return bool(calls) and all(call.future.cancelled() for call in calls)
+        return sum(call.future.cancelled() for call in calls) / (len(calls) or 1)
 
     def can_run(self, key: JobKey, calls: int) -> bool:
         return self._is_open and self.code.can_run(key, calls, not self.has_pending)
@@ -115,7 +113,7 @@ class OpenJob:
     def _encode(self, calls: list[Call], code: list[ItemPart]) -> list[Any]:
         items = []
         for index, call in enumerate(calls, self._size):
-            item = self._carriers.encode(index, [*code, *call.item.parts])
+            item = self._carriers.encode(index, call.item.with_code(code))
             call.sent_bytes = len(item)
             items.append({ENCODED_VALUE: item})
         self._carriers.trim()
@@ -126,7 +124,7 @@ class OpenJob:
             self._pending[index] = call
             self._sent_bytes += call.sent_bytes
             if call.item.size > _KEPT_ITEM_BYTES_MAX:
-                call.item = SplitItem((), 0)
+                call.item = SplitItem()
             call.future.is_sent = True
         self._size = first + len(calls)
 
@@ -134,8 +132,7 @@ class OpenJob:
         failure: BaseException = LullError("The job ended before the call finished.", "job-ended")
         delivering: list[Call] = []
         try:
-            query = "&attached=on" if self._gateway.has("attachedResults") else ""
-            path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
+            path = f"/jobs/{self.id}/results?form=encoded&order=completed&attached=on"
             for line in follow_results(self._gateway, path, self._is_pending, self._before_retry):
                 delivering.append(self._pending.pop(line["index"]))
                 self._deliver(delivering[0], line)
@@ -191,7 +188,7 @@ class OpenJob:
         kept = {*self._pending.copy(), *self._carriers.kept()}
         gaps = [-1, *sorted(index for index in kept if index < size), size]
         ranges = [(gap + 1, end) for gap, end in zip(gaps, gaps[1:]) if gap + 1 < end]
-        if ranges != self._released and self._gateway.has("releases"):
+        if ranges != self._released:
             self._gateway.request("POST", f"/jobs/{self.id}/release", json.dumps(ranges).encode())
             self._released = ranges
 

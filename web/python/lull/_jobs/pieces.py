@@ -13,6 +13,7 @@ from collections.abc import Iterable, Sequence
 from typing import Union
 
 from lull._jobs.boundaries import boundaries_in
+from lull._protocol.increments import context_header
 from lull._values.msgpack import pack
 
 PIECE_BYTES_MIN = 16 * 1024
@@ -24,6 +25,7 @@ _IDLE_CARRIER_BYTES_MAX = 32 * 2**20
 class Piece:
     def __init__(self, data: bytes) -> None:
         self.data, self.digest = data, hashlib.sha256(data).digest()
+        self.is_counted = False
 
     def __len__(self) -> int:
         return len(self.data)
@@ -35,12 +37,21 @@ ItemPart = Union[bytes, Piece]
 class SplitItem:
     """An encoded call. Its `weight` omits the pieces that other waiting calls have too."""
 
-    def __init__(self, parts: Sequence[ItemPart], weight: int) -> None:
-        self.parts, self.weight = parts, weight
-        self.size = sum(len(part) for part in parts)
+    def __init__(
+        self, context: Sequence[ItemPart] = (), call: Sequence[ItemPart] = (), weight: int = 0
+    ) -> None:
+        self._context, self._call, self.weight = context, call, weight
+        self.size = sum(len(one) for one in call)
 
-    def joined(self) -> bytes:
-        return b"".join(part if isinstance(part, bytes) else part.data for part in self.parts)
+    def with_code(self, increments: Sequence[ItemPart]) -> list[ItemPart]:
+        header = context_header(
+            [len(one) for one in increments], sum(len(one) for one in self._context)
+        )
+        return [header, *increments, *self._context, *self._call]
+
+
+def joined_parts(parts: Sequence[ItemPart]) -> bytes:
+    return b"".join(part if isinstance(part, bytes) else part.data for part in parts)
 
 
 class ItemSplitter:
@@ -49,20 +60,29 @@ class ItemSplitter:
     def __init__(self) -> None:
         self._pieces: weakref.WeakValueDictionary[bytes, Piece] = weakref.WeakValueDictionary()
 
-    def split(self, item: bytes, has_pieces: bool) -> SplitItem:
-        weight = len(item)
-        if weight < PIECE_BYTES_MIN or not has_pieces:
-            return SplitItem([item], weight)
-        cuts = boundaries_in(item, PIECE_BYTES_MIN)
+    def split(self, call: bytes, changes: list[ItemPart], streams: bytes) -> SplitItem:
+        context, parts = [*changes, streams], self.cut(call)
+        weight = 0
+        for part in (*context, *parts):
+            if isinstance(part, bytes) or not part.is_counted:
+                weight += len(part)
+            if isinstance(part, Piece):
+                part.is_counted = True
+        return SplitItem(context, parts, weight)
+
+    def cut(self, data: bytes, bytes_min: int = PIECE_BYTES_MIN) -> list[ItemPart]:
+        if len(data) < bytes_min:
+            return [data]
+        cuts = boundaries_in(data, PIECE_BYTES_MIN)
         parts: list[ItemPart] = []
         for start, end in zip(cuts, cuts[1:]):
-            if len(data := item[start:end]) >= PIECE_BYTES_MIN:
-                piece = Piece(data)
-                parts.append(self._pieces.setdefault(piece.digest, piece))
-                weight -= 0 if parts[-1] is piece else len(piece)
-            else:
-                parts.append(data)
-        return SplitItem(parts, weight)
+            piece = Piece(data[start:end])
+            parts.append(
+                piece.data
+                if len(piece) < bytes_min
+                else self._pieces.setdefault(piece.digest, piece)
+            )
+        return parts
 
 
 class Carriers:
@@ -78,8 +98,8 @@ class Carriers:
 
     def encode(self, index: int, parts: Sequence[ItemPart]) -> bytes:
         """The item with this index. It carries the pieces that no other item does."""
-        if len(parts) == 1 and isinstance(parts[0], bytes):
-            return parts[0]
+        if all(isinstance(part, bytes) for part in parts):
+            return joined_parts(parts)
         with self._lock:
             needed = self._needed_by[index] = set()
             nodes = [self._node(index, part, needed) for part in parts]

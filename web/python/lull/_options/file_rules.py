@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from lull._base.errors import LullError
+
 FILE_OPTIONS = ("mirror", "outputs", "strict")
 
 
@@ -18,3 +20,6 @@ class FileRules:
         """A call sees the files as a local process would, or fails."""
         self.needs_layout = has_outputs or self.mirrors or self.is_strict
         self.is_checked = options.get("redundancy", 1) != 1
+        self.shared, self.outputs = options.get("shared", ()), options.get("outputs", ())
+        if self.needs_layout and "reduce" in options:
+            raise LullError("A job with outputs=, strict= or mirror= cannot have a reduce step.")

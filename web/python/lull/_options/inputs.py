@@ -8,26 +8,12 @@ from collections.abc import Iterable, Sized
 from typing import Any
 
 from lull._base.errors import LullError
-from lull._base.unknown_names import notice_near_misses
-from lull._options.file_rules import FILE_OPTIONS
 from lull._values.encoder import Encoder
 from lull._values.registry import UnsupportedValue
 
-_TABLE_OPTIONS = ("table", "separator", "decimal", "header", "skip", "types", "encoding", "sheet")
-# The gateway refuses all unknown options, but cannot suggest these, which it never sees.
-_CLIENT_OPTIONS = (
-    *_TABLE_OPTIONS,
-    *FILE_OPTIONS,
-    *("cross_check", "progress", "resume", "return_exceptions", "unpickle"),
-)
-
 
 class Inputs:
-    """Takes the options that describe a table out of `options`."""
-
-    def __init__(self, rows: Any, options: dict[str, Any]) -> None:
-        notice_near_misses(options, _CLIENT_OPTIONS, "option", _CLIENT_OPTIONS)
-        table = {name: options.pop(name) for name in _TABLE_OPTIONS if name in options}
+    def __init__(self, rows: Any, table: dict[str, Any]) -> None:
         self.labelled = rows.copy() if hasattr(rows, "iloc") else None
         """The DataFrame or Series that the items come from."""
         self.items: Any = None

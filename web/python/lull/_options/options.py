@@ -1,36 +1,87 @@
-"""The options of pools, executors, joblib and Dask."""
+"""The options of all front ends. No later stage sees the user's dictionary."""
 
 from __future__ import annotations
 
 import inspect
-import pathlib
+import os
 from typing import Any
 
 from lull._base.errors import LullError
-from lull._base.unknown_names import unknown_name_message
-from lull._files.shared_files import expand_folders, files_by_name
+from lull._base.unknown_names import notice_near_misses, unknown_name_message
+from lull._options.file_rules import FILE_OPTIONS, FileRules
+from lull._options.front_ends import FrontEnd
 
-CALL_OPTIONS = (
+POOL_OPTIONS = (
     *("compare", "cross_check", "expiresAt", "limits", "mirror", "name", "outputs", "packages"),
-    *("priority", "progress", "purpose", "redundancy", "resume", "shared", "strict", "unpickle"),
+    *("priority", "progress", "purpose", "redundancy", "resume", "seed", "shared", "strict"),
+    *("unpickle", "wrongMax"),
+)
+_TABLE_OPTIONS = ("table", "separator", "decimal", "header", "skip", "types", "encoding", "sheet")
+# The gateway refuses all unknown options, but cannot suggest these, which it never sees.
+_CLIENT_OPTIONS = (
+    *(*_TABLE_OPTIONS, *FILE_OPTIONS),
+    *("cross_check", "progress", "resume", "return_exceptions", "unpickle"),
+)
+# These decide whether and when there is a result, but not its value.
+_SCHEDULING_OPTIONS = (
+    *("autoRelease", "expiresAt", "failuresMax", "limits", "name", "priority", "purpose"),
+    "transient",
 )
 # Local workers have no time limit. This is the most that a job allows.
 _CALL_MS_DEFAULT = 24 * 3_600_000
 
 
-def checked_options(options: dict[str, Any], front_end: type | None) -> dict[str, Any]:
-    """With the contents of packages, which decide whether an earlier job can be reused."""
-    for name in options.keys() - CALL_OPTIONS:
-        parameters = inspect.signature(front_end).parameters.values() if front_end else ()
+class Options:
+    """A misspelt name may be meant as a parameter of `owner`."""
+
+    def __init__(self, front_end: FrontEnd, raw: dict[str, Any], owner: type | None = None) -> None:
+        _refuse_unknown_names(front_end, raw, owner)
+        self.front_end = front_end
+        self.files = FileRules({"outputs": (), **raw} if front_end.implies_outputs else raw)
+        self.table = {name: raw[name] for name in _TABLE_OPTIONS if name in raw}
+        self.args: object = raw.get("args")
+        self.packages: object = raw.get("packages", ())
+        self.resume: str | os.PathLike[str] | None = raw.get("resume")
+        self.seed = None if raw.get("seed") is None else str(raw["seed"])
+        self.unpickles = bool(raw.get("unpickle"))
+        self.has_bar = bool(raw.get("progress"))
+        self.shows_links = self.has_bar or raw.get("progress") is None
+        # Not the default of outputs=: the check runs the function here, so it must be asked for.
+        self.fails_on_mismatch = bool(raw.get("strict"))
+        self.cross_checks: bool = raw.get("cross_check", self.fails_on_mismatch)
+        own = (*_CLIENT_OPTIONS, "args", "packages", "shared")
+        self.forwarded = {name: value for name, value in raw.items() if name not in own}
+        """The SDK's options, which the gateway validates."""
+        self.limits: dict[str, int] = raw.get("limits") or {}
+        if front_end.is_pool:
+            self.forwarded["limits"] = {"itemMs": _CALL_MS_DEFAULT, **self.limits}
+            # A job's seed goes by an item's index, which depends on how calls are batched.
+            self.forwarded.pop("seed", None)
+        self.semantics = sorted(
+            p for p in self.forwarded.items() if p[0] not in _SCHEDULING_OPTIONS
+        )
+        """Those of them that may change a result."""
+        self._validate()
+
+    def _validate(self) -> None:
+        reduces, redundancy = "reduce" in self.forwarded, self.forwarded.get("redundancy", 1)
+        if not isinstance(self.cross_checks, bool):
+            raise LullError("cross_check= must be True or False.")
+        if self.resume == "" or not isinstance(self.resume, (str, os.PathLike, type(None))):
+            raise LullError('resume= takes the path of a folder, such as resume="progress".')
+        if self.resume and (reduces or self.forwarded.get("open")):
+            raise LullError("A job with resume= cannot be open or have a reduce step.")
+        if self.unpickles and (reduces or self.files.is_checked):
+            raise LullError("Pickles cannot be compared or reduced: omit redundancy= and reduce=.")
+        if self.front_end.is_pool and not isinstance(redundancy, int) and redundancy != "audited":
+            # The other checks may hold results back until the job ends.
+            raise LullError('Here, redundancy= must be a number or "audited".')
+
+
+def _refuse_unknown_names(front_end: FrontEnd, raw: dict[str, Any], owner: type | None) -> None:
+    if not front_end.is_pool:
+        return notice_near_misses(raw, _CLIENT_OPTIONS, "option", _CLIENT_OPTIONS)
+    for name in raw.keys() - POOL_OPTIONS:
+        parameters = inspect.signature(owner).parameters.values() if owner else ()
         own = [each.name for each in parameters if each.kind != each.VAR_KEYWORD]
-        raise LullError(unknown_name_message(name, [*own, *CALL_OPTIONS]))
-    if not isinstance(options.get("redundancy", 1), int):
-        # The other checks hold results back until the job ends.
-        raise LullError("Here, redundancy= must be a number. lull.map has the other kinds.")
-    checked = {**options, "limits": {"itemMs": _CALL_MS_DEFAULT, **(options.get("limits") or {})}}
-    if "packages" in options:
-        checked["packages"] = {
-            name: file if isinstance(file, bytes) else pathlib.Path(file).read_bytes()
-            for name, file in expand_folders(files_by_name(options["packages"])).items()
-        }
-    return checked
+        raise LullError(unknown_name_message(name, [*own, *POOL_OPTIONS]))

@@ -6,8 +6,7 @@ import contextlib
 import time
 from typing import Any, Callable
 
-from lull._base.errors import LullError, notify
-from lull._progress.display import printable
+from lull._base.errors import LullError, notify, printable
 
 # A quicker run has lost nothing worth a request.
 _ADVISED_SECONDS_MIN = 2.0

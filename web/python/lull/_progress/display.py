@@ -9,7 +9,7 @@ import threading
 import time
 from typing import Any, Callable
 
-from lull._base.errors import LullError, notify, warn
+from lull._base.errors import LullError, notify, printable, warn
 from lull._progress.bars import progress_bar
 from lull._protocol.notices import FILE_NOTICES, applies_here
 from lull._transport.gateway import Gateway
@@ -20,14 +20,8 @@ _DRAW_EVERY_SECONDS = 0.5
 _POLL_EVERY_SECONDS = 5.0
 _PRINT_EVERY_SECONDS = 15.0
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
-_CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
 _shown_expiries: set[tuple[str, int]] = set()
-
-
-def printable(text: str) -> str:
-    """Donors write logs and errors, and a terminal would obey their escape sequences."""
-    return _CONTROL_CHARACTER.sub("\ufffd", text)
 
 
 class Display:

@@ -6,9 +6,11 @@ from typing import NamedTuple
 
 from lull._values.msgpack import pack, unpack
 
-# An item is then ["with-code", bytes, call], and those bytes are a packed list of increments.
+# An item is ["with-code", bytes, call]. Those bytes are a packed `CallContext`, or before revision
+# 10 a packed list of increments.
 _WITH_CODE = pack(["with-code", b"", None])[:-5]
 _LENGTH_BYTES = 4
+_CONTEXT_HEAD = pack([b"", None, None, None])[:2]
 _LIST_HEAD = b"\xdd"
 
 OWN_CODE = pack(None)
@@ -28,10 +30,15 @@ class Increment(NamedTuple):
     first_lines: list[int]
 
 
-def code_header(sizes: list[int]) -> bytes:
-    """Packed increments of these sizes follow it, and then the call."""
-    array = _LIST_HEAD + len(sizes).to_bytes(_LENGTH_BYTES, "big")
-    return _WITH_CODE + (len(array) + sum(sizes)).to_bytes(_LENGTH_BYTES, "big") + array
+def context_header(sizes: list[int], other_bytes: int) -> bytes:
+    """Packed increments of these sizes follow it, then the context's other fields, and the call."""
+
+    def length(number: int) -> bytes:
+        return number.to_bytes(_LENGTH_BYTES, "big")
+
+    array = _LIST_HEAD + length(len(sizes))
+    head = _CONTEXT_HEAD + length(len(array) + sum(sizes)) + array
+    return _WITH_CODE + length(len(head) + sum(sizes) + other_bytes) + head
 
 
 def split_code(item: bytes) -> tuple[bytes, bytes]:

@@ -9,3 +9,9 @@ def revision_check(revision: int) -> str:
 if getattr(__import__("lull_worker"), "REVISION", 1) < {revision}:
     raise RuntimeError("This donor's Lull is too old for this job. Update the site or reload it.")
 """
+
+
+def worker_call(name: str, *args: object, **kwargs: object) -> str:
+    """A line of a job's code that calls a function of lull_worker/__init__.py."""
+    texts = [*(ascii(one) for one in args), *(f"{key}={value!a}" for key, value in kwargs.items())]
+    return f'__import__("lull_worker").{name}({", ".join(texts)})\n'

@@ -15,11 +15,11 @@ from lull._base.errors import (
     LullError,
     RemoteTraceback,
     describe_failure,
+    printable,
 )
-from lull._progress.display import printable
-from lull._protocol.effects import NO_EFFECTS, Effects, has_only
+from lull._protocol.effects import has_only
 from lull._protocol.report import RAISED, Report, parse_report
-from lull._receiving.result_decoder import ResultDecoder
+from lull._receiving.result_decoder import Outcome, ResultDecoder
 from lull._shipping.bundle import Bundle
 from lull._values.instances import class_kind, find_class, new_instance, receive_attribute
 from lull._values.registry import require_type
@@ -55,21 +55,21 @@ class OutcomeDecoder(ResultDecoder):
         super().__init__(bundle, trusts_donors)
         self._paths = paths
 
-    def outcome(
-        self, line: dict[str, Any], name: str, chunk_size: int | None
-    ) -> tuple[Any, Exception | None, Effects]:
+    def outcome(self, job: str, line: dict[str, Any], name: str, chunk_size: int | None) -> Outcome:
         try:
+            outcome = super().outcome(job, line, name, chunk_size)
             if "error" in line:
-                return None, self._item_error(line["index"], line["error"], name), NO_EFFECTS
-            value, effects = self.result(line.get("value"))
-            if has_only(value, RAISED):
-                return None, self._exception(parse_report(value[RAISED])), effects
+                return outcome._replace(error=self._item_error(line["index"], line["error"], name))
+            if outcome.error is not None:
+                raise outcome.error
+            if has_only(value := outcome.value, RAISED):
+                return outcome._replace(error=self._exception(parse_report(value[RAISED])))
             if chunk_size is not None and len(require_type(value, list)) != chunk_size:
                 raise ValueError("It has the wrong number of values.")
-            return value, None, effects
+            return outcome
         except Exception as error:
             message = f"The result of {name}() cannot be received. {error}"
-            return None, LullError(printable(message), "unreadable"), NO_EFFECTS
+            return Outcome(job, line, error=LullError(printable(message), "unreadable"))
 
     def permits(self, cls: type) -> bool:
         return super().permits(cls) or class_kind(cls) == "exception"
@@ -87,7 +87,7 @@ class OutcomeDecoder(ResultDecoder):
         return value
 
     def _item_error(self, index: int, error: dict[str, Any], name: str) -> Exception:
-        texts = self.failure(error)
+        texts = {**self.failure(error), "input": None}
         if texts["name"] == "RecursionError":
             # It has overflowed the browser's stack, so no interpreter was left to report it.
             return RecursionError(texts["message"])

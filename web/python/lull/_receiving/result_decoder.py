@@ -2,18 +2,46 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable
+import copy
+from typing import Any, Callable, NamedTuple
 
-from lull._progress.display import printable
-from lull._protocol.effects import Effects, split_effects
+from lull._base.errors import ItemError, LullError, printable
+from lull._protocol.effects import NO_EFFECTS, SKIPPED, Effects, has_only, split_effects
 from lull._shipping.bundle import Bundle
 from lull._values.decoder import ENCODED_VALUE, Decoder
+
+
+class Outcome(NamedTuple):
+    job: str
+    line: dict[str, Any]
+    """Of the result stream, without its value."""
+    value: Any = None
+    error: BaseException | None = None
+    effects: Effects = NO_EFFECTS
 
 
 class ResultDecoder(Decoder):
     def __init__(self, bundle: Bundle | None, trusts_donors: Callable[[], bool] | None) -> None:
         super().__init__(bundle.objects if bundle else {}, trusts_donors)
         self._file_aliases = bundle.file_aliases if bundle else {}
+
+    def renumbered(self, objects: dict[int, Any] | None) -> ResultDecoder:
+        decoder = copy.copy(self)
+        decoder._objects = self._objects if objects is None else objects
+        return decoder
+
+    def outcome(self, job: str, line: dict[str, Any], name: str, chunk_size: int | None) -> Outcome:
+        """As `lull.map` takes it. An ImportError says that another form may be readable."""
+        outcome = Outcome(job, {**line, "value": None})
+        if "error" in line:
+            return outcome._replace(error=ItemError(line["index"], self.failure(line["error"])))
+        try:
+            value, effects = self.result(line.get("value"))
+            if has_only(value, SKIPPED):
+                raise ValueError("An earlier run computed it. It is in the folder of resume=.")
+        except (ImportError, LullError, ValueError) as error:
+            return outcome._replace(error=error)
+        return outcome._replace(value=value, effects=effects)
 
     def result(self, value: Any) -> tuple[Any, Effects]:
         if isinstance(value, dict) and ENCODED_VALUE in value:
@@ -23,7 +51,11 @@ class ResultDecoder(Decoder):
     def failure(self, error: dict[str, Any]) -> dict[str, Any]:
         """The argument of `ItemError`."""
         texts = {key: printable(error.get(key, "")) for key in ("name", "message")}
-        return {**texts, "stack": self.traceback(error.get("stack", ""))}
+        return {
+            **texts,
+            "input": error.get("input"),
+            "stack": self.traceback(error.get("stack", "")),
+        }
 
     def traceback(self, text: str) -> str:
         for path, alias in list(self._file_aliases.items()):

@@ -15,6 +15,7 @@ import time
 import zlib
 from typing import Any
 
+from lull._base.digests import digest_of
 from lull._base.errors import LullError, notify
 from lull._base.paths import JOURNAL_MARKER
 from lull._transport.typed_json import load_typed, to_typed
@@ -38,7 +39,8 @@ class Journal:
     def __init__(self, folder: str) -> None:
         self._marker = pathlib.Path(folder, JOURNAL_MARKER)
         self.folder = self._marker.parent
-        self._file = self.folder / f"{time.time_ns():020}-{os.urandom(4).hex()}.calls"
+        self.writer = f"{time.time_ns():020}-{os.urandom(4).hex()}"
+        self._file = self.folder / f"{self.writer}.calls"
         self._places: dict[str, tuple[pathlib.Path, int]] = {}
         self._lock = threading.Lock()
         self._has_failed = False
@@ -71,6 +73,12 @@ class Journal:
             if record is not None and record[0] == key:
                 return load_typed(record[1])
         return None
+
+    def intern(self, prefix: str, value: Any) -> str:
+        """Stores a value once, and returns its key."""
+        if (key := prefix + digest_of(value)) not in self:
+            self.put(key, value)
+        return key
 
     def put(self, key: str, value: Any) -> bool:
         """Whether it was written. The run goes on without, as its results are still of use."""

@@ -4,35 +4,31 @@ from __future__ import annotations
 
 import base64
 import decimal
-import functools
 import hashlib
 import inspect
-import random
 import sys
 from collections.abc import Sequence
 from typing import Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of, files_digest
-from lull._base.errors import LullError, notify
+from lull._base.errors import LullError
 from lull._files.file_session import FileSession
 from lull._protocol.revision import revision_check
 from lull._protocol.warning_filters import export_filters
 from lull._shipping.analysis import imported_modules
+from lull._shipping.captures import SentVariables
 from lull._shipping.items import ItemEncoder
 from lull._shipping.library_settings import library_settings
+from lull._shipping.logging_config import export_logging
+from lull._shipping.map_seeds import MapSeeds
 from lull._shipping.mutations import method_behind
 from lull._shipping.ordering import Variable
 from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step
-from lull._shipping.unseeded import is_unseeded
 from lull._values.registry import UnsupportedValue
 
 _INLINE_BYTES_MAX = 32 * 1024
 PICKLE_FILE = ".lull/function.pickle"
-_GENERATORS_REMEMBERED = 1024
-
-# By id: a generator, and the number of jobs that it was sent with.
-_generator_uses: dict[int, tuple[Any, int]] = {}
 
 
 class JobContents(NamedTuple):
@@ -64,13 +60,12 @@ class Bundle:
         files: FileSession | None = None,
         is_stable: bool = False,
     ) -> None:
-        self._is_in_workspace = files.covers if files else lambda _: False
+        self.may_send_file = lambda path: not (files and files.covers(path))
         self._filters = export_filters()
         self._revision_check = ""
         self._library_settings: set[str] = set()
-        self.local_wheels: dict[tuple[str, ...], dict[str, bytes]] = {}
-        """By `libraries`, so that a pool does not look at their files for every call."""
-        job = JobPickler(wheels, is_stable)
+        self.job = job = JobPickler(wheels, is_stable)
+        self.variables = SentVariables(job)
         job.namespaces.mirrors_folders = files is not None and files.rules.mirrors
         job.requirements.add_platform(job.namespaces.mirrors_folders)
         try:
@@ -79,19 +74,15 @@ class Bundle:
             raise
         except Exception as error:
             raise LullError(_refusal(job.order.trail, error)) from None
-        seeds = {}
+        self.seeds = MapSeeds(job)
         if not isinstance(function, str):
-            seeds = {} if seeded else _default_seeds(job)
-            job.dump([interpreter_settings(), _random_settings(job, seeds, seeded)])
+            job.dump([interpreter_settings(), self.seeds.draw(seeded)])
             self._add_library_settings(job)
-        has_random_state = bool(seeds or job.generators)
-        if is_stable and has_random_state:
-            _explain_random_state()
-        self.uses_index = (
-            seeded or has_random_state or isinstance(function, str) or needs_task(function)
-        )
-        """Whether a result may depend on its item's position."""
-        self._digest = _JobDigest(job) if is_stable else None
+        self.initial_digest = self.digest() if is_stable else ""
+        if not (seeded or isinstance(function, str)):
+            self.seeds.add_unnamed(function)
+        self.uses_index = seeded or isinstance(function, str) or needs_task(function)
+        """Whether a result may depend on its item's position, besides through `seeds`."""
         self.files = job.requirements.files
         self.objects = job.objects
         self.file_aliases = job.file_aliases
@@ -104,14 +95,43 @@ class Bundle:
 
     def digest(self) -> str:
         """Of the code, and of the values that it has captured so far."""
-        assert self._digest is not None
-        return digest_of(self._digest.current(), self._filters)
+        job = self.job
+        streams = job.output.getvalue(), "".join(ascii(one) for one in job.sources).encode()
+        digests = [hashlib.sha256(stream).digest() for stream in streams]
+        return digest_of(
+            digest_of(*digests, job.requirements.declaration(), self._files_digest()), self._filters
+        )
+
+    def settings_digest(self) -> str:
+        """Of all that belongs to no function or class."""
+        job, (_, context, *limits) = self.job, interpreter_settings().call
+        context.clear_flags()
+        logs = job.namespaces.mirrors_folders and "logging" in job.requirements.modules
+        settings = (
+            context,
+            limits,
+            self._filters,
+            sorted(self._library_settings),
+            logs and export_logging(),
+        )
+        return digest_of(
+            self.variables.fingerprint(settings).digest, job.module_sources(), self._files_digest()
+        )
+
+    def _files_digest(self) -> str:
+        return files_digest(
+            {
+                name: data
+                for name, data in self.job.requirements.files.items()
+                if name != PICKLE_FILE
+            }
+        )
 
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
         if not isinstance(function, str):
             job.entry_method = method_behind(function)
             job.dump(Step("entry", job.entry_variable(function), needs_task(function)))
-        encoder = ItemEncoder(job, lambda path: not self._is_in_workspace(path))
+        encoder = ItemEncoder(job, self.may_send_file)
         self.args = _encode(encoder, args, "args")
         job.generators += encoder.generators.values()
         self.items = [_encode(encoder, item, f"items[{at}]") for at, item in enumerate(items)]
@@ -154,25 +174,6 @@ class Bundle:
     def _filter_code(self) -> str:
         code = f'{revision_check(5)}__import__("lull_worker").import_filters({self._filters!a})\n'
         return code if self._filters else ""
-
-
-class _JobDigest:
-    """Reads only what is new, because a pool's bundle may grow with every call."""
-
-    def __init__(self, job: JobPickler) -> None:
-        self._job, self._pickles, self._sources = job, hashlib.sha256(), hashlib.sha256()
-        self._bytes_read = self._sources_read = 0
-
-    def current(self) -> str:
-        job = self._job
-        job.output.seek(self._bytes_read)
-        self._pickles.update(job.output.read())
-        for source in job.sources[self._sources_read :]:
-            self._sources.update(ascii(source).encode())
-        self._bytes_read, self._sources_read = job.output.tell(), len(job.sources)
-        files = {name: data for name, data in job.requirements.files.items() if name != PICKLE_FILE}
-        streams = self._pickles.digest(), self._sources.digest()
-        return digest_of(*streams, job.requirements.declaration(), files_digest(files))
 
 
 def _escaped(source: str) -> str:
@@ -219,37 +220,3 @@ def _required_parameters(function: Callable[..., Any], follow_wrapped: bool) -> 
 def interpreter_settings() -> Step:
     digits = getattr(sys, "get_int_max_str_digits", int)()
     return Step("interpreter", decimal.getcontext().copy(), sys.getrecursionlimit(), digits)
-
-
-@functools.cache
-def _explain_random_state() -> None:
-    notify(
-        "the function uses a random generator from outside it, so resume= works only if the "
-        "script gives that a fixed seed."
-    )
-
-
-def _default_seeds(job: JobPickler) -> dict[str, int]:
-    """A loop would advance the generators, so the next job must not repeat this one's numbers."""
-    seeds = {}
-    used = job.namespaces.default_generators
-    if job.is_stable:
-        # Donors then seed these from the job's own entropy.
-        used = {module for module in used if not is_unseeded(module)}
-    if "random" in used:
-        seeds["random"] = random.getrandbits(128)
-    if "numpy.random" in used:
-        seeds["numpy.random"] = int.from_bytes(sys.modules["numpy.random"].bytes(16), "little")
-    return seeds
-
-
-def _random_settings(job: JobPickler, seeds: dict[str, int], seeded: bool) -> Step:
-    # Captured generators are counted, not advanced: the function may never draw from them.
-    reuse = 0
-    for generator in job.generators:
-        _, uses = _generator_uses.pop(id(generator), (None, 0))
-        _generator_uses[id(generator)] = (generator, uses + 1)
-        reuse = max(reuse, uses)
-    for key in list(_generator_uses)[:-_GENERATORS_REMEMBERED]:
-        del _generator_uses[key]
-    return Step("randomness", seeds, None if seeded else reuse)

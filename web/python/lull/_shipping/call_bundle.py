@@ -3,30 +3,29 @@
 from __future__ import annotations
 
 import functools
-import pathlib
 import types
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import Any, Callable, NamedTuple
 
-from lull._base.digests import digest_of
-from lull._base.errors import LullError, warn
+from lull._base.errors import LullError
 from lull._base.function_names import function_name
-from lull._files.file_session import FileSession
-from lull._options.unpickling import PICKLING_CODE
-from lull._protocol.revision import revision_check
-from lull._receiving.outcomes import OutcomeDecoder
-from lull._shipping.analysis import global_names
+from lull._protocol.revision import revision_check, worker_call
 from lull._shipping.bundle import Bundle, interpreter_settings
+from lull._shipping.captures import Capture, Captured
+from lull._shipping.fingerprint import Fingerprint
+from lull._shipping.inheritance import Inheritance
 from lull._shipping.items import ItemEncoder
 from lull._shipping.logging_config import export_logging
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
+from lull._shipping.session import Session
 from lull._shipping.steps import Step
 from lull._values.registry import Reduced, UnsupportedValue
 
-_CALLS_REVISION = 5
-_INCREMENTS_REVISION = 9
 _CALL_PARTS = {"[0]": "function", "[1]": "args", "[2]": "kwargs"}
+# A donor copies the changes for each call. Beyond these limits, a new job costs less.
+_CHANGES_BYTES_MAX = 4 * 2**20
+_CHANGES_COPIED_BYTES_MAX = 2**30
 
 
 class Invocation(NamedTuple):
@@ -40,76 +39,42 @@ class Invocation(NamedTuple):
         return function_name(self.function, "").strip("<>") or "call"
 
 
-class PathOrigins:
-    """A path travels with its file, so a donor must not be able to choose one."""
+class Moment:
+    """The script's variables as a map or a single call finds them. Each is read only once."""
 
-    def __init__(self, is_in_workspace: Callable[[pathlib.Path], bool]) -> None:
-        self._is_in_workspace = is_in_workspace
-        self.received: dict[int, pathlib.PurePath] = {}
-        self._given: set[pathlib.PurePath] = set()
-
-    def may_send_file(self, path: pathlib.Path) -> bool:
-        if id(path) not in self.received:
-            self._given.add(path)
-        return path in self._given and not path.is_dir() and not self._is_in_workspace(path)
+    def __init__(self, expected_calls: int) -> None:
+        self.expected_calls = expected_calls
+        self.fingerprints: dict[int, Fingerprint] = {}
+        self.captures: dict[object, Capture] = {}
+        self.pinned: tuple[CallBundle, Capture] | None = None
+        """What a function had, for calls whose arguments come later."""
 
 
 class _CallEncoder(ItemEncoder):
     """Each call gets copies of its arguments, as in a process pool."""
 
-    def encode(self, value: Any) -> bytes:
+    def __init__(self, job: JobPickler, session: Session, unchanged: Collection[int] = ()) -> None:
+        super().__init__(job, session.may_send_file)
+        self.shares_memory_maps = session.options.front_end.shares_memory_maps
+        self._unchanged = unchanged
+        self.roots: dict[int, Any] = {}
+        """The functions and classes in the call, by id."""
         self.objects_seen = 0
-        """In the last call, besides built-in scalars and containers. Its function is one."""
-        return super().encode(value)
 
     def reduce(self, value: Any) -> Reduced | None:
         self.objects_seen += 1
         return super().reduce(value)
 
+    def reference(self, value: Any) -> int:
+        return super().reference(self.roots.setdefault(id(value), value))
+
     def has_identity(self, value: Any) -> bool:
-        return isinstance(value, DEFINITION_TYPES) or type(value) is object
+        if isinstance(value, DEFINITION_TYPES) or type(value) is object:
+            self.roots[id(value)] = value
+        return id(value) in self.roots or id(value) in self._unchanged
 
     def check_generator(self, value: Any) -> None:
         pass
-
-
-class CallSettings(NamedTuple):
-    """What all calls of a pool have in common."""
-
-    initializer: Invocation | None
-    wheels: Sequence[str]
-    files: FileSession
-    paths: PathOrigins
-    trusts_donors: Callable[[], bool] | None
-    watches_arguments: bool
-    """The script may expect threads, which share their arguments with it."""
-    shares_memory_maps: bool
-    """joblib and Dask pass a memory map on, whereas a process pool copies it."""
-    is_stable: bool
-
-    def prelude(self, has_pieces: bool) -> str:
-        """Precedes a bundle's code. With `has_pieces`, calls may share data and bring code."""
-        code = revision_check(_INCREMENTS_REVISION if has_pieces else _CALLS_REVISION)
-        if has_pieces:
-            # Donors who view the code should know that there may be more.
-            code += "# Items may bring further functions, which run in the same sandbox.\n"
-            code += '__import__("lull_worker").take_increments()\n'
-        if self.files.is_strict:
-            code += '__import__("lull_worker").refuse_programs()\n'
-        if self.trusts_donors:
-            code += PICKLING_CODE
-        if self.is_stable:
-            code += self.files.use_tracking_code()
-        settings = self.files.recorder_settings()
-        recorder = f'__import__("lull_worker").record_effects(**{settings!a})'
-        return f"{code}_effects = {None if settings is None else recorder}\n"
-
-
-class CodeVersion(NamedTuple):
-    """A bundle at a time when it had all that a call needs."""
-
-    digest: str
-    libraries: tuple[str, ...]
 
 
 class CodeSnapshot(NamedTuple):
@@ -135,75 +100,116 @@ class CodeSnapshot(NamedTuple):
 class CallBundle(Bundle):
     """A bundle that grows. Each function and global is pickled once, when a call first needs it."""
 
-    def __init__(self, first: Invocation, settings: CallSettings) -> None:
-        self._first, self._settings = first, settings
+    def __init__(self, first: Invocation, session: Session, initializer: Invocation | None) -> None:
+        self._first, self._session, self._initializer = first, session, initializer
         self.name = first.name
-        self.is_damaged = False
+        self._is_damaged = False
+        is_stable = session.options.resume is not None
         super().__init__(
-            "", [], wheels=settings.wheels, files=settings.files, is_stable=settings.is_stable
+            "", [], wheels=session.wheel_names, files=session.files, is_stable=is_stable
         )
-        self.decoder = OutcomeDecoder(self, settings.paths.received, settings.trusts_donors)
-        self._built_for = self._contents()
-        self._versions: dict[object, CodeVersion] = {}
+        self._built_for = self.extent()
+        self._initial = Capture()
+        if initializer is not None:
+            self.variables.record({})
+            self._initial = self.variables.capture_initializer(*initializer[:2])
         del self._first
 
-    def add(self, call: Invocation) -> bytes | None:
+    def add(
+        self, call: Invocation, moment: Moment, inheritance: Inheritance | None
+    ) -> tuple[bytes, Capture] | None:
         """None if it needs a new bundle, which also finds out what is wrong with it."""
-        if self.is_damaged:
+        if self._is_damaged:
             return None
-        item = self._encode(call)
-        size, sources = self._job.output.tell(), len(self._job.sources)
+        is_first = bool(self.items)
+        item, job = self.items.pop() if is_first else self._encode(call), self.job
+        size, sources = job.output.tell(), len(job.sources)
         try:
             self._define(call)
-        except Exception:
+            capture = self._capture([*self.encoder.roots.values()], moment, inheritance)
+        except Exception as error:
             # Earlier calls may not have been sent yet, and need the stream as it was.
-            self._job.output.seek(size)
-            self._job.output.truncate()
-            del self._job.sources[sources:]
-            self.is_damaged = True
+            job.output.seek(size)
+            job.output.truncate()
+            del job.sources[sources:]
+            self._is_damaged = True
+            if is_first or isinstance(error, Warning):
+                raise
             return None
-        self._warn_of_reassignments()
-        return item
+        bytes_max = min(_CHANGES_BYTES_MAX, _CHANGES_COPIED_BYTES_MAX // moment.expected_calls)
+        fits = not capture.is_outdated and sum(len(one) for one in capture.changes) <= bytes_max
+        return (item, capture) if fits or is_first else None
 
-    def version_for(self, call: Invocation) -> CodeVersion:
-        """For the call that was added last."""
-        job, settings = self._job, self._settings
-        # Plain arguments need only their function. Its first version keeps their keys independent
-        # of other functions, which may come sooner or later in another run.
-        is_plain = isinstance(call.function, types.FunctionType) and self._encoder.objects_seen == 1
-        is_closed = is_plain and not (job.introspects or job.namespaces.dynamic)
-        key = call.function if is_closed else (self._contents(), len(self.files))
-        if key not in self._versions:
-            uses_logging = (
-                settings.files.rules.needs_layout and "logging" in job.requirements.modules
-            )
-            digest = digest_of(
-                self.digest(),
-                self.initializer_number,
-                settings.trusts_donors is not None,
-                export_logging() if uses_logging else None,
-            )
-            self._versions[key] = CodeVersion(digest, tuple(job.requirements.libraries))
-        return self._versions[key]
+    def prelude(self, calls_max: int | None) -> str:
+        """Precedes `code`."""
+        files, code = self._session.files, revision_check(10)
+        # Donors who view the code should know that there may be more.
+        code += "# Items may bring further functions, which run in the same sandbox.\n"
+        code += worker_call("take_contexts") + self._session.result_code()
+        if calls_max is not None:
+            code += f"_calls_max = {calls_max:d}\n"
+        if files.is_strict:
+            code += worker_call("refuse_programs")
+        if (settings := files.recorder_settings()) is not None:
+            code += worker_call("record_effects", **settings)
+        return code
 
     def update_code(self) -> None:
-        if self._built_for != self._contents():
-            self.code, self._built_for = self._module(self._job, ""), self._contents()
-            self.libraries = self._job.requirements.libraries
+        if self._built_for != self.extent():
+            self.code, self._built_for = self._module(self.job, ""), self.extent()
+            self.libraries = self.job.requirements.libraries
 
-    def _contents(self) -> tuple[int, str]:
-        return self._job.output.tell(), self._job.requirements.declaration()
+    def extent(self) -> tuple[int, str]:
+        return self.job.output.tell(), self.job.requirements.declaration()
+
+    def _capture(
+        self, roots: list[Any], moment: Moment, inheritance: Inheritance | None
+    ) -> Capture:
+        # An argument may have named a further global, for `eval`.
+        key = self, len(self.job.namespaces.reached.get(None, ())), *(id(one) for one in roots)
+        if key in moment.captures:
+            return moment.captures[key]
+        base = moment.pinned[1] if moment.pinned and moment.pinned[0] is self else self._initial
+
+        def capture(keeps_values: bool) -> Capture:
+            while True:
+                self.variables.record(moment.fingerprints)
+                found = self.variables.capture(
+                    roots, moment.fingerprints, keeps_values, base.visited
+                )
+                count = len(self.job.objects)
+                if changed := found.changed():
+                    found.changes = [self._pickle_changes(changed)]
+                # A changed value may lead to new code, with variables of its own.
+                if len(self.job.objects) == count:
+                    return found
+
+        found = (
+            inheritance.capture((key, base), roots, lambda: capture(True)) if inheritance else None
+        )
+        return moment.captures.setdefault(key, base.joined(found or capture(False)))
+
+    def _pickle_changes(self, changed: list[Captured]) -> bytes:
+        unchanged = {
+            key
+            for variable in changed
+            for key, array in variable.now.arrays.items()
+            if key in self.job.visited and self.variables.array_digests.get(key) == array.digest
+        }
+        encoder = _CallEncoder(self.job, self._session, unchanged)
+        slots, values = [one.slot for one in changed], [one.now.value for one in changed]
+        data = encoder.pickle_captured(
+            [*values, [tuple(one) for one in slots]], [s.name for s in slots]
+        )
+        self._finish(values)
+        return data
 
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
-        self._job = job
-        self._encoder = _CallEncoder(job, self._settings.paths.may_send_file)
-        self._encoder.shares_memory_maps = self._settings.shares_memory_maps
-        self._scanned, self._modules_seen = 0, -1
-        self._globals: dict[tuple[int, str], tuple[dict[str, Any], Any]] = {}
-        # Streams follow from the job's own seed. Drawing one here would advance the user's numbers.
+        self._modules_seen = -1
+        # Each call brings its own seeds.
         job.dump([interpreter_settings(), Step("randomness", {}, None)])
         self.initializer_number = None
-        if (start := self._settings.initializer) is not None:
+        if (start := self._initializer) is not None:
             self.initializer_number = job.number(functools.partial(start.function, *start.args))
             self._define(start)
         self.items = [self._encode(self._first)]
@@ -211,12 +217,12 @@ class CallBundle(Bundle):
 
     def _module(self, job: JobPickler, function: Any) -> str:
         """Also takes the `snapshot` of that code."""
-        arguments = f"{self.initializer_number}, _effects, {self._settings.watches_arguments}"
-        runner = f'__import__("lull_worker").call_runner({arguments})'
-        pickles, epilogue = job.output.getvalue(), ""
-        if self._settings.files.rules.needs_layout and b"logging" in pickles:
+        options, pickles, epilogue = self._session.options, job.output.getvalue(), ""
+        if options.files.needs_layout and b"logging" in pickles:
             epilogue = f'__import__("logging.config").config.dictConfig({export_logging()!a})\n'
-        epilogue += f"{self._filter_code()}run = {runner}\n"
+        watches = options.front_end.watches_arguments
+        runner = worker_call("call_runner", self.initializer_number, watches_arguments=watches)
+        epilogue += f"{self._filter_code()}run = {runner}"
         self.snapshot = CodeSnapshot(
             pickles,
             list(job.sources),
@@ -230,39 +236,23 @@ class CallBundle(Bundle):
         return super()._module(job, function) + epilogue
 
     def _encode(self, call: Invocation) -> bytes:
+        self.encoder = _CallEncoder(self.job, self._session)
         try:
-            return self._encoder.encode(tuple(call))
+            return self.encoder.encode(tuple(call))
         except UnsupportedValue as error:
             part = _CALL_PARTS.get(error.path.pop(), "") if error.path else "it"
             raise LullError(f"The call cannot be sent: {error.describe(part)}.") from None
 
     def _define(self, call: Invocation) -> None:
-        job, function = self._job, call.function
+        job, function = self.job, call.function
         # One that another has brought along must not change the code.
         if isinstance(function, types.FunctionType) and id(function) not in job.visited:
             job.number(function)
             job.dump(job.entry_variable(function))
-        job.finish([call])
-        if self._modules_seen != len(job.requirements.modules):
-            self._modules_seen = len(job.requirements.modules)
-            self._add_library_settings(job)
-        for number in range(self._scanned, len(job.objects)):
-            if isinstance(defined := job.objects[number], types.FunctionType):
-                self._watch_globals(defined)
-        self._scanned = len(job.objects)
+        self._finish([call])
 
-    def _watch_globals(self, function: types.FunctionType) -> None:
-        variables = function.__globals__
-        for name in global_names(function.__code__):
-            if name in variables and self._job.namespaces.is_bound(variables, name):
-                self._globals.setdefault((id(variables), name), (variables, variables[name]))
-
-    def _warn_of_reassignments(self) -> None:
-        for key, (variables, sent) in self._globals.items():
-            now = variables.get(key[1], sent)
-            if now is not sent:
-                self._globals[key] = variables, now
-                warn(
-                    f"{key[1]} was reassigned, but donors keep the value that it had at the first "
-                    "call, as a process pool does. Pass it as an argument, or use a new executor."
-                )
+    def _finish(self, values: list[Any]) -> None:
+        self.job.finish(values)
+        if self._modules_seen != len(self.job.requirements.modules):
+            self._modules_seen = len(self.job.requirements.modules)
+            self._add_library_settings(self.job)

@@ -21,7 +21,7 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from lull._base.errors import is_lull_module, warn
-from lull._base.modules import is_own_module, is_standard_module
+from lull._base.modules import is_own_module, is_own_path, is_standard_module
 from lull._shipping.analysis import Usage, callee_of, words_in
 from lull._shipping.definition import parse_if_valid
 from lull._shipping.library_state import LIBRARY_MUTATORS, changes_its_library, patched_names
@@ -41,7 +41,7 @@ _ALWAYS_USED = {"builtins", "codecs", "copyreg", "gettext", "locale"}
 _IGNORED_SETTINGS = re.compile(
     r"(asyncio|atexit|dask$|faulthandler|gc|joblib|multiprocessing|signal|sys|threading"
     r"|logging\.(captureWarnings|config|getLogger|root)|socket|ssl|tqdm"
-    r"|random\.(seed|gauss)|csv\.register_dialect"
+    r"|random\.(seed|gauss)|csv\.register_dialect|(numbers|collections\.abc)\.\w+\.register"
     r"|warnings|decimal\.[gs]etcontext|os\.environ|numpy\.info|uuid\.uuid\d|.*\.set_?state"
     r"|matplotlib\.(.*\.)?(use|setp|rc(Params|defaults|_file)?|interactive|switch_backend|xkcd))\b"
 )
@@ -194,7 +194,7 @@ def _assignment_step(target: str) -> Step | None:
 def _script_sources(job: JobPickler) -> Iterator[str]:
     """Of the script, the modules that it imports, and those of the job's functions."""
     main = vars(sys.modules["__main__"])
-    files = [main.get("__file__"), *job.file_aliases]
+    files = [main.get("__file__"), *filter(is_own_path, job.file_aliases)]
     for value in list(main.values()):
         if type(value) in (types.FunctionType, type):
             value = sys.modules.get(value.__module__)

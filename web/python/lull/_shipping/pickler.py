@@ -99,7 +99,7 @@ class JobPickler(pickle.Pickler):
         self.substitutes: dict[int, Step] = {}
         """What donors have for each value that cannot travel, by its id."""
         self._entry: Any = None
-        self._trial = TrialPickler(self._is_separate)
+        self.trial = TrialPickler(self._is_separate)
         self._sendable: dict[int, Any] = {}
         self._paths: dict[int, dict[int, tuple[str, ...]]] = {}
         self._code: dict[int, _Code] = {}
@@ -116,6 +116,20 @@ class JobPickler(pickle.Pickler):
             self.objects[len(self.objects)] = value
             self._undefined.append(value)
         return self.numbers[id(value)]
+
+    def has_copy_of(self, value: Any) -> bool:
+        """Whether it is a function or a class that was sent by value."""
+        return id(value) in self._filled or (
+            type(value) is types.FunctionType and value in self.namespaces.reached
+        )
+
+    def text_of(self, function: types.FunctionType) -> str:
+        code = self._code.get(id(function.__code__))
+        return self.sources[code.step.call[1]] if code else ""
+
+    def module_sources(self) -> list[str]:
+        of_functions = {code.step.call[1] for code in self._code.values()}
+        return [text for at, text in enumerate(self.sources) if at not in of_functions]
 
     def entry_variable(self, function: Any) -> Any:
         """Pickles as `function`, which is then checked as code that is certain to run."""
@@ -175,7 +189,7 @@ class JobPickler(pickle.Pickler):
 
     def reduce_captured(self, value: Any) -> Any:
         """Like `reduce_data`, but raises now if pickling or loading would fail later."""
-        self._trial.check(value)
+        self.trial.check(value)
         reduced = self.reduce_data(value)
         if reduced is NotImplemented:
             reduced = default_reduction(value)

@@ -8,8 +8,7 @@ import time
 from collections.abc import Iterator
 from typing import Any, Callable
 
-from lull._base.errors import LullError
-from lull._progress.display import printable
+from lull._base.errors import LullError, printable
 from lull._transport.gateway import Gateway
 from lull._transport.typed_json import load_typed
 

@@ -1,0 +1,30 @@
+"""Numbers equal calls, because each may draw its own random numbers."""
+
+from __future__ import annotations
+
+import collections
+import heapq
+import threading
+from collections.abc import Hashable
+from typing import Callable
+
+Undo = list[Callable[[], object]]
+"""Steps after which a call counts as never made, so that a retry takes its place."""
+
+
+class Occurrences:
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self.counts: collections.Counter[Hashable] = collections.Counter()
+        self._returned: dict[Hashable, list[int]] = {}
+
+    def take(self, call: Hashable, undo: Undo | None = None) -> int:
+        with self._lock:
+            if returned := self._returned.get(call):
+                number = heapq.heappop(returned)
+            else:
+                number = self.counts[call]
+                self.counts[call] += 1
+        if undo is not None:
+            undo.append(lambda: heapq.heappush(self._returned.setdefault(call, []), number))
+        return number

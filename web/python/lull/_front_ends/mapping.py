@@ -1,0 +1,100 @@
+"""`lull.map`, `lull.submit` and `lull.run`, whose items all travel at once in a closed job."""
+
+from __future__ import annotations
+
+import base64
+import datetime
+import re
+import zlib
+from typing import Any
+
+from lull._base.function_names import function_name
+from lull._files.shared_files import files_by_name
+from lull._jobs.job import Job
+from lull._options.inputs import Inputs
+from lull._options.options import Options
+from lull._protocol.revision import worker_call
+from lull._receiving.receiver import Receiver
+from lull._resume.map_identities import MapIdentities
+from lull._resume.saved_results import SavedResults
+from lull._shipping.bundle import Bundle
+from lull._shipping.session import Session
+from lull._transport.gateway import current_gateway
+from lull._values.decoder import ENCODED_VALUE
+
+
+def submit_function(function: Any, inputs: Inputs, options: Options, is_detached: bool) -> Job:
+    session = Session(options, gateway := current_gateway())
+    receiver = Receiver(session)
+    bundle = Bundle(
+        function,
+        [] if inputs.description else inputs.items,
+        options.args,
+        session.wheel_names,
+        options.seed is not None,
+        session.files if options.files.needs_layout else None,
+        options.resume is not None,
+    )
+    job = Job("", gateway, inputs.items, inputs.labelled, bundle, receiver)
+    code = f"{bundle.code}\n{tail}" if (tail := session.result_code()) else bundle.code
+    if job.outputs:
+        code, shared = code + job.outputs.code, job.outputs.shared_files()
+    else:
+        shared = (
+            session.files.workspace.files if options.resume else files_by_name(options.files.shared)
+        )
+    spec = session.spec(function_name(function, "map").strip("<>"), bundle, code, shared)
+    spec["inputs"] = inputs.description or [{ENCODED_VALUE: item} for item in bundle.items]
+    if options.args is not None:
+        spec["args"] = {ENCODED_VALUE: bundle.args}
+    if not gateway.has("encodedValues"):
+        # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
+        spec["encodedResults"] = True
+    with receiver.abandoning_on_error():
+        if saved := receiver.saved:
+            _resume(job, spec, saved, MapIdentities(session, saved, bundle, inputs))
+        else:
+            job.start(spec, is_detached=is_detached)
+        job.start_check()
+    return job
+
+
+def _resume(job: Job, spec: dict[str, Any], saved: SavedResults, identities: MapIdentities) -> None:
+    """An index determines random numbers, so the job keeps all, and donors skip the saved ones."""
+    is_saved = bytes(job.look_up(identities.of, identities.known_count))
+    is_table = isinstance(spec["inputs"], dict) and "table" in spec["inputs"]
+    if any(is_saved):
+        spec["code"] += worker_call(
+            "skip_items", base64.b64encode(zlib.compress(is_saved)).decode()
+        )
+        if isinstance(spec["inputs"], list):
+            spec["inputs"] = [None if skip else one for skip, one in zip(is_saved, spec["inputs"])]
+    if is_table or job.needs_donors:
+        job.start(spec)
+    if is_table:
+        job.look_up(identities.of, count := job.status()["progress"]["items"])
+        saved.journal.put(identities.count_key, count)
+        if not job.needs_donors:
+            # It serves only to provide `inputs()`.
+            job.cancel()
+
+
+def submit_command(command: str, inputs: Inputs, settings: dict[str, Any]) -> Job:
+    items = inputs.description or [_as_arguments(item, command) for item in inputs.items]
+    job = Job("", None, inputs.items, inputs.labelled)
+    job.start({**settings, "runtime": "wasi", "code": command, "inputs": items})
+    return job
+
+
+def _as_arguments(item: Any, command: str = "") -> Any:
+    """Spells floats and dates as Python does: JavaScript would write 2.0 as 2."""
+    if isinstance(item, dict):
+        return {k: _as_arguments(v) if _uses_column(command, k) else v for k, v in item.items()}
+    return str(item) if isinstance(item, (float, datetime.date)) else item
+
+
+def _uses_column(command: str, column: object) -> bool:
+    """As {name} or {name/.}, or a numbered column through {.}, {0} or {-1}."""
+    name = re.escape(str(column))
+    source = rf"(?:{name}|0|-\d+|(?=[./]))" if name.isdigit() else name
+    return re.search(rf"\{{{source}[./]{{0,2}}\}}", command) is not None

@@ -1,0 +1,148 @@
+"""The calls that a script makes in one step: a map, a graph, or a single call."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import operator
+import os
+from collections.abc import Iterable
+from typing import Any, Callable, NamedTuple
+
+from lull._base.errors import LullError
+from lull._base.occurrences import Undo
+from lull._jobs.call import Call, CallFuture, CallGroup
+from lull._jobs.dispatcher import Dispatcher
+from lull._jobs.pieces import ItemPart
+from lull._protocol.call_context import CAPTURED, ENTROPY, RANDOM_SOURCES, STREAM_KEY_BYTES
+from lull._receiving.outcomes import OutcomeDecoder
+from lull._resume.identity import (
+    CallIdentity,
+    CodeVersion,
+    arguments_digest,
+    code_version,
+    enclosing_loops,
+)
+from lull._shipping.call_bundle import CallBundle, Invocation, Moment
+from lull._shipping.call_seeds import Seed, captured_seed, plain_outline, script_seeds
+from lull._shipping.captures import Capture
+from lull._shipping.fingerprint import StableFingerprint
+from lull._values.msgpack import pack
+
+_GENERATORS_NAMED_MAX = 32
+_CALLS_GUESSED = 1000
+# Changes are certain to repeat, so even small ones travel as pieces.
+_SHARED_BYTES_MIN = 256
+
+
+class Request:
+    """Its calls see the script's variables and seeds as they are now. A map has `inputs`."""
+
+    def __init__(self, dispatcher: Dispatcher, *inputs: Iterable[Any]) -> None:
+        self._dispatcher, self._receiver = dispatcher, dispatcher.receiver
+        self._moment = Moment(
+            sum(operator.length_hint(one, _CALLS_GUESSED) for one in inputs[:1]) + 1
+        )
+        self._seeds = {ENTROPY: dispatcher.seed} if dispatcher.seed else script_seeds()
+        self._loops = enclosing_loops() if self._receiver.saved else ""
+        self._prepared: dict[Capture, _Prepared] = {}
+        self.calls = CallGroup(self._receiver.abandon)
+        dispatcher.refresh_files()
+
+    def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
+        """Captures the code and variables of a function that will be called later."""
+        with contextlib.suppress(LullError), self._dispatcher.encoding:
+            bundle, _, capture = self._dispatcher.encode(Invocation(function, (), {}), self._moment)
+            seeds = self._prepare(bundle, capture).seeds
+            if is_only:
+                self._moment.pinned, self._seeds = (bundle, capture), seeds
+
+    def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
+        """`position` tells equal calls apart if their order may vary."""
+        if self.calls.is_interrupted:
+            raise LullError("The calls were cancelled by an interrupt.", "job-ended")
+        dispatcher = self._dispatcher
+        future = dispatcher.create_future(self.calls)
+        with dispatcher.batching():
+            try:
+                with dispatcher.encoding:
+                    call = self._encode(invocation, position, future)
+            except LullError as error:
+                future.fail(error)
+            else:
+                dispatcher.submit(call)
+        return future
+
+    def _encode(self, invocation: Invocation, position: int, future: CallFuture) -> Call:
+        bundle, item, capture = self._dispatcher.encode(invocation, self._moment)
+        prepared, saved = self._prepare(bundle, capture), self._receiver.saved
+        undo: Undo = []
+        keys = _stream_keys(invocation, position, prepared.seeds, undo if saved else None)
+        # Even an unseeded call draws the same numbers wherever it runs again.
+        all_keys = {ENTROPY: os.urandom(STREAM_KEY_BYTES), **keys}
+        streams = pack(prepared.generators) + pack([all_keys.get(s, b"") for s in RANDOM_SOURCES])
+        split = self._dispatcher.splitter.split(item, prepared.changes, streams)
+        call = Call(invocation, future, bundle, split, prepared.decoder)
+        if saved and prepared.version:
+            session, former = self._receiver.session, None
+            found = StableFingerprint(
+                tuple(invocation), bundle.variables.scratch, sends_file=session.may_send_file
+            )
+            if saved.former:
+                is_seeded = not keys.keys().isdisjoint((ENTROPY, *prepared.version.generators))
+                former = saved.former.of_call(
+                    bundle, invocation.function, item, not (is_seeded or capture.changes)
+                )
+            if ENTROPY in keys:
+                keys = {
+                    s: keys[ENTROPY] for s in RANDOM_SOURCES if s != CAPTURED or prepared.generators
+                }
+            arguments = arguments_digest(found, capture)
+            call.identity = saved.number(
+                CallIdentity(
+                    call.name, prepared.version, arguments, keys, self._loops, undo, former
+                )
+            )
+            self.calls.identities.append(call.identity)
+        return call
+
+    def _prepare(self, bundle: CallBundle, capture: Capture) -> _Prepared:
+        if capture not in self._prepared:
+            seeds, variables, session = self._seeds, capture.variables, self._receiver.session
+            current = [one for variable in variables for one, _ in variable.now.generators]
+            if current and ENTROPY not in seeds:
+                seeds = {CAPTURED: captured_seed(current[:_GENERATORS_NAMED_MAX]), **seeds}
+            # Those in a collection come last, since they usually keep their own numbers.
+            groups = sorted((variable.seen.generators for variable in variables), key=len)
+            self._prepared[capture] = _Prepared(
+                seeds,
+                [state for group in groups for _, state in group][:_GENERATORS_NAMED_MAX],
+                self._dispatcher.splitter.cut(pack(capture.changes), _SHARED_BYTES_MIN),
+                OutcomeDecoder(bundle, session.received_paths, session.trusts_donors),
+                code_version(bundle, capture, {}) if self._receiver.saved else None,
+            )
+        return self._prepared[capture]
+
+
+class _Prepared(NamedTuple):
+    """What the calls of one capture have in common."""
+
+    seeds: dict[str, Seed]
+    generators: list[str]
+    changes: list[ItemPart]
+    decoder: OutcomeDecoder
+    version: CodeVersion | None
+
+
+def _stream_keys(
+    call: Invocation, position: int, seeds: dict[str, Seed], undo: Undo | None
+) -> dict[str, bytes]:
+    if not seeds:
+        return {}
+    common = ascii([plain_outline(call.function), plain_outline(call.kwargs or {}), position])
+    rows = call.args if call.kwargs is None else [call.args]
+    labels = [hashlib.sha256(f"{common}{plain_outline(row)!a}".encode()).digest() for row in rows]
+    return {
+        source: b"".join([seed.key_for(label, undo) for label in labels])
+        for source, seed in seeds.items()
+    }

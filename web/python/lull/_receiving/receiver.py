@@ -1,0 +1,123 @@
+"""The way of every result, from a donor or from the journal: decode, compare, save, write."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import os
+from collections.abc import Iterator, Sequence
+from typing import Any, Callable
+
+from lull._checking.sample_check import CrossCheck
+from lull._files.workspace import Workspace
+from lull._options.options import Options
+from lull._progress.resume_suggestion import resume_suggestion
+from lull._protocol.effects import Effects
+from lull._receiving.result_decoder import Outcome, ResultDecoder
+from lull._resume.identity import CallIdentity
+from lull._resume.saved_results import ResultKey, SavedResults
+from lull._shipping.session import Session
+
+
+@dataclasses.dataclass(eq=False)
+class Expected:
+    """A call or an item whose result is to come."""
+
+    name: str
+    decoder: ResultDecoder
+    chunk_size: int | None = None
+    identity: CallIdentity | None = None
+    key: ResultKey | None = None
+    is_saved: bool = False
+    compare: Callable[[Any], Exception | None] | None = None
+    """Set if this machine computes it too."""
+    workspace: Workspace = dataclasses.field(init=False)
+    """The files that it was sent with."""
+
+    def compared(self, outcome: Outcome) -> Outcome:
+        """Of a chunk, only the last call is recomputed."""
+        # The files that a saved call has read may be its own outputs by now.
+        is_unrepeatable = self.is_saved and outcome.effects.read and outcome.effects.written
+        if self.compare is None or outcome.error is not None or is_unrepeatable:
+            return outcome
+        value = outcome.value if self.chunk_size is None else outcome.value[-1]
+        return outcome._replace(error=self.compare(value))
+
+
+class Receiver:
+    def __init__(self, session: Session) -> None:
+        self.session, options = session, session.options
+        # Its folder must exist before the files are listed, as it will in the next run.
+        self.saved = SavedResults(options.resume, session) if options.resume else None
+        if self.saved is None:
+            resume_suggestion.begin()
+        self.check = (
+            CrossCheck(options.fails_on_mismatch, _obstacle(options))
+            if options.cross_checks
+            else None
+        )
+
+    def look_up(self, calls: Sequence[Expected], workspace: Workspace) -> None:
+        """Notes which are saved. All come first, so that a refusal precedes any write."""
+        for call in calls:
+            call.workspace = workspace
+            if self.saved and call.identity:
+                call.key = self.saved.key_for(call.identity, workspace)
+                call.is_saved = self.saved.find(call.key)
+
+    def receive(self, call: Expected, job: str, line: dict[str, Any]) -> Outcome:
+        outcome = call.decoder.outcome(job, line, call.name, call.chunk_size)
+        outcome, effects = call.compared(outcome), outcome.effects
+        if self.saved and call.key:
+            self.saved.observe(call.key, effects, outcome.error)
+            is_good = outcome.error is None and self.session.files.effects.accepts(
+                effects, call.workspace
+            )
+            call.is_saved = is_good and self.saved.save(call.key, job, line, effects)
+        return outcome
+
+    def replay(self, call: Expected) -> Outcome | None:
+        """None if the call must be computed."""
+        if not call.is_saved:
+            return None
+        outcome, files = self.reload(call), self.session.files
+        used = outcome.effects, call.workspace
+        # After a conflict, a pool looks it up again with the new files.
+        if outcome.error is None and (files.effects.accepts(*used) or files.detect_conflict(*used)):
+            return outcome
+        return None
+
+    def reload(self, call: Expected) -> Outcome:
+        assert self.saved and call.key
+        job, line, objects = self.saved.load(call.key)
+        outcome = call.decoder.renumbered(objects).outcome(job, line, call.name, call.chunk_size)
+        return outcome._replace(effects=self.saved.for_replay(call.key, outcome.effects))
+
+    def write(self, call: Expected, effects: Effects, subject: str) -> None:
+        if self.saved and call.key:
+            self.saved.apply(call.key, effects, subject)
+        else:
+            self.session.files.effects.apply(effects, call.workspace, subject)
+
+    def abandon(self, calls: list[CallIdentity] | None = None) -> None:
+        """The script has lost their results to Ctrl-C or an error, and may try again."""
+        if self.saved:
+            self.saved.rewind(calls)
+
+    @contextlib.contextmanager
+    def abandoning_on_error(self) -> Iterator[None]:
+        try:
+            yield
+        except BaseException:
+            self.abandon()
+            raise
+
+
+def _obstacle(options: Options) -> str | None:
+    """Why this machine cannot repeat what donors do."""
+    if isinstance(shared := options.files.shared, dict) and any(
+        isinstance(source, bytes) or os.path.abspath(name) != os.path.abspath(source)
+        for name, source in shared.items()
+    ):
+        return "shared= gives files other names"
+    return "the job has packages=" if options.packages else None

@@ -1,0 +1,76 @@
+"""The keys under which 0.4.0 saved results. They follow from the bytes of a job's pickles."""
+
+from __future__ import annotations
+
+import re
+import sys
+import types
+from typing import Any, Callable, NamedTuple
+
+from lull._base.digests import content_digest, digest_of, files_digest
+from lull._options.inputs import Inputs
+from lull._resume.file_state import FileState
+from lull._shipping.bundle import Bundle
+from lull._shipping.call_bundle import CallBundle
+from lull._shipping.logging_config import export_logging
+from lull._shipping.session import Session
+
+FORMER_KEY = re.compile(r"[0-9a-f]{64}-\d+")
+
+
+class FormerIdentity(NamedTuple):
+    context: Callable[[FileState], str]
+    call: str
+    is_reliable: bool
+    """The pools of 0.4.0 ignored seeds and changed variables."""
+
+
+class FormerKeys:
+    def __init__(self, session: Session) -> None:
+        self._session, self._options = session, digest_of(session.options.semantics)
+        self._versions: dict[object, tuple[str, Callable[[FileState], str]]] = {}
+
+    def of_call(
+        self, bundle: CallBundle, function: Any, item: bytes, is_reliable: bool
+    ) -> FormerIdentity:
+        job, session = bundle.job, self._session
+        # Plain arguments need only their function, as it was first sent.
+        is_plain = isinstance(function, types.FunctionType) and bundle.encoder.objects_seen == 1
+        is_closed = is_plain and not (job.introspects or job.namespaces.dynamic)
+        key = bundle, function if is_closed else (bundle.extent(), len(bundle.files))
+        if key not in self._versions:
+            logs = session.options.files.needs_layout and "logging" in job.requirements.modules
+            settings = bundle.initializer_number, session.options.unpickles
+            code = digest_of(bundle.digest(), *settings, export_logging() if logs else None)
+            wheels = files_digest(session.wheels_for(tuple(job.requirements.libraries)))
+
+            def context(files: FileState) -> str:
+                common = self._options, files.former_digest, session.gateway.python_versions()
+                return digest_of(code, wheels, digest_of(*common))
+
+            self._versions[key] = code, context
+        return FormerIdentity(
+            self._versions[key][1], digest_of(self._versions[key][0], item), is_reliable
+        )
+
+    def of_map(
+        self, bundle: Bundle, inputs: Inputs, files: FileState
+    ) -> Callable[[int], FormerIdentity]:
+        session, table = self._session, inputs.description if inputs.items is None else None
+        text = bundle.local_function if isinstance(bundle.local_function, str) else None
+        context = digest_of(
+            *(bundle.initial_digest, text, bundle.args, session.options.unpickles),
+            files_digest(session.wheels_for(tuple(bundle.libraries))),
+            *(session.gateway.python_versions(), self._options, files.former_digest),
+            table and (sorted(table.items()), content_digest(table["table"])),
+        )
+        items = bundle.items or inputs.items or range(sys.maxsize)
+
+        def of_item(index: int) -> FormerIdentity:
+            position = (
+                index if bundle.uses_index or bundle.seeds.drawn or bundle.job.generators else None
+            )
+            call = digest_of(context, position, type(items), items[index])
+            return FormerIdentity(lambda _: context, call, True)
+
+        return of_item

@@ -1,0 +1,67 @@
+"""Identifies the items of `lull.map` for `resume=`."""
+
+from __future__ import annotations
+
+import functools
+
+from lull._base.digests import content_digest, digest_of
+from lull._base.function_names import function_name
+from lull._options.inputs import Inputs
+from lull._resume.identity import CallIdentity, arguments_digest, code_version, enclosing_loops
+from lull._resume.saved_results import SavedResults
+from lull._shipping.bundle import Bundle
+from lull._shipping.fingerprint import StableFingerprint
+from lull._shipping.ordering import DEFINITION_TYPES
+from lull._shipping.session import Session
+from lull._values.nans import is_nan
+
+
+class MapIdentities:
+    def __init__(
+        self, session: Session, saved: SavedResults, bundle: Bundle, inputs: Inputs
+    ) -> None:
+        self._saved, self._bundle, self._items = saved, bundle, inputs.items
+        self._loops, function = enclosing_loops(), bundle.local_function
+        self._fingerprint = functools.partial(
+            StableFingerprint, scratch=bundle.variables.scratch, sends_file=bundle.may_send_file
+        )
+        entry = self._fingerprint((function, bundle.local_args))
+        numbered = [one for one in bundle.objects.values() if not is_nan(one)]
+        self._capture = bundle.variables.capture([*entry.references, *numbered], {})
+        extras = {"the function or args=": arguments_digest(entry, self._capture)}
+        # Only the job's pickles tell which of several equal objects such an item is.
+        self._has_objects = not all(isinstance(one, DEFINITION_TYPES) for one in numbered)
+        if self._has_objects:
+            extras["an object that items refer to"] = bundle.initial_digest
+        if table := inputs.description if inputs.items is None else None:
+            settings = sorted({**table, "table": content_digest(table["table"])}.items())
+            extras["the table"] = digest_of(settings)
+        self._code = code_version(bundle, self._capture, extras)
+        files = saved.file_state(session.files.workspace)
+        self._former = saved.former and saved.former.of_map(bundle, inputs, files)
+        # Only the gateway can read a table, so the journal keeps its length.
+        self.count_key = f"rows:{extras.get('the table')}"
+        keys = self.count_key, self._former(0).context(files) if self._former else ""
+        self.known_count = (
+            max(saved.journal.get(key) or 0 for key in keys) if table else len(self._items)
+        )
+
+    def of(self, index: int) -> CallIdentity:
+        bundle = self._bundle
+        if not bundle.items:
+            item = index if self._items is None else self._items[index]
+        elif self._has_objects:
+            item = bundle.items[index]
+        else:
+            item = arguments_digest(self._fingerprint(self._items[index]), self._capture)
+        return self._saved.number(
+            CallIdentity(
+                function_name(bundle.local_function, "run").strip("<>"),
+                self._code,
+                digest_of(item, index if bundle.uses_index else None),
+                {source: (seed, index) for source, seed in bundle.seeds.by_source.items()},
+                self._loops,
+                bundle.seeds.undo,
+                self._former(index) if self._former else None,
+            )
+        )

@@ -1,0 +1,105 @@
+"""Derives a call's random streams from the script's seeds, and from the call itself.
+
+The script's generators are only read. A process pool does not advance them either, so drawing from
+them would change the script's own numbers.
+"""
+
+from __future__ import annotations
+
+import collections
+import functools
+import hashlib
+import inspect
+import itertools
+import os
+import pathlib
+import random
+from typing import Any
+
+from lull._base.digests import digest_of
+from lull._base.generators import default_generators, generator_digest, seed_sequence_of
+from lull._base.occurrences import Occurrences, Undo
+from lull._protocol.call_context import STREAM_KEY_BYTES
+from lull._shipping.unseeded import is_unseeded
+from lull._values.instances import attributes_of
+
+# Bounds the memory of an endless `imap`.
+_CALLS_COUNTED_MAX = 2**20
+_LABELLED_ELEMENTS_MAX = 32
+
+
+class Seed:
+    """Gives each call a key of its own, which does not depend on the other calls."""
+
+    def __init__(self, state: str, *_origin: object) -> None:
+        self._salt, self._calls = state, Occurrences()
+
+    def key_for(self, label: bytes, undo: Undo | None) -> bytes:
+        if len(self._calls.counts) >= _CALLS_COUNTED_MAX:
+            self._salt, self._calls = digest_of(self._salt), Occurrences()
+        text = f"{self._salt} {label.hex()} {self._calls.take(label, undo)}"
+        return hashlib.sha256(text.encode()).digest()[:STREAM_KEY_BYTES]
+
+
+# An unchanged generator keeps its count of calls across pools.
+_default_seed, _captured_seed = functools.lru_cache(4)(Seed), functools.lru_cache(1024)(Seed)
+_seedings = collections.deque([object()], maxlen=1)
+
+
+def script_seeds() -> dict[str, Seed]:
+    """Those of `random` and `numpy.random`, unless they are untouched."""
+    seeds = {}
+    for module, generator in default_generators().items():
+        state = generator_digest(generator)
+        if not _is_untouched(module, state):
+            seeds[module] = _default_seed(state, _seeding_of(generator))
+    return seeds
+
+
+def captured_seed(generators: list[Any]) -> Seed:
+    return _captured_seed(digest_of(*(generator_digest(one) for one in generators)), *generators)
+
+
+@functools.lru_cache(4)
+def _is_untouched(module: str, _state: str) -> bool:
+    return is_unseeded(module)
+
+
+def _seeding_of(generator: Any) -> object:
+    """Changes when it is seeded again. An equal seed then repeats the calls, as in a loop."""
+    if not isinstance(generator, random.Random):
+        return seed_sequence_of(generator)
+    # `seed` stores None in this attribute, where the class's default means the same.
+    if vars(generator).get("gauss_next", 0) is None:
+        type.__setattr__(random.Random, "gauss_next", None)
+        vars(generator).pop("gauss_next", None)
+        _seedings.append(object())
+    return _seedings[0]
+
+
+def plain_outline(value: Any, depth: int = 4) -> Any:
+    """A bounded part of a value that is the same in every run. Unequal values may share it."""
+    kind = type(value)
+    if value is None or kind in (bool, float, complex, range):
+        return value
+    if kind is int:
+        return value % 2**128
+    if issubclass(kind, (str, bytes, pathlib.PurePath)):
+        text = os.fspath(value)[-200:]
+        # Projects move, and temporary folders have random names.
+        return os.path.splitext(text)[1] and os.path.basename(text) if os.path.isabs(text) else text
+    if kind.__module__ == "numpy" and hasattr(kind, "flat"):
+        parts = value.flat[:_LABELLED_ELEMENTS_MAX].tolist()
+    elif issubclass(kind, (list, tuple)):
+        parts = value
+    elif kind is functools.partial:
+        parts = value.func, value.args, value.keywords
+    elif issubclass(kind, dict) or hasattr(kind, "__dataclass_fields__"):
+        entries = value if issubclass(kind, dict) else attributes_of(value)
+        # One that was built from a set has another order in each run.
+        is_small = len(entries) <= _LABELLED_ELEMENTS_MAX and depth
+        return is_small and sorted(ascii(plain_outline(v, depth - 1)) for v in entries.values())
+    else:
+        return value.__name__ if inspect.isroutine(value) else kind.__name__
+    first = itertools.islice(parts, _LABELLED_ELEMENTS_MAX if depth else 0)
+    return [plain_outline(part, depth - 1) for part in first]

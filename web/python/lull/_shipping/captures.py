@@ -1,0 +1,216 @@
+"""The variables that a call can reach, and how they differ from those that its job has.
+
+A job gets each variable once, when a call first needs it. A later call brings all that differ from
+that version, so donors can run calls in any order.
+"""
+
+from __future__ import annotations
+
+import copyreg
+import dataclasses
+import dis
+import enum
+import functools
+import types
+from collections.abc import Iterable, Iterator
+from typing import Any, NamedTuple
+
+from lull._protocol.slots import UNSET, Slot, read_place
+from lull._shipping.classes import (
+    annotations_of,
+    class_attributes,
+    class_skeleton,
+    dataclass_step,
+    member_attributes,
+    registration_steps,
+)
+from lull._shipping.fingerprint import Fingerprint, StableFingerprint
+from lull._shipping.ordering import DEFINITION_TYPES
+from lull._shipping.pickler import JobPickler
+
+_Place = tuple[int, str]
+_IMMUTABLE = (type(None), bool, int, float, complex, str, bytes, *DEFINITION_TYPES)
+
+
+class Captured(NamedTuple):
+    slot: Slot
+    now: Fingerprint
+    sent: Fingerprint | None
+    is_kept: bool
+    """The call sees the value that was sent, even if it has changed."""
+
+    @property
+    def seen(self) -> Fingerprint:
+        return self.sent if self.is_kept and self.sent else self.now
+
+    @property
+    def differs(self) -> bool:
+        return self.sent is None or not self.seen.equals(self.sent)
+
+
+@dataclasses.dataclass(eq=False)
+class Capture:
+    """What some calls can reach, in an order that depends on nothing else."""
+
+    definitions: list[Any] = dataclasses.field(default_factory=list)
+    variables: list[Captured] = dataclasses.field(default_factory=list)
+    changes: list[bytes] = dataclasses.field(default_factory=list)
+    """As in `CallContext`."""
+    visited: set[object] = dataclasses.field(default_factory=set)
+    """The ids of the definitions, and the places of the variables."""
+    is_outdated: bool = False
+    """Code was replaced in a way that only a new bundle can follow."""
+
+    @functools.cached_property
+    def positions(self) -> dict[int, int]:
+        return {id(one): at for at, one in enumerate(self.definitions)}
+
+    def joined(self, other: Capture) -> Capture:
+        lists = self.definitions + other.definitions, self.variables + other.variables
+        return Capture(*lists, self.changes + other.changes, other.visited, other.is_outdated)
+
+    def changed(self) -> list[Captured]:
+        """With those that share an object with one, which must stay shared."""
+        changed = [one for one in self.variables if one.differs]
+        others = [one for one in self.variables if not (one.differs or one.is_kept)]
+        for one in changed:
+            parts = one.now.parts.keys()
+            changed += [other for other in others if not parts.isdisjoint(other.now.parts)]
+            others = [other for other in others if parts.isdisjoint(other.now.parts)]
+        return changed
+
+
+class SentVariables:
+    def __init__(self, job: JobPickler) -> None:
+        self._job, self.scratch = job, JobPickler(())
+        self._kind = StableFingerprint if job.is_stable else Fingerprint
+        self._sent: dict[_Place, Fingerprint | None] = {}
+        """None if donors may have an older state of one of its parts."""
+        self._first_holders: dict[int, Fingerprint] = {}
+        self._code: dict[int, types.CodeType] = {}
+        self._outlines: dict[tuple[int, bool], Fingerprint] = {}
+        self._recorded = 0
+        self.array_digests: dict[int, str] = {}
+
+    def record(self, known: dict[int, Fingerprint]) -> None:
+        """Notes the values that the job has just pickled."""
+        job = self._job
+        new = [job.objects[number] for number in range(self._recorded, len(job.objects))]
+        self._recorded = len(job.objects)
+        for definition in (*new, None):
+            if type(definition) is types.FunctionType:
+                self._code[id(definition)] = definition.__code__
+                job.sent_cells.update(id(one) for one in definition.__closure__ or ())
+            for place, slot, value in self._slots_of(definition):
+                is_sent = slot.kind != "global" or job.namespaces.is_bound(*slot.place())
+                if is_sent and place not in self._sent:
+                    known[id(value)] = first = self.fingerprint(value)
+                    self._sent[place] = first if self._is_as_sent(first) else None
+
+    def capture_initializer(self, function: Any, args: tuple[Any, ...]) -> Capture:
+        """Its `visited` has the globals that it assigns, which calls must leave alone."""
+        first = self.fingerprint((function, args))
+        self._is_as_sent(first)
+        capture = self.capture(first.references, {}, keeps_values=True)
+        capture.variables.append(Captured(Slot(None, "cell", "initargs"), first, first, True))
+        steps = dis.get_instructions(function) if type(function) is types.FunctionType else ()
+        names = [step.argval for step in steps if step.opname == "STORE_GLOBAL"]
+        capture.visited = {(id(function.__globals__), name) for name in names}
+        return capture
+
+    def capture(
+        self,
+        roots: list[Any],
+        known: dict[int, Fingerprint],
+        keeps_values: bool = False,
+        skipped: Iterable[object] = (),
+    ) -> Capture:
+        """`known` has the fingerprints of this moment, by the ids of their values."""
+        job, capture = self._job, Capture(visited=set(skipped))
+        # Such code may find a class that nothing names.
+        found = [c for c in job.objects.values() if isinstance(c, type)] if job.introspects else []
+        pending, visited = [*roots, None, *found], capture.visited
+        for definition in pending:
+            if id(definition) in visited:
+                continue
+            visited.add(id(definition))
+            capture.definitions.append(definition)
+            if code := self._code.get(id(definition)):
+                capture.is_outdated |= code is not definition.__code__
+            pending += self.outline(definition).references
+            for place, slot, value in self._slots_of(definition):
+                if place not in visited:
+                    visited.add(place)
+                    sent = self._sent.get(place)
+                    if sent and sent.value is value and issubclass(type(value), _IMMUTABLE):
+                        known[id(value)] = sent
+                    elif id(value) not in known:
+                        known[id(value)] = self.fingerprint(value)
+                    variable = Captured(slot, known[id(value)], sent, keeps_values)
+                    capture.variables.append(variable)
+                    # Only the variables that the code names in the former module were sent.
+                    capture.is_outdated |= type(value) is types.ModuleType and variable.differs
+                    pending += variable.seen.references
+        return capture
+
+    def fingerprint(self, value: Any) -> Fingerprint:
+        return self._kind(value, self.scratch)
+
+    def outline(self, definition: Any) -> Fingerprint:
+        """All of a function or a class except its variables. Of a library's, only the name."""
+        key = id(definition), self._job.has_copy_of(definition)
+        if key not in self._outlines:
+            is_code = issubclass(type(definition), DEFINITION_TYPES)
+            self._outlines[key] = self.fingerprint(
+                is_code and [definition, *self._describe(definition)]
+            )
+        return self._outlines[key]
+
+    def _describe(self, definition: Any) -> Iterator[Any]:
+        job = self._job
+        yield [getattr(definition, name, "") for name in ("__qualname__", "__name__", "__module__")]
+        if not job.has_copy_of(definition):
+            if callable(definition) and job.namespaces.is_own(definition.__module__):
+                # What a cache or a single dispatch wraps.
+                yield [vars(definition).get(name) for name in ("__wrapped__", "registry")]
+            elif isinstance(definition, type) and type(definition) in copyreg.dispatch_table:
+                yield copyreg.dispatch_table[type(definition)](definition)
+        elif isinstance(definition, type):
+            is_own = job.namespaces.is_own
+            yield class_skeleton(definition, 0), dataclass_step(definition, is_own)
+            yield annotations_of(definition, is_own), registration_steps(definition)
+            if issubclass(definition, enum.Enum):
+                yield [member_attributes(member) for member in definition]
+        else:
+            yield job.text_of(definition)
+
+    def _is_as_sent(self, first: Fingerprint) -> bool:
+        """The job's pickler sends no object twice, even if it has changed."""
+        for key, array in first.arrays.items():
+            self.array_digests.setdefault(key, array.digest)
+        holders = {self._first_holders.setdefault(key, first) for key in first.parts} - {first}
+        return all(self.fingerprint(one.value).equals(one) for one in holders)
+
+    def _slots_of(self, definition: Any) -> Iterator[tuple[_Place, Slot, Any]]:
+        """None stands for the globals that code may look up by a computed name."""
+        if definition is not None and not self._job.has_copy_of(definition):
+            return
+        if isinstance(definition, type):
+            names = [name for name in class_attributes(definition) if name != "__firstlineno__"]
+            slots = [Slot(definition, "attribute", name) for name in names]
+        else:
+            reached = self._job.namespaces.reached.get(definition, {}).items()
+            slots = [self._global(definition, scope, name) for (_, name), scope in reached]
+        if type(definition) is types.FunctionType:
+            names = ["__defaults__", "__kwdefaults__", *vars(definition)]
+            slots += [Slot(definition, "attribute", name) for name in names]
+            slots += [Slot(definition, "cell", name) for name in definition.__code__.co_freevars]
+        for slot in slots:
+            owner, name = slot.place()
+            if (value := read_place(owner, name)) is not UNSET:
+                yield (id(owner), name), slot, value
+
+    def _global(self, reader: Any, scope: dict[str, Any], name: str) -> Slot:
+        readers = [reader] if reader else self._job.namespaces.reached
+        holders = (one for one in readers if getattr(one, "__globals__", None) is scope)
+        return Slot(next(holders, scope.get("__name__")), "global", name)

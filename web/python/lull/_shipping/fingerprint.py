@@ -1,0 +1,150 @@
+"""Tells whether a value has changed, without keeping a copy of it."""
+
+from __future__ import annotations
+
+import enum
+import functools
+import hashlib
+import os
+import pathlib
+import pickle
+import sys
+import types
+from typing import Any, Callable
+
+from lull._base.digests import content_digest, without_working_folder
+from lull._base.generators import generator_digest, is_generator
+from lull._base.modules import is_own_module
+from lull._shipping.ordering import DEFINITION_TYPES
+from lull._shipping.pickler import JobPickler
+from lull._shipping.sorted_sets import SortedSets
+from lull._shipping.steps import Step
+from lull._values.msgpack import FloatBuffer
+
+_ARRAY_TYPES = ("ndarray", "DataFrame", "Series")
+_LARGE_ARRAY_ELEMENTS = 2048
+
+
+class Fingerprint(pickle.Pickler):
+    """A digest of a value's data, with the code and the random generators in it listed apart.
+
+    `scratch` says how values travel. It collects their requirements, so it is not the job's own.
+    """
+
+    def __init__(self, value: Any, scratch: JobPickler, is_array: bool = False) -> None:
+        digest = hashlib.sha256()
+
+        def update(data: Any) -> None:
+            digest.update(pickle.PickleBuffer(data).raw())
+
+        super().__init__(types.SimpleNamespace(write=update), 5)
+        self.value, self._scratch, self._is_array = value, scratch, is_array
+        self._substituted: list[Any] = []
+        self.references: list[Any] = []
+        self.instances: list[Any] = []
+        """Of the user's classes, if they compare by identity."""
+        self.generators: list[tuple[Any, str]] = []
+        """Each with the digest of its state."""
+        self.arrays: dict[int, Fingerprint] = {}
+        """The large ones, by id."""
+        try:
+            self.dump(value)
+        except Exception:
+            # It is nested too deeply, or another thread is changing it.
+            update(os.urandom(16))
+        scratch.trial.clear_memo()
+        self.digest = digest.hexdigest()
+
+    def has_data_of(self, other: Fingerprint) -> bool:
+        return self.digest == other.digest and all(
+            a is b for a, b in zip(self.references, other.references)
+        )
+
+    def equals(self, other: Fingerprint) -> bool:
+        has_same_objects = all(a is b for a, b in zip(self.instances, other.instances))
+        return self.has_data_of(other) and has_same_objects and self.generators == other.generators
+
+    @functools.cached_property
+    def parts(self) -> dict[int, Any]:
+        """Those that a copy cannot stand for, by id. Frees all else that pickling has kept."""
+        parts = [*self._substituted, *(part for _, part in self.memo.copy().values())]
+        self.clear_memo()
+        kinds = set(filter(_has_identity, {type(one) for one in parts}))
+        return {id(part): part for part in parts if type(part) in kinds}
+
+    def reducer_override(self, value: Any) -> Any:
+        kind: Any = type(value)
+        module = str(kind.__module__)
+        if value is ascii or kind is Step:
+            return NotImplemented
+        if issubclass(kind, DEFINITION_TYPES) or kind is object:
+            self.references.append(value)
+            return ascii, ()
+        if kind.__eq__ is object.__eq__ and is_own_module(module):
+            self.instances.append(value)
+        try:
+            if singleton := self._scratch.reduce_singleton(value):
+                return singleton
+            if is_generator(value):
+                self.generators.append((value, generator_digest(value)))
+            elif kind.__name__ in _ARRAY_TYPES and module.startswith(("numpy", "pandas")):
+                return self._reduce_array(value)
+            else:
+                return self._reduce_data(value)
+        except Exception:
+            pass  # Donors have a placeholder.
+        return ascii, (kind,)
+
+    def _reduce_array(self, value: Any) -> Any:
+        if value.size >= _LARGE_ARRAY_ELEMENTS and not self._is_array:
+            inner = self.arrays[id(value)] = type(self)(value, self._scratch, is_array=True)
+            self.references += inner.references
+            inner.clear_memo()
+            return ascii, (inner.digest,)
+        # NumPy's own pickle copies nothing, but includes the padding of records.
+        is_plain = type(value).__name__ == "ndarray" and not value.dtype.names
+        return NotImplemented if is_plain else self._reduce_data(value)
+
+    def _reduce_data(self, value: Any) -> Any:
+        reduced = self._scratch.reduce_captured(value)
+        if isinstance(reduced, str):
+            return ascii, (getattr(value, "__module__", None), reduced)
+        return reduced
+
+
+class StableFingerprint(Fingerprint):
+    """The same in every process, and in a moved project."""
+
+    def __init__(
+        self,
+        value: Any,
+        scratch: JobPickler,
+        is_array: bool = False,
+        sends_file: Callable[[pathlib.Path], bool] = lambda _: False,
+    ) -> None:
+        self._sets, self._folder, self._sends_file = SortedSets(), os.getcwd(), sends_file
+        super().__init__(value, scratch, is_array)
+
+    def persistent_id(self, value: Any) -> object:
+        kind = type(value)
+        if kind is str:
+            # Pickle tells equal strings from identical ones.
+            return sys.intern(without_working_folder(value, self._folder))
+        if kind is set or kind is frozenset:
+            self._substituted.append(value)
+            return self._sets.substitute(value)
+        if hasattr(kind, "__fspath__") and not is_own_module(kind.__module__):
+            path = pathlib.Path(value)
+            has_file = self._sends_file(path) and path.is_file()
+            return kind.__name__, str(path), has_file and content_digest(path)
+        return None
+
+
+def _has_identity(kind: Any) -> bool:
+    if (
+        issubclass(kind, (*DEFINITION_TYPES, enum.Enum))
+        or kind is object
+        or kind in (Step, FloatBuffer)
+    ):
+        return False
+    return kind.__hash__ in (None, object.__hash__) or is_own_module(str(kind.__module__))

@@ -1,0 +1,89 @@
+"""Keeps the old globals for the calls that a forked process pool would run with them too."""
+
+from __future__ import annotations
+
+import inspect
+import sys
+import time
+from typing import Any, Callable
+
+from lull._base.errors import warn
+from lull._protocol.slots import read_place
+from lull._shipping.captures import Capture
+from lull._shipping.fingerprint import Fingerprint
+from lull._shipping.ordering import DEFINITION_TYPES
+
+# Such calls are fingerprinted only for a warning. After a first second, that gets little time.
+_LOOK_SECONDS_FREE = 1
+_LOOK_TIME_SHARE = 0.05
+
+
+class Inheritance:
+    """Created when such a pool would fork."""
+
+    def __init__(self) -> None:
+        main = vars(sys.modules["__main__"]).copy().values()
+        self._defined = {id(one): one for one in main if issubclass(type(one), DEFINITION_TYPES)}
+        self._has_ended = False
+        self._reported: dict[str, str] = {}
+        self._recent: dict[object, Capture] = {}
+        self._next_look_at = time.monotonic() - _LOOK_SECONDS_FREE / _LOOK_TIME_SHARE
+
+    def capture(self, key: object, roots: list[Any], take: Callable[[], Capture]) -> Capture | None:
+        """None if such a pool would refuse the call, since it sends code only by name."""
+        if self._has_ended or not all(self._has_name(one) for one in roots if callable(one)):
+            return None
+        if (began := time.monotonic()) > self._next_look_at:
+            self._recent.clear()
+        elif (recent := self._recent.get(key)) and not recent.changes and _is_still_bound(recent):
+            return recent
+        capture = self._recent[key] = take()
+        self._next_look_at += (time.monotonic() - began) / _LOOK_TIME_SHARE
+        return capture if self._survives(capture) else None
+
+    def _survives(self, capture: Capture) -> bool:
+        """Warns of the changes that donors miss. Redefined code, as in a notebook, ends it."""
+        stale = [
+            (slot, now, sent)
+            for slot, now, sent, _ in capture.variables
+            if sent and _is_stale(now, sent)
+        ]
+        self._has_ended = any(_redefines(now.value, sent.value) for _, now, sent in stale)
+        for slot, now, sent in () if self._has_ended else stale:
+            if self._reported.get(slot.name) != now.digest:
+                self._reported[slot.name] = now.digest
+                warn(
+                    f"{slot.name} was {'changed' if now.value is sent.value else 'reassigned'}, "
+                    "but donors keep the value that it had at the first call, as a process pool "
+                    "does. Pass it as an argument, or use a new executor."
+                )
+        return not self._has_ended
+
+    def _has_name(self, definition: Any) -> bool:
+        outer, *inner = getattr(definition, "__qualname__", "").split(".")
+        found = getattr(sys.modules.get(definition.__module__), outer, None)
+        if definition.__module__ == "__main__" and id(found) not in self._defined:
+            return False
+        for name in inner:
+            found = getattr(found, name, None)
+        return (
+            getattr(found, "__func__", found) is definition or definition.__module__ == "builtins"
+        )
+
+
+def _is_still_bound(capture: Capture) -> bool:
+    return all(read_place(*slot.place()) is now.value for slot, now, *_ in capture.variables)
+
+
+def _is_stale(now: Fingerprint, sent: Fingerprint) -> bool:
+    """The state of a lone generator reaches donors as the call's seed."""
+    is_replaced = now.value is not sent.value and len(now.generators) > 1
+    return is_replaced or not now.has_data_of(sent)
+
+
+def _redefines(new: Any, old: Any) -> bool:
+    """Unlike a switch between two functions, or between two closures of one."""
+    if not all(issubclass(type(one), DEFINITION_TYPES) and callable(one) for one in (new, old)):
+        return False
+    codes = {id(getattr(inspect.unwrap(one), "__code__", one)) for one in (new, old)}
+    return new.__qualname__ == old.__qualname__ and len(codes) == 2

@@ -1,0 +1,92 @@
+"""What all calls of one pool or map have in common, and the job that this makes of their code."""
+
+from __future__ import annotations
+
+import functools
+import os
+import pathlib
+from typing import Any
+
+from lull._base.errors import LullError
+from lull._files.file_session import FileSession
+from lull._files.shared_files import expand_folders, files_by_name
+from lull._options.options import Options
+from lull._protocol.revision import revision_check, worker_call
+from lull._shipping.bundle import Bundle
+from lull._shipping.local_packages import local_wheels
+from lull._transport.gateway import Gateway
+
+PICKLING_CODE = f"{revision_check(5)}{worker_call('pickle_results')}"
+
+
+class Session:
+    def __init__(self, options: Options, gateway: Gateway) -> None:
+        self.options, self.gateway = options, gateway
+        self.trusts_donors = gateway.is_private if options.unpickles else None
+        """A check to repeat for each result, since a gateway may be replaced by another."""
+        if options.unpickles and not gateway.is_private():
+            raise LullError(
+                "unpickle=True lets donors run code on this machine, so it works only on your own "
+                "cores or in a private network. Set LULL_URL to an invite link.",
+                "refused",
+            )
+        self.packages = files_by_name(options.packages)
+        if options.front_end.is_pool:
+            # Their contents decide whether an earlier job can be reused.
+            self.packages = {
+                name: file if isinstance(file, bytes) else pathlib.Path(file).read_bytes()
+                for name, file in expand_folders(self.packages).items()
+            }
+        self.wheel_names = [os.path.basename(name) for name in self.packages]
+        self.received_paths: dict[int, pathlib.PurePath] = {}
+        self._own_paths: set[pathlib.PurePath] = set()
+        self._wheels: dict[tuple[str, ...], dict[str, Any]] = {}
+
+    @functools.cached_property
+    def files(self) -> FileSession:
+        """Lists them. A plain `lull.map` never asks, and streams its files instead."""
+        return FileSession(self.options.files)
+
+    def may_send_file(self, path: pathlib.Path) -> bool:
+        """A path travels with its file, so a donor must not be able to choose one."""
+        if id(path) not in self.received_paths:
+            self._own_paths.add(path)
+        return path in self._own_paths and not path.is_dir() and not self.files.covers(path)
+
+    def wheels_for(self, libraries: tuple[str, ...]) -> dict[str, Any]:
+        """Those of `packages=`, and those that the site lacks."""
+        if libraries not in self._wheels:
+            local = local_wheels(libraries, self.wheel_names, self._site_has)
+            self._wheels[libraries] = {**self.packages, **local}
+        return self._wheels[libraries]
+
+    def result_code(self) -> str:
+        """Tells donors what to put in their results."""
+        code, is_checked = (
+            PICKLING_CODE if self.trusts_donors else "",
+            self.options.files.is_checked,
+        )
+        if self.options.resume:
+            code += revision_check(10)
+            if self.files.workspace.outputs:
+                code += worker_call("track_uses", is_checked)
+            # An import may draw, so the donors of a checked job would disagree.
+            if not is_checked:
+                code += worker_call("track_draws")
+        return code
+
+    def spec(self, name: str, bundle: Bundle, code: str, shared: dict[str, Any]) -> dict[str, Any]:
+        """All of a job but its input."""
+        spec = {"name": name, "runtime": "python", **self.options.forwarded, "code": code}
+        if wheels := self.wheels_for(tuple(bundle.libraries)):
+            spec["packages"] = wheels
+        return {**spec, "shared": {**bundle.files, **shared}}
+
+    def _site_has(self, package: str) -> bool:
+        try:
+            return self.gateway.request("GET", f"/python-packages/{package}") is True
+        except LullError as error:
+            # An older gateway cannot tell. Its site will name what is missing.
+            if error.code != "not-found":
+                raise
+            return True

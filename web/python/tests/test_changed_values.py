@@ -1,0 +1,140 @@
+"""An open pool follows the script's variables, except where a forked one would not."""
+
+import fractions
+import random
+import threading
+
+import pytest
+
+import lull
+from lull._front_ends import pool as pool_module
+from lull._shipping import call_bundle
+
+
+@pytest.fixture
+def pool(open_gateway):
+    with lull.Pool() as opened:
+        yield opened
+
+
+def test_calls_keep_their_values_in_any_order(pool, open_gateway, pyodide):
+    open_gateway.donor = lambda items, **job: pyodide(items=items[::-1], **job)[::-1]
+    history, results = [], []
+    with pool._dispatcher.batching():
+        for step in range(12):
+            history.append(step)
+            results.append(pool.apply_async(lambda kept=history: (step, len(kept))))  # noqa: B023
+    assert [result.get() for result in results] == [(n, n + 1) for n in range(12)]
+
+
+def test_imap_keeps_the_values_with_which_it_began(pool):
+    factors, may_continue = [0], threading.Event()
+
+    def scaled(x):
+        return x * factors[0]
+
+    pool.map(scaled, [1])
+    factors[0] = 1
+    results = pool.imap(scaled, (fractions.Fraction(n) for n in (1, 2) if may_continue.wait()))
+    factors[0] = 2
+    may_continue.set()
+    assert list(results) == [1, 2]
+
+
+def test_changed_variables_still_share_their_objects(pool, script):
+    main = script("""
+        class Node: pass
+        nodes = [Node(), Node()]
+        find = lambda: nodes.index(current)
+    """)
+    for index in range(2):
+        main.current = main.nodes[index]
+        assert pool.apply(main.find) == index
+
+
+def test_a_forked_pools_function_keeps_a_changed_global_until_code_is_redefined(
+    open_gateway, script, tmp_path
+):
+    main = script("params = [1]\ndef helper(): return 1\ndef work(): return helper(), params[0]")
+    with lull.Pool() as pool:
+        assert pool.apply(main.work) == (1, 1)
+        main.params[0] = 2
+        with pytest.warns(lull.LullWarning, match="params was changed"):
+            assert pool.apply(main.work) == (1, 1)
+        (cell := tmp_path / "cell.py").write_text("def helper(): return 2")
+        exec(compile(cell.read_text(), cell, "exec"), vars(main))
+        assert pool.apply(main.work) == (2, 2)
+    assert len(open_gateway.jobs) == 1
+
+
+def test_what_the_initializer_has_set_stays(open_gateway, script, capsys):
+    main = script("""
+        state, model, count = {"beta": 1}, None, 0
+        def load():
+            global model
+            model = state["table"] = "loaded"
+        def start():
+            global count
+            count = 0
+            print(load())
+        seen = lambda: (state, model, count)
+    """)
+    with lull.Pool(initializer=main.start) as pool:
+        pool.apply(main.seen)
+        main.state["beta"] = main.model = main.count = 2
+        assert pool.apply(main.seen) == ({"beta": 2, "table": "loaded"}, "loaded", 0)
+    assert capsys.readouterr().out == "None\n"
+
+
+def test_only_what_has_changed_is_sent(pool, scientific_gateway):
+    import numpy
+
+    table, model = list(range(10_000)), {"data": numpy.ones(10_000)}
+    for model["beta"] in (1, 2):
+        total = pool.apply(lambda: model["data"].sum() * model["beta"] + len(table))
+        assert total == 10_000 * (model["beta"] + 1)
+    assert len(scientific_gateway.jobs[0].items[1]["lull:python"]) < 2000
+    model["data"][5000] = 7
+    assert pool.apply(lambda: model["data"].max()) == 7
+
+
+def test_large_changes_and_replaced_code_get_a_new_bundle(pool, monkeypatch):
+    monkeypatch.setattr(call_bundle, "_CHANGES_BYTES_MAX", 10)
+
+    def seen():
+        return value
+
+    for value in (1, 2):
+        assert pool.apply(seen) == value
+    seen.__code__ = (lambda: -value).__code__
+    assert pool.apply(seen) == -2
+
+
+def test_a_calls_numbers_depend_on_neither_chunks_nor_other_calls(pool, script, monkeypatch):
+    draw = script("import random\ndef draw(_): return random.random()").draw
+
+    def seeded(run):
+        random.seed(1)
+        before, numbers = random.getstate(), list(run())
+        assert random.getstate() == before
+        return numbers
+
+    expected = seeded(lambda: pool.map(draw, range(5)))
+    monkeypatch.setattr(pool_module, "_CALLS_PER_MAP_MAX", 2)
+    assert seeded(lambda: pool.map(draw, range(5))) == expected
+    assert seeded(lambda: pool.imap(draw, range(1, 5), 2)) == expected[1:]
+    assert seeded(lambda: [pool.apply(draw, [3])]) == [expected[3]]
+
+
+def test_numpys_seeds_repeat_a_pool_and_keep_the_scripts_numbers(pool, scientific_gateway):
+    import numpy
+
+    def run(seed):
+        numpy.random.seed(seed)
+        rng = numpy.random.default_rng(seed)
+        maps = [pool.map(lambda _: (numpy.random.rand(), rng.random()), [0]) for _ in range(2)]
+        assert numpy.random.rand() == numpy.random.RandomState(seed).rand()
+        return [number for [pair] in maps for number in pair]
+
+    first = run(1)
+    assert run(1) == first and len({*first, *run(2)}) == 8
