@@ -209,7 +209,12 @@ export class TestGateway {
     if (typeof redundancy === 'number')
       for (let n = 2; n <= redundancy; n++) this.#checkers.add(`donor ${n}`);
     const batches = [sizeOf(inputs)];
-    const log: JobLog = { id: job.id, spec: { name, code, limits }, batches, endedBy: null };
+    const log: JobLog = {
+      id: job.id,
+      spec: { name, code, limits, redundancy },
+      batches,
+      endedBy: null,
+    };
     this.#jobs.push(log);
     const append = job.append.bind(job);
     job.append = async (more) => {

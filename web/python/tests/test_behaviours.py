@@ -1,0 +1,214 @@
+"""One table of behaviours, run over all five front ends."""
+
+import pathlib
+import random
+import signal
+import sys
+import threading
+import traceback
+
+import pytest
+from front_ends import FRONT_ENDS, dask_graphs, executor, joblib_loops, lull_map, pool, restart
+from open_gateway import sent
+
+import lull
+
+pytestmark = pytest.mark.parametrize("front_end", FRONT_ENDS)
+
+RELEASED_DEFAULTS = {
+    # an exception, printed text, hidden files, an undeclared output
+    lull_map: (lull.ItemError, "", "sent", "passes"),
+    pool: (KeyError, "hello\n", "omitted", "fails"),
+    executor: (KeyError, "hello\n", "sent", "passes"),
+    joblib_loops: (KeyError, "hello\n", "sent", "passes"),
+    dask_graphs: (KeyError, "hello\n", "sent", "passes"),
+}
+
+
+def error_of(map, function, items=(0,)):
+    try:
+        map(function, items)
+    except Exception as error:
+        return error
+
+
+@pytest.mark.filterwarnings("ignore::lull.LullWarning")
+def test_released_defaults(front_end, open_gateway, script, capsys, monkeypatch):
+    script("", {"data/.hidden": "", "data/a": ""})
+    monkeypatch.setattr("lull._receiving.receiver.CrossCheck", pytest.fail)
+    with front_end(shared=["data"]) as map:
+        raised = error_of(map, lambda _: print("hello") or {}[0])
+        stray = error_of(map, lambda _: pathlib.Path("stray").write_text(""))
+    assert RELEASED_DEFAULTS[front_end] == (
+        type(raised),
+        capsys.readouterr().out,
+        "sent" if ("data/.hidden", b"") in open_gateway.objects else "omitted",
+        "fails" if stray else "passes",
+    )
+
+
+def test_a_call_sees_the_values_of_its_moment(front_end, open_gateway, script):
+    main = script(
+        """
+        import threading, config
+        params = {"lock": threading.Lock()}
+        class Model:
+            def run(self): return self.beta, self.scale
+        def sweep(map):
+            weights, model = [], Model()
+            def seen(_): return beta, weights[:], params["beta"], config.BETA, model.run()
+            for beta in (1, 2, 1):
+                params["beta"] = config.BETA = model.beta = Model.scale = beta
+                weights.append(beta)
+                yield from map(seen, [0])
+        """,
+        {"config.py": "BETA = 0"},
+    )
+    with front_end() as remote:
+        assert list(main.sweep(remote)) == list(main.sweep(map))
+
+
+DRAWS = """
+    import os, random, statistics
+    rng = random.Random()
+    def named(_): return random.random(), rng.random()
+    def in_library(_): return statistics.NormalDist().samples(1)[0]
+    def everything(_): return *named(0), os.urandom(8), random.Random().random()
+"""
+
+
+def test_the_scripts_seeds_repeat_a_run(front_end, open_gateway, script):
+    main = script(DRAWS)
+
+    def run(seed):
+        random.seed(seed)
+        main.rng = random.Random(seed)
+        with front_end() as map:
+            named = [*map(main.named, [0, 0]), *map(main.named, [0])]
+            return [*sum(named, ()), *map(main.in_library, [0, 1])]
+
+    first = run(1)
+    assert run(1) == first
+    assert len({*first, *run(None)}) == 16
+
+
+def test_the_option_seed_covers_all_sources(front_end, open_gateway, script):
+    def run(seed):
+        with front_end(seed=seed) as map:
+            return sum(map(script(DRAWS).everything, [0, 0]), ())
+
+    first = run(1)
+    assert run(1) == first
+    assert len({*first, *run(2)}) == 16
+
+
+def test_results_can_be_audited(front_end, open_gateway):
+    with front_end(redundancy="audited", wrongMax=0.5) as map:
+        assert map(abs, [-1, -2]) == [1, 2]
+    assert open_gateway.jobs[0].spec["redundancy"] == "audited"
+
+
+def test_a_call_continues_from_its_checkpoint(front_end, open_gateway, pyodide, script, capsys):
+    main = script("""
+        import dataclasses, random
+        @dataclasses.dataclass
+        class State:
+            first: float
+        def walk(_, task):
+            if (state := task.restored) is None:
+                print("begun")
+                task.checkpoint(state := State(random.random()))
+            return task.restored is not None, state.first != random.random()
+    """)
+
+    def moving_donor(**span):
+        lines = pyodide(**{**span, "interpreter": "first"}, checkpoints=True)
+        return pyodide(**span, restored={str(line["index"]): line["checkpoint"] for line in lines})
+
+    open_gateway.donor = moving_donor
+    with front_end() as map:
+        assert map(main.walk, [0]) == [(True, True)]
+    assert capsys.readouterr().out == ("" if front_end is lull_map else "begun\n")
+
+
+def test_an_interrupt_cancels_the_calls(front_end, manual):
+    with front_end() as map:
+        threading.Thread(target=lambda: sent(manual, 2) and interrupt_when_running(manual)).start()
+        with pytest.raises(KeyboardInterrupt):
+            map(abs, [1, 2])
+        manual.until(lambda: manual.jobs[0].ended_by == "cancel")
+
+
+def interrupt_when_running(gateway):
+    """Once the main thread has submitted the job and waits for it."""
+
+    def is_waiting():
+        frames = traceback.walk_stack(sys._current_frames()[threading.main_thread().ident])
+        return "submit_function" not in {frame.f_code.co_name for frame, _ in frames}
+
+    gateway.until(lambda: gateway.jobs[0].items and is_waiting())
+    signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+
+
+def test_a_raised_limit_reuses_finished_calls(front_end, open_gateway, pyodide, script):
+    work = script("import os, random\ndef work(_): return os.urandom(8), random.random()").work
+    timeout = {"error": {"name": "TimeoutError", "message": "The item took too long.", "stack": ""}}
+
+    def slow_donor(**span):
+        is_saved = any('"line"' in file.read_text() for file in pathlib.Path().rglob("*.calls"))
+        lines = [
+            line if line["index"] == 0 else is_saved and {"index": 1, **timeout}
+            for line in pyodide(**span)
+        ]
+        return [line and {**line, "tookMs": 60_000} for line in lines]
+
+    random.seed(1)
+    for open_gateway.donor, limit in ((slow_donor, 100_000), (pyodide, 200_000)):
+        with front_end(resume="saved", limits={"itemMs": limit}) as map:
+            error = error_of(map, work, [0, 1])
+        assert isinstance(error, lull.ItemError) == (limit == 100_000)
+    [journal] = pathlib.Path().rglob("*.calls")
+    assert journal.read_text().count('"line"') == 2
+
+
+def test_a_moved_project_resumes_and_a_change_is_named(
+    front_end, open_gateway, script, capsys, tmp_path, monkeypatch
+):
+    main = script(
+        """
+        import os
+        def work(path):
+            with open(os.path.join(HOME, "out/log"), "a") as log: log.write(open(path).read())
+            return SCALE, os.urandom(8)
+    """,
+        {"first/a": "a"},
+    )
+
+    def run(home, scale=1):
+        restart()
+        monkeypatch.chdir(home)
+        main.HOME, main.SCALE = str(home), scale
+        (home / "out").mkdir(exist_ok=True)
+        with front_end(resume="saved", shared=["a"], outputs=["out"]) as map:
+            return map(main.work, [home / "a"]), (home / "out/log").read_text()
+
+    first = run(tmp_path / "first")
+    assert run(moved := (tmp_path / "first").rename(tmp_path / "moved")) == first
+    with pytest.raises(lull.LullError, match="SCALE has changed.*already changed out/log"):
+        run(moved, scale=2)
+    (moved / "out/log").unlink()
+    assert run(moved, scale=2)[0][0][0] == 2
+    assert "computed again, because the variable SCALE has changed" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("seeds", [range(3), [None] * 3])
+def test_replicates_differ_if_a_script_skips_the_finished(front_end, open_gateway, script, seeds):
+    def run(replicates):
+        restart()
+        for replicate in replicates:
+            random.seed(seeds[replicate])
+            with front_end(resume="saved") as map:
+                yield map(lambda _: random.random(), [0])[0]
+
+    first, second = list(run([0, 1])), list(run([1, 2]))
+    assert first[1] == second[0] and len({*first, *second}) == 3
