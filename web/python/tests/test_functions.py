@@ -336,12 +336,20 @@ def test_a_package_that_imports_by_computed_name(network, script):
 def test_only_modules_that_a_computed_name_may_mean_are_sent(network, script, name, items):
     source = f"""
         import importlib, model_a
-        model_a.N = 7
+        model_a.N, names = 7, ["model_a", "model_b"]
         def fn(x): return importlib.import_module({name}).N
     """
     files = {"model_a.py": "N = 1", "model_b.py": "from config import BETA as N", **MODULES}
     assert_like_loop(script(source, files).fn, list(items))
     assert list(network.jobs[0]["shared"]) == ["model_b.py"]
+
+
+def test_a_string_that_the_user_did_not_write_selects_no_module(network, script, monkeypatch):
+    monkeypatch.setattr("sys.argv", ["main.py", "--model=chosen"])
+    files = dict.fromkeys(["chosen.py", "keys.py", "other.py"], "N = 1")
+    main = script("import importlib, keys\nfn = lambda x: importlib.import_module(x).N", files)
+    value, *errors = lull.map(main.fn, ["chosen", "keys", "other"], return_exceptions=True)
+    assert value == 1 and all("No module named" in str(error) for error in errors)
 
 
 def test_a_function_may_have_moved_in_its_file(network, script):

@@ -8,12 +8,13 @@ import os
 import pathlib
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from lull._base.modules import is_own_path
-from lull._shipping.analysis import callee_of
+from lull._shipping.analysis import Usage, callee_of
 from lull._shipping.parts import walk_parts
+from lull._shipping.source import parsed_source
 
 _MODULE_NAME = re.compile(r"\w{1,99}(\.\w{1,99}){0,9}")
 
@@ -23,7 +24,7 @@ class ComputedImports:
 
     def __init__(self) -> None:
         self.patterns: set[str] = set()
-        """Such as "model_*". A lone "*" means that any string in the job may be the name."""
+        """Such as "model_*". A lone "*" means that the name has no literal start."""
         self._searched = {"*"}
 
     def add_code(self, tree: ast.AST) -> None:
@@ -37,10 +38,14 @@ class ComputedImports:
                     rest = "" if isinstance(name, ast.Constant) else "*"
                     self.patterns.add(start[1] + rest if start else "*")
 
-    def new_files(self, values: Any) -> Iterator[tuple[str, pathlib.Path]]:
-        """Each with its path from `sys.path`."""
+    def new_files(self, values: Any, sources: Iterable[str]) -> Iterator[tuple[str, pathlib.Path]]:
+        """Each with its path from `sys.path`. `sources` are the user's own."""
         parts = walk_parts(values) if "*" in self.patterns else ()
         names = {part for _, part in parts if type(part) is str and _MODULE_NAME.fullmatch(part)}
+        if names:
+            # A value may be a donor's result, so it counts only if the user wrote it too.
+            arguments = re.split(r"[\s=,]", " ".join(sys.argv[1:]))
+            names &= set(arguments).union(*(_literals_in(source) for source in sources))
         script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", ""))
         for pattern in sorted((names | self.patterns) - self._searched):
             self._searched.add(pattern)
@@ -57,3 +62,8 @@ class ComputedImports:
     def _folders(self) -> list[pathlib.Path]:
         folders = (pathlib.Path(os.path.abspath(folder)) for folder in sys.path)
         return [folder for folder in folders if is_own_path(str(folder / "module.py"))]
+
+
+@functools.lru_cache(256)
+def _literals_in(source: str) -> set[str]:
+    return Usage(parsed_source(source), None).strings

@@ -11,7 +11,6 @@ import collections
 import contextlib
 import csv
 import functools
-import linecache
 import os
 import pkgutil
 import re
@@ -21,12 +20,12 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from lull._base.errors import is_lull_module, warn
-from lull._base.modules import is_own_module, is_own_path, is_standard_module
+from lull._base.modules import is_own_module, is_standard_module
 from lull._shipping.analysis import Usage, callee_of, words_in
-from lull._shipping.definition import parse_if_valid
 from lull._shipping.library_state import LIBRARY_MUTATORS, changes_its_library, patched_names
 from lull._shipping.local_packages import depends_on
 from lull._shipping.pickler import JobPickler
+from lull._shipping.source import parsed_source, script_sources
 from lull._shipping.steps import Step
 
 _LOSSES_NAMED_MAX = 6
@@ -74,7 +73,7 @@ def library_settings(job: JobPickler) -> list[Step]:
 
 def _settings_of(job: JobPickler) -> Iterator[tuple[str, Step | str]]:
     """Each with the step that repeats it, or else a description."""
-    sources = list(_script_sources(job))
+    sources = list(script_sources(job.file_aliases, job.namespaces.is_own))
     for source in sources:
         job.requirements.variables |= words_in(source).intersection(os.environ)
     used = _used_libraries(job, sources)
@@ -191,39 +190,21 @@ def _assignment_step(target: str) -> Step | None:
     return None
 
 
-def _script_sources(job: JobPickler) -> Iterator[str]:
-    """Of the script, the modules that it imports, and those of the job's functions."""
-    main = vars(sys.modules["__main__"])
-    files = [main.get("__file__"), *filter(is_own_path, job.file_aliases)]
-    for value in list(main.values()):
-        if type(value) in (types.FunctionType, type):
-            value = sys.modules.get(value.__module__)
-        if type(value) is types.ModuleType and job.namespaces.is_own(value.__name__):
-            files.append(vars(value).get("__file__"))
-    for file in dict.fromkeys(filter(None, files)):
-        yield "".join(linecache.getlines(file))
-    # IPython's cells, which use each other's imports.
-    yield "\n".join(cell for cell in main.get("_ih", ()) if _parsed(cell).body)
-
-
-_parsed = functools.lru_cache(256)(parse_if_valid)
-
-
 @functools.lru_cache(256)
 def _imports_in(source: str) -> dict[str, str]:
-    return {alias: ".".join(path) for alias, path in Usage(_parsed(source), None).aliases}
+    return {alias: ".".join(path) for alias, path in Usage(parsed_source(source), None).aliases}
 
 
 @functools.lru_cache(256)
 def _changes_in(source: str) -> list[_Change]:
     imports = dict(_imports_in(source))
-    for statement in _parsed(source).body:
+    for statement in parsed_source(source).body:
         if isinstance(statement, ast.Assign) and isinstance(statement.value, ast.Attribute):
             root, _, rest = ast.unparse(statement.value).partition(".")
             if root in imports and "(" not in rest:
                 imports.setdefault(ast.unparse(statement.targets[0]), f"{imports[root]}.{rest}")
     lines, changes = source.split("\n"), []
-    for node in ast.walk(_parsed(source)):
+    for node in ast.walk(parsed_source(source)):
         for changed, kind in _changed_by(node):
             root, dot, rest = ast.unparse(changed).partition(".")
             if root in imports and (kind == "assignment" or "(" not in rest):

@@ -40,7 +40,7 @@ from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.parts import walk_parts
 from lull._shipping.requirements import Requirements
 from lull._shipping.sorted_sets import SortedSets
-from lull._shipping.source import find_definition
+from lull._shipping.source import find_definition, script_sources
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._shipping.unsendable import (
     TrialPickler,
@@ -384,7 +384,8 @@ class JobPickler(pickle.Pickler):
     def _dynamic_modules(self, items: list[Any]) -> list[Any]:
         if not self._computed_imports.patterns:
             return []
-        files = list(self._computed_imports.new_files([items, self._unsearched]))
+        sources = script_sources(self.file_aliases, self.namespaces.is_own)
+        files = list(self._computed_imports.new_files([items, self._unsearched], sources))
         if "*" in self._computed_imports.patterns:
             self._unsearched.clear()
         return [step for file in files for step in self.namespaces.offer(*file)]

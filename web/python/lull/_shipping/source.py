@@ -9,11 +9,13 @@ import contextlib
 import functools
 import inspect
 import linecache
+import sys
 import types
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Iterable, Iterator
+from typing import Any, Callable
 
 from lull._base.errors import LullError
+from lull._base.modules import is_own_path
 from lull._shipping.definition import Definition, compile_definition, parse_if_valid
 from lull._values.registry import UnsupportedValue
 
@@ -59,6 +61,22 @@ class _SourceFile:
 
 
 _source_file = functools.lru_cache(32)(_SourceFile)
+parsed_source = functools.lru_cache(256)(parse_if_valid)
+
+
+def script_sources(job_files: Iterable[str], is_own: Callable[[str], bool]) -> Iterator[str]:
+    """Of the script, the modules that it imports, and those of the job's functions."""
+    main = vars(sys.modules["__main__"])
+    files = [main.get("__file__"), *filter(is_own_path, job_files)]
+    for value in list(main.values()):
+        if type(value) in (types.FunctionType, type):
+            value = sys.modules.get(value.__module__)
+        if type(value) is types.ModuleType and is_own(value.__name__):
+            files.append(vars(value).get("__file__"))
+    for file in dict.fromkeys(filter(None, files)):
+        yield "".join(linecache.getlines(file))
+    # IPython's cells, which use each other's imports.
+    yield "\n".join(cell for cell in main.get("_ih", ()) if parsed_source(cell).body)
 
 
 def find_definition(function: types.FunctionType) -> Definition:
