@@ -61,20 +61,22 @@ def submit_function(function: Any, inputs: Inputs, options: Options, is_detached
 
 def _resume(job: Job, spec: dict[str, Any], saved: SavedResults, identities: MapIdentities) -> None:
     """An index determines random numbers, so the job keeps all, and donors skip the saved ones."""
-    is_saved = bytes(job.look_up(identities.of, identities.known_count))
+    job.stream.look_up(identities.of, identities.known_count)
+    is_saved = bytes(index in job.stream.arrived for index in range(identities.known_count))
     is_table = isinstance(spec["inputs"], dict) and "table" in spec["inputs"]
     if any(is_saved):
+        job.id = job.stream.arrived[is_saved.index(True)].job
         spec["code"] += worker_call(
             "skip_items", base64.b64encode(zlib.compress(is_saved)).decode()
         )
         if isinstance(spec["inputs"], list):
             spec["inputs"] = [None if skip else one for skip, one in zip(is_saved, spec["inputs"])]
-    if is_table or job.needs_donors:
+    if is_table or job.stream.needs_donors:
         job.start(spec)
     if is_table:
-        job.look_up(identities.of, count := job.status()["progress"]["items"])
+        job.stream.look_up(identities.of, count := job.status()["progress"]["items"])
         saved.journal.put(identities.count_key, count)
-        if not job.needs_donors:
+        if not job.stream.needs_donors:
             # It serves only to provide `inputs()`.
             job.cancel()
 

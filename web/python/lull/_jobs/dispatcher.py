@@ -227,7 +227,7 @@ class Dispatcher:
                 return
             try:
                 activity.display.write_output(effects.stdout)
-                self.receiver.write(call, effects, f"{call.name}()")
+                self.receiver.write(call, outcome)
             except BaseException as failure:
                 failure.__cause__, error = error, failure
             activity.failed += error is not None

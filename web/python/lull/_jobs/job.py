@@ -8,12 +8,11 @@ import itertools
 import json
 import time
 from collections.abc import Iterator
-from typing import Any, Callable
+from typing import Any
 
 from lull._base.errors import ItemError, LullError, notify, warn
 from lull._checking.recomputation import CheckRequest
 from lull._checking.sample_check import SAMPLE_SIZE_MAX, function_key
-from lull._files.job_outputs import JobOutputs
 from lull._jobs.results import Results
 from lull._jobs.submit import post_job
 from lull._options.front_ends import MAP
@@ -22,19 +21,16 @@ from lull._progress.advice import show_advice
 from lull._progress.display import Display, activity_kind
 from lull._progress.job_links import show_link
 from lull._progress.resume_suggestion import resume_suggestion
-from lull._protocol.effects import NO_EFFECTS, Effects
-from lull._receiving.receiver import Expected, Receiver
+from lull._receiving.item_stream import ItemStream
+from lull._receiving.receiver import Receiver
 from lull._receiving.result_decoder import Outcome, ResultDecoder
-from lull._resume.identity import CallIdentity
 from lull._shipping.bundle import Bundle
 from lull._shipping.session import Session
 from lull._transport.gateway import Gateway, current_gateway
-from lull._transport.lines import follow_results, read_lines
+from lull._transport.lines import read_lines
 from lull._transport.sole_copies import unwatch_copies
 from lull._transport.typed_json import as_utc
 from lull._values.decoder import ENCODED_VALUE, Decoder
-
-_IN_JOURNAL: list[Any] = [None]
 
 
 class Job:
@@ -56,15 +52,12 @@ class Job:
         session = self._receiver.session
         self._decoder = Decoder(bundle.objects if bundle else {})
         self._result_decoder = ResultDecoder(bundle, session.trusts_donors)
-        self.outputs = JobOutputs(session.files) if session.options.files.needs_layout else None
+        self.stream = ItemStream(self._receiver, self._result_decoder)
+        self.outputs = self._receiver.outputs
         self._encoded_items = bundle.items if bundle else []
-        self._is_submitter, self.needs_donors = False, True
+        self._is_submitter = False
         # Whether the last reading lacked something that another one could get, such as files.
         self._has_omissions = False
-        self._expected: dict[int, Expected] = {}
-        """The items that are resumable or compared."""
-        self._arrived: dict[int, Outcome] = {}
-        """With `resume=`. Their files wait in the journal."""
 
     def __repr__(self) -> str:
         return f"<Job {self.id}>"
@@ -177,7 +170,7 @@ class Job:
         """Like `results`, but Ctrl-C cancels the job."""
         try:
             with self._receiver.abandoning_on_error():
-                if progress := progress and self.needs_donors:
+                if progress := progress and self.stream.needs_donors:
                     show_link(self._gateway, self.id)
                 return self.results(return_exceptions, progress)
         except KeyboardInterrupt:
@@ -200,19 +193,6 @@ class Job:
         if saved:
             saved.verify(self._receiver.session.files.workspace)
 
-    def look_up(self, identify: Callable[[int], CallIdentity], count: int) -> list[bool]:
-        """Whether each of the first items has a saved result."""
-        indexes = range(len(self._expected), count)
-        new = [Expected("", self._result_decoder, identity=identify(at)) for at in indexes]
-        self._receiver.look_up(new, self._receiver.session.files.workspace)
-        for index, item in zip(indexes, new):
-            self._expected[index] = item
-            if outcome := self._receiver.replay(item):
-                self.id = self.id or outcome.job
-                self._hold(index, outcome)
-        self.needs_donors = len(self._arrived) < count
-        return [index in self._arrived for index in range(count)]
-
     def start_check(self) -> None:
         if (check := self._receiver.check) is None or (bundle := self.bundle) is None:
             return
@@ -228,10 +208,7 @@ class Job:
             return CheckRequest(bundle.contents, numbered, module_text=text, args=bundle.args)
 
         for index, compare in check.sample(function_key(function), len(items), request).items():
-            item = self._expected.setdefault(index, Expected("", self._result_decoder))
-            item.compare = compare
-            if index in self._arrived:
-                self._arrived[index] = item.compared(self._arrived[index])
+            self.stream.compare(index, compare)
 
     def _recovery_advice(self) -> str:
         if self._receiver.saved:
@@ -260,57 +237,10 @@ class Job:
     def _outcomes(self, display: Display) -> Iterator[tuple[int, Any]]:
         """In ascending order. Gaps occur only if the job ends early, and then this raises."""
         self._has_omissions = False
-        for outcome in self._reordered() if self._receiver.saved else self._streamed():
+        for outcome in self.stream.read(self.id):
             display.log(self.id, outcome.line)
             yield outcome.line["index"], self._deliver(outcome.line["index"], outcome)
         unwatch_copies(self.id)
-
-    def _streamed(self) -> Iterator[Outcome]:
-        query, last = "&acknowledge=off" if self._gateway.has("releases") else "", -1
-        for form in ("encoded", "typed") if self._gateway.has("encodedValues") else ("typed",):
-            for outcome in self._receive(f"form={form}{query}", lambda index: index > last):  # noqa: B023
-                if isinstance(error := outcome.error, ImportError) and form == "encoded":
-                    warn(
-                        f"{error.name} is not installed here, so results arrive as lists and dicts."
-                    )
-                    break
-                last = outcome.line["index"]
-                yield outcome
-            else:
-                return
-
-    def _reordered(self) -> Iterator[Outcome]:
-        """Results are saved as they finish, but delivered in order, as their files require."""
-        query = "form=encoded&order=completed&acknowledge=off&attached=on"
-        arrived, turn, ending = self._arrived, 0, None
-        try:
-            for outcome in (
-                self._receive(query, lambda at: at not in arrived) if self.needs_donors else ()
-            ):
-                self._hold(outcome.line["index"], outcome)
-                while turn in arrived:
-                    yield arrived[turn]
-                    turn += 1
-            self.needs_donors = False
-        except LullError as error:
-            if (ending := error).code != "job-ended":
-                raise
-        yield from (arrived[index] for index in sorted(arrived)[turn:])
-        if ending is not None:
-            raise ending
-
-    def _receive(self, query: str, is_new: Callable[[int], bool]) -> Iterator[Outcome]:
-        plain = Expected("", self._result_decoder)
-        for line in follow_results(self._gateway, f"/jobs/{self.id}/results?{query}", is_new):
-            yield self._receiver.receive(self._expected.get(line["index"], plain), self.id, line)
-
-    def _hold(self, index: int, outcome: Outcome) -> None:
-        effects = outcome.effects
-        if self._expected[index].is_saved and effects.written:
-            effects = effects._replace(written=_IN_JOURNAL)
-        self._arrived[index] = outcome._replace(
-            line={**outcome.line, "index": index}, effects=effects
-        )
 
     def _lines(self, resource: str) -> Iterator[Any]:
         return read_lines(self._gateway, f"/jobs/{self.id}/{resource}")
@@ -322,7 +252,11 @@ class Job:
         try:
             if outcome.error is not None:
                 raise outcome.error
-            self._write_files(index, outcome.effects)
+            if self.outputs:
+                self.stream.write_files(outcome)
+            elif outcome.effects.written:
+                self._has_omissions = True
+                warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
             return outcome.value
         except (ImportError, LookupError, LullError, ValueError) as error:
             self._has_omissions = True
@@ -330,21 +264,6 @@ class Job:
             if isinstance(error, LullError):
                 name = "Mismatch" if error.code == "mismatch" else "FileError"
             return self._error(index, name=name, message=str(error))
-
-    def _write_files(self, index: int, effects: Effects) -> None:
-        if self.outputs is None:
-            if effects.written:
-                self._has_omissions = True
-                warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
-        elif self._receiver.saved is None:
-            self.outputs.apply(self.id, index, effects)
-        else:
-            item = self._expected[index]
-            if effects.written is _IN_JOURNAL:
-                effects = effects._replace(written=self._receiver.reload(item).effects.written)
-            self._receiver.write(item, effects, "The code")
-            # Another reading must not write them again.
-            self._arrived[index] = self._arrived[index]._replace(effects=NO_EFFECTS)
 
     def _unfinished(self, start: int, stop: int) -> list[ItemError]:
         error = {"name": "Unfinished", "message": "The job ended before this item finished."}

@@ -9,10 +9,10 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Callable
 
 from lull._checking.sample_check import CrossCheck
+from lull._files.job_outputs import JobOutputs
 from lull._files.workspace import Workspace
 from lull._options.options import Options
 from lull._progress.resume_suggestion import resume_suggestion
-from lull._protocol.effects import Effects
 from lull._receiving.result_decoder import Outcome, ResultDecoder
 from lull._resume.identity import CallIdentity
 from lull._resume.saved_results import ResultKey, SavedResults
@@ -51,6 +51,8 @@ class Receiver:
         self.saved = SavedResults(options.resume, session) if options.resume else None
         if self.saved is None:
             resume_suggestion.begin()
+        is_collectable = options.files.needs_layout and not options.front_end.is_pool
+        self.outputs = JobOutputs(session.files) if is_collectable else None
         self.check = (
             CrossCheck(options.fails_on_mismatch, _obstacle(options))
             if options.cross_checks
@@ -93,11 +95,15 @@ class Receiver:
         outcome = call.decoder.renumbered(objects).outcome(job, line, call.name, call.chunk_size)
         return outcome._replace(effects=self.saved.for_replay(call.key, outcome.effects))
 
-    def write(self, call: Expected, effects: Effects, subject: str) -> None:
+    def write(self, call: Expected, outcome: Outcome) -> None:
+        """If another process may get this result too, a journal keeps it from appending again."""
+        subject = f"{call.name}()" if call.name else "The code"
         if self.saved and call.key:
-            self.saved.apply(call.key, effects, subject)
+            self.saved.apply(call.key, outcome.effects, subject)
+        elif self.outputs:
+            self.outputs.apply(outcome.job, outcome.line["index"], outcome.effects)
         else:
-            self.session.files.effects.apply(effects, call.workspace, subject)
+            self.session.files.effects.apply(outcome.effects, call.workspace, subject)
 
     def abandon(self, calls: list[CallIdentity] | None = None) -> None:
         """The script has lost their results to Ctrl-C or an error, and may try again."""
