@@ -15,7 +15,8 @@ from lull._options.options import Options
 from lull._progress.resume_suggestion import resume_suggestion
 from lull._receiving.result_decoder import Outcome, ResultDecoder
 from lull._resume.identity import CallIdentity
-from lull._resume.saved_results import ResultKey, SavedResults
+from lull._resume.records import ResultKey
+from lull._resume.saved_results import SavedResults
 from lull._shipping.session import Session
 
 
@@ -91,7 +92,7 @@ class Receiver:
 
     def reload(self, call: Expected) -> Outcome:
         assert self.saved and call.key
-        job, line, objects = self.saved.load(call.key)
+        (job, line, *_), objects = self.saved.load(call.key)
         outcome = call.decoder.renumbered(objects).outcome(job, line, call.name, call.chunk_size)
         return outcome._replace(effects=self.saved.for_replay(call.key, outcome.effects))
 

@@ -1,21 +1,32 @@
-"""Compares a function's calls with those of the last run, to say why they are computed again."""
+"""Compares calls with those of the last run, to say why they run again, or to refuse that."""
 
 from __future__ import annotations
 
 import atexit
 import collections
 import functools
-import os
 import sys
-from typing import Any
+from typing import NamedTuple
 
 from lull._base.digests import digest_of
 from lull._base.errors import LullError, notify, printable
+from lull._protocol.effects import Effects
 from lull._resume.file_uses import FileUses
 from lull._resume.identity import CallIdentity
 from lull._resume.journal import Journal
+from lull._resume.records import ResultKey, ResultRecord
 
 _CHANGES_NAMED_MAX = 4
+
+
+class StageRecord(NamedTuple):
+    run: str
+    argv: str
+    loops: str
+    code: str
+    context: str
+    causes: list[dict[str, str]]
+    """Digests by name. The first group that differs also changes the later ones."""
 
 
 class RunHistory:
@@ -26,48 +37,67 @@ class RunHistory:
         self._contexts: dict[str, set[str]] = collections.defaultdict(set)
         self._has_lasting_write: set[str] = set()
         self._is_interrupted = False
-        self.notify_once = functools.cache(notify)
+        self._notify_once = functools.cache(notify)
         atexit.register(self.finish)
 
-    def begin_stage(
-        self, call: CallIdentity, context: str, ingredients: dict[str, str], is_saved: bool
-    ) -> None:
+    def begin_stage(self, key: ResultKey, ingredients: dict[str, str], is_saved: bool) -> None:
         """Raises if computing it again would repeat what an interrupted run did to a file."""
-        journal, contexts = self._journal, self._contexts[call.name]
-        if context in contexts:
+        journal, call, context = self._journal, key.call, key.context
+        if context in (contexts := self._contexts[call.name]):
             return
-        key, self._is_interrupted = f"stage:{digest_of(call.name, len(contexts))}", False
-        # The first of these that differs also changes the later ones.
+        place, self._is_interrupted = f"stage:{digest_of(call.name, len(contexts))}", False
         causes = [
             ingredients,
             {"a variable": context},
             {"the first call's input": call.arguments},
             {"the random seed": digest_of(call.seeds)},
         ]
-        if not is_saved and (last := journal.get(key)):
-            changes = next(
-                filter(None, (_changed_names(*pair) for pair in zip(last["causes"], causes))), []
-            )
-            # Otherwise it may be the next round of a script that keeps track of its own progress.
-            is_restart = not contexts and last["loops"] == call.loops and context not in journal
-            if is_restart and (
-                last["argv"] == digest_of(sys.argv) or last["code"] == call.code.digest
-            ):
-                self._refuse_repetition(call.name, last, changes)
-            if changes:
+        argv = digest_of(sys.argv)
+        now = StageRecord(journal.writer, argv, call.loops, call.code.digest, context, causes)
+        if not is_saved and (fields := journal.get(place)):
+            last = StageRecord(*fields)
+            groups = (_changed_names(*pair) for pair in zip(last.causes, causes))
+            if changes := next(filter(None, groups), None):
+                # Otherwise it may be the next round of a script that tracks its own progress.
+                is_restart = not contexts and last.loops == now.loops and context not in journal
+                if is_restart and (last.argv == now.argv or last.code == now.code):
+                    self._refuse_repetition(key, last, changes)
                 self.explain(call.name, changes)
         contexts.add(context)
-        run = {"run": journal.writer, "argv": digest_of(sys.argv), "loops": call.loops}
-        journal.put(key, {**run, "causes": causes, "context": context, "code": call.code.digest})
+        journal.put(place, now)
         journal.put(context, True)
 
-    def explain(self, name: str, changes: list[str]) -> None:
-        self.notify_once(f"{name}() is computed again, because {_as_clause(changes)}.")
+    def announce_replay(self, call: CallIdentity, record: ResultRecord) -> None:
+        self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
+        if record.drawn_in not in (None, call.loops):
+            self._notify_once(
+                f"warning: {call.name}() repeats random numbers from another turn of your "
+                "loop. If the script skips finished turns, give each its own seed."
+            )
 
-    def note_lasting_write(self, context: str, path: str, is_appended: bool) -> None:
-        if context not in self._has_lasting_write:
-            self._has_lasting_write.add(context)
-            self._journal.put(f"lasting:{context}", [path, is_appended])
+    def explain(self, name: str, changes: list[str]) -> None:
+        self._notify_once(f"{name}() is computed again, because {_as_clause(changes)}.")
+
+    def note_writes(self, key: ResultKey, effects: Effects) -> None:
+        for path, is_appended in self._uses.log_writes(key.context, effects, key.files.workspace):
+            if key.context not in self._has_lasting_write:
+                self._has_lasting_write.add(key.context)
+                self._journal.put(f"lasting:{key.context}", [path, is_appended])
+            if not is_appended:
+                self._journal.put(key.update_key, [path, key.listing, key.call.loops])
+
+    def refuse_second_update(self, key: ResultKey, is_saved: bool, change: str | None) -> None:
+        """Of a file that the call has read and replaced."""
+        path, listing, loops = self._journal.get(key.update_key) or ("", "", "")
+        if not path or (is_saved and loops == key.call.loops):
+            return
+        uses = self._uses
+        write = uses.last_write(path, key.files.workspace.cwd)
+        if write and (write.context == key.context or uses.follows(write, key.context + listing)):
+            reason = f"{change} has changed" if change else "a call has no saved result"
+            if loops != key.call.loops:
+                reason = f"the call for {key.call.loops:.80} equals the one for {loops:.80}"
+            raise self.refusal(key.call.name, path, reason)
 
     def refusal(self, name: str, path: str, reason: str) -> LullError:
         return LullError(
@@ -87,13 +117,14 @@ class RunHistory:
         if not (self._is_interrupted or hasattr(sys, "last_value")) and self._journal.exists():
             self._journal.put(f"finished:{self._journal.writer}", True)
 
-    def _refuse_repetition(self, name: str, last: dict[str, Any], changes: list[str]) -> None:
-        path, is_appended = self._journal.get(f"lasting:{last['context']}") or ("", False)
+    def _refuse_repetition(self, key: ResultKey, last: StageRecord, changes: list[str]) -> None:
+        path, is_appended = self._journal.get(f"lasting:{last.context}") or ("", False)
         # A script that handles an error may go on with other values, and log those calls too.
-        is_own_log = is_appended and last["run"] == self._journal.writer
-        is_finished = f"finished:{last['run']}" in self._journal
-        if path and not (is_finished or is_own_log) and self._uses.last_write(path, os.getcwd()):
-            raise self.refusal(name, path, _as_clause(changes))
+        is_own_log = is_appended and last.run == self._journal.writer
+        is_finished = f"finished:{last.run}" in self._journal
+        is_at_risk = path and not (is_finished or is_own_log)
+        if is_at_risk and self._uses.last_write(path, key.files.workspace.cwd):
+            raise self.refusal(key.call.name, path, _as_clause(changes))
 
 
 def _changed_names(before: dict[str, str], now: dict[str, str]) -> list[str]:

@@ -60,7 +60,7 @@ class Journal:
     def keys(self, prefix: str) -> list[str]:
         return [key for key in list(self._places) if key.startswith(prefix)]
 
-    def __contains__(self, key: str) -> bool:
+    def __contains__(self, key: object) -> bool:
         return key in self._places
 
     def get(self, key: str) -> Any:
