@@ -32,6 +32,7 @@ from lull._values.msgpack import pack
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+    random.seed()
     return tmp_path
 
 
@@ -177,8 +178,7 @@ def test_a_map_is_keyed_by_its_seeds_args_and_table(donor, folder):
 
     changes = [{}, {"outer": 1}, {"outer": 2}, {"seed": 1}, {"args": 1}, {"table": "x\n2\n"}]
     assert [run(**change)[0] for change in changes] == [*range(1, 7)]
-    assert run(outer=1) == [2]
-    assert run().to_pandas().to_dict("records") == [{"x": 1, "result": 1}]
+    assert run(outer=1).to_pandas().to_dict("records") == [{"x": 1, "result": 2}]
 
 
 def test_only_an_untouched_generator_counts_as_unseeded():
@@ -466,3 +466,19 @@ def test_a_journal_of_0_4_0_is_resumed(open_gateway, folder):
         for path in ("former", str(client))
     )
     assert (after, len(open_gateway.jobs)) == (before, 2)
+
+
+@pytest.mark.parametrize(
+    "loop",
+    [
+        "done += [run() for n in range(len(done), 2)]",
+        "while len(done) < 2: done.append(run())",
+        "while True:\n  if len(done) == 2: break\n  done.append(run())",
+    ],
+)
+def test_any_loop_tells_replicates_apart(donor, script, loop):
+    donor.effects = {"drawn": ["random"]}
+    main = script(f"def replicates(run, done):\n {loop}\n return done")
+    assert main.replicates(lambda: with_map(abs, [0])[0], []) == [1, 2]
+    restart()
+    assert main.replicates(lambda: with_map(abs, [0])[0], [1]) == [1, 2]

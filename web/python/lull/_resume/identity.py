@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import ast
+import collections
 import dataclasses
+import dis
 import functools
 import linecache
 import sys
@@ -44,6 +46,7 @@ class CallIdentity:
     seeds: Mapping[str, object]
     """By source, for those that are seeded."""
     loops: str
+    """From `enclosing_loops`."""
     seed_undo: Undo
     former: FormerIdentity | None
     occurrences: dict[str, object] = dataclasses.field(default_factory=dict)
@@ -84,25 +87,63 @@ def arguments_digest(found: StableFingerprint, capture: Capture) -> str:
 
 
 def enclosing_loops() -> str:
-    """The variables of the script's `for` loops around this call, as in "replicate=2".
+    """The variables of the script's loops around this call, as in "replicate=2".
 
     Nothing else tells unseeded replicates apart in a script that skips the finished ones.
     """
     found = []
     for frame, line in traceback.walk_stack(sys._getframe()):
         if is_own_module(frame.f_globals.get("__name__") or "__main__"):
-            for name in _loop_variables(frame.f_code.co_filename, frame.f_code, line):
-                found.append(f"{name}={plain_outline(frame.f_locals.get(name))!a}")
+            code = frame.f_code
+            for name, outline in _loop_variables(code.co_filename, code, line, frame.f_lasti):
+                value = frame.f_locals.get(name, frame.f_globals.get(name))
+                found.append(f"{name}={outline(value)!a}")
     return ", ".join(found)
 
 
 @functools.lru_cache(256)
-def _loop_variables(file: str, code: types.CodeType, line: int) -> list[str]:
-    names: list[str] = []
-    for loop in ast.walk(parse_if_valid("".join(linecache.getlines(file)))):
-        if isinstance(loop, ast.For) and loop.body[0].lineno <= line <= (loop.end_lineno or 0):
-            targets = [one.id for one in ast.walk(loop.target) if isinstance(one, ast.Name)]
+def _loop_variables(file: str, code: types.CodeType, line: int, at: int) -> list[tuple[str, Any]]:
+    """Each with a function that describes its value."""
+    found: list[tuple[str, Any]] = []
+    node: Any
+    running = _running_targets(code, at)
+    for node in ast.walk(parse_if_valid("".join(linecache.getlines(file)))):
+        if not code.co_firstlineno <= getattr(node, "lineno", 0) <= line <= node.end_lineno:
+            continue
+        if isinstance(node, ast.While):
+            ifs = (one for one in node.body if isinstance(one, ast.If))
+            exits = (one.test for one in ifs if isinstance(one.body[-1], ast.Break))
+            # The bound in `done < wanted` may be raised for the next run.
+            counters = (getattr(test, "left", test) for test in (node.test, *exits))
+            found += [(name, _as_count) for name in _names_in(*counters)]
+        loops = [
+            one for one in getattr(node, "generators", ()) if running & {*_names_in(one.target)}
+        ]
+        for loop in [node] if isinstance(node, ast.For) and node.body[0].lineno <= line else loops:
             # A position among the remaining items differs in the next run.
             is_counted = ast.unparse(loop.iter).startswith("enumerate(")
-            names += targets[is_counted:] if loop.lineno >= code.co_firstlineno else ()
-    return names
+            found += [(name, plain_outline) for name in _names_in(loop.target)[is_counted:]]
+    return found
+
+
+def _running_targets(code: types.CodeType, at: int) -> set[str]:
+    """A target of each loop that has begun. In `[x for x in run()]`, the line cannot tell."""
+    targets, is_due = set(), False
+    for one in dis.get_instructions(code):
+        is_due |= one.opname == "FOR_ITER" and one.offset < at < one.argval
+        if is_due and one.opname.startswith("STORE_"):
+            targets.add(one.argrepr.partition(",")[0])
+            is_due = False
+    return targets
+
+
+def _names_in(*nodes: ast.AST) -> list[str]:
+    return [one.id for node in nodes for one in ast.walk(node) if isinstance(one, ast.Name)]
+
+
+def _as_count(value: Any) -> int | None:
+    """The rest of a condition, such as a deadline or the calls in flight, differs by run."""
+    if isinstance(value, (list, dict, set, collections.deque)):
+        is_pending = type(next(iter(value), None)).__name__ in ("CallFuture", "AsyncResult")
+        return 0 if is_pending else len(value)
+    return value if type(value) is int else None
