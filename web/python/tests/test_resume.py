@@ -262,11 +262,17 @@ def test_a_stage_runs_again_if_an_earlier_one_writes_other_files(donor, folder, 
 
 def test_a_call_with_a_changed_input_in_its_outputs_appends_again(donor, rerun, folder):
     (folder / "out").mkdir()
-    donor.effects = {"written": [(0, "log", b"line\n", True)]}
+    donor.effects = {"written": [(0, "log", b"line\n", True)], "uses": ["", "read:out/input"]}
     for content, runs in [("1", 1), ("1", 1), ("22", 2), ("22", 2)]:
         (folder / "out/input").write_text(content)
         assert rerun(outputs=["out"], shared=["out"]) == [runs]
         assert (folder / "out/log").read_text() == "line\n" * runs
+    (folder / "out/unread").write_text("1")
+    (folder / "out/input").write_text("333")
+    rerun(outputs=["out"], shared=["out"])
+    (folder / "out/unread").write_text("22")
+    rerun(outputs=["out"], shared=["out"])
+    assert (folder / "out/log").read_text() == "line\n" * 3
 
 
 def test_a_file_that_a_lost_call_has_cached_still_counts(open_gateway, pyodide, rerun, script):
@@ -482,3 +488,26 @@ def test_any_loop_tells_replicates_apart(donor, script, loop):
     assert main.replicates(lambda: with_map(abs, [0])[0], []) == [1, 2]
     restart()
     assert main.replicates(lambda: with_map(abs, [0])[0], [1]) == [1, 2]
+
+
+def rounds_of_two_stages(main, rounds):
+    restart()
+    with lull.Pool(resume="saved", shared=["out"], outputs=["out"]) as pool:
+        for _round in rounds:
+            pool.apply(main.step, ["state", "part"])
+            yield pool.apply(main.step, ["part", "state"])
+
+
+def test_a_script_may_skip_rounds_that_pass_their_state_in_files(open_gateway, script):
+    main = script(
+        """
+        from pathlib import Path
+        def step(source, target):
+            Path("out", target).write_text(text := str(int(Path("out", source).read_text()) + 1))
+            return int(text)
+        """,
+        {"out/state": "0"},
+    )
+    assert list(rounds_of_two_stages(main, [0])) == [2]
+    assert list(rounds_of_two_stages(main, [1, 2])) == [4, 6]
+    assert list(rounds_of_two_stages(main, [2, 3])) == [6, 8]

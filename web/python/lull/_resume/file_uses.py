@@ -109,7 +109,9 @@ class FileUses:
             missing=others(effects.missing, is_own), listed=others(effects.listed, holds_own)
         )
 
-    def _compare(self, context: str, listing: str, now: FileState) -> OutputChanges:
+    def _compare(
+        self, context: str, listing: str, now: FileState, is_other_turn: bool
+    ) -> OutputChanges:
         workspace, changes = now.workspace, OutputChanges(self._journal, now.workspace)
         saved = now.listing if listing == now.listing_key else self._journal.get(listing)
         if saved is None:
@@ -120,6 +122,9 @@ class FileUses:
         }
         for name, entry in sorted(before.items() ^ now.listing.items()):
             if self._is_later(path := workspace.resolve(name), context + listing, workspace):
+                # The script has skipped ahead, to where this write has happened.
+                if is_other_turn:
+                    changes.conflicts["read", path] = name
                 continue
             changes.conflicts["missing", path] = changes.conflicts["read", path] = name
             changes.conflicts["listed", os.path.dirname(path)] = name

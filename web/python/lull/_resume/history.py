@@ -69,7 +69,7 @@ class RunHistory:
 
     def announce_replay(self, call: CallIdentity, record: ResultRecord) -> None:
         self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
-        if record.drawn_in not in (None, call.loops):
+        if call.turn == call.loops and record.drawn_in not in (None, call.loops):
             self._notify_once(
                 f"warning: {call.name}() repeats random numbers from another turn of your "
                 "loop. If the script skips finished turns, give each its own seed."
@@ -84,19 +84,19 @@ class RunHistory:
                 self._has_lasting_write.add(key.context)
                 self._journal.put(f"lasting:{key.context}", [path, is_appended])
             if not is_appended:
-                self._journal.put(key.update_key, [path, key.listing, key.call.loops])
+                self._journal.put(key.update_key, [path, key.listing, key.call.turn])
 
     def refuse_second_update(self, key: ResultKey, is_saved: bool, change: str | None) -> None:
         """Of a file that the call has read and replaced."""
         path, listing, loops = self._journal.get(key.update_key) or ("", "", "")
-        if not path or (is_saved and loops == key.call.loops):
+        if not path or (is_saved and loops == key.call.turn):
             return
         uses = self._uses
         write = uses.last_write(path, key.files.workspace.cwd)
         if write and (write.context == key.context or uses.follows(write, key.context + listing)):
             reason = f"{change} has changed" if change else "a call has no saved result"
-            if loops != key.call.loops:
-                reason = f"the call for {key.call.loops:.80} equals the one for {loops:.80}"
+            if loops != key.call.turn:
+                reason = f"the call for {key.call.turn:.80} equals the one for {loops:.80}"
             raise self.refusal(key.call.name, path, reason)
 
     def refusal(self, name: str, path: str, reason: str) -> LullError:

@@ -52,6 +52,12 @@ class CallIdentity:
     occurrences: dict[str, object] = dataclasses.field(default_factory=dict)
     """What tells it from equal calls: under "" if it draws nothing, and otherwise by source."""
     undo: Undo = dataclasses.field(default_factory=list)
+    turn: str = ""
+    """Its `loops`, or those of the call that it retries."""
+
+    @property
+    def text(self) -> str:
+        return self.code.digest + self.arguments
 
 
 def code_version(bundle: Bundle, capture: Capture, extras: dict[str, str]) -> CodeVersion:

@@ -4,27 +4,38 @@ from __future__ import annotations
 
 import collections
 
+from lull._base.digests import digest_of
 from lull._base.occurrences import Occurrences, Undo
 from lull._protocol.call_context import CAPTURED, RANDOM_SOURCES
 from lull._resume.identity import CallIdentity
+from lull._resume.journal import Journal
 
 
 class CallNumbers:
-    def __init__(self) -> None:
-        self._occurrences = Occurrences()
+    def __init__(self, journal: Journal) -> None:
+        self._journal, self._occurrences = journal, Occurrences()
+        self._first_turns: dict[str, str] = {}
         self._retried: dict[str, list[str]] = collections.defaultdict(list)
         """The turns of rewound calls, which their retries take over."""
 
     def take(self, call: CallIdentity) -> None:
-        text, take = call.code.digest + call.arguments, self._occurrences.take
-        if self._retried.get(text):
-            call.loops = self._retried[text].pop()
-        call.undo.append(lambda: self._retried[text].append(call.loops))
-        unseeded = {name: call.loops for name in RANDOM_SOURCES if name != CAPTURED}
-        for source, seed in {"": None, **unseeded, **call.seeds}.items():
+        text, take = call.text, self._occurrences.take
+        call.turn = self._retried[text].pop() if self._retried.get(text) else call.loops
+        call.undo.append(lambda: self._retried[text].append(call.turn))
+        unseeded = {name: call.turn for name in RANDOM_SOURCES if name != CAPTURED}
+        for source, seed in {"": self._round_of(call), **unseeded, **call.seeds}.items():
             call.occurrences[source] = seed, take((text, source, seed), call.undo)
         if former := call.former:
             call.former = former._replace(call=f"{former.call}-{take(former.call, call.undo)}")
+
+    def _round_of(self, call: CallIdentity) -> object:
+        """Its turn, if an equal call came in an earlier one. Other calls may change their turns."""
+        first = self._first_turns.setdefault(call.text, call.turn)
+        for turn, label in ((first, None), (call.turn, call.turn)):
+            key = f"round:{digest_of(call.text, turn)}"
+            if first != call.turn and key not in self._journal:
+                self._journal.put(key, label)
+        return self._journal.get(key)
 
 
 def give_back(steps: Undo) -> None:

@@ -46,6 +46,7 @@ class ResultRecord(NamedTuple):
     """The head of its interpreter's `UseChain`."""
     numbers: str | None = None
     """The key of `CodeVersion.numbers` in that job."""
+    turn: str | None = None
     drawn_in: str | None = None
     """The loops around it, if it has drawn random numbers."""
     folder: str | None = None

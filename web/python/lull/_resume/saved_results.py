@@ -39,7 +39,7 @@ class _ResumeFolder:
         self.history = RunHistory(journal, self.uses)
         self.appends = OutputJournal(journal.folder / "appends", os.path.realpath("."))
         self.lock = threading.RLock()
-        self.numbers = CallNumbers()
+        self.numbers = CallNumbers(journal)
         self.drawn = {key: journal.get(key) or [] for key in journal.keys(_DRAWN_PREFIX)}
         """The sets of sources that saved calls have drawn from."""
         self.has_former_keys = any(FORMER_KEY.fullmatch(one) for one in journal.keys(""))
@@ -172,6 +172,7 @@ class SavedResults:
             key.epoch,
             chain=link_digest(effects.uses),
             numbers=journal.intern("numbers:", key.call.code.numbers),
+            turn=key.call.turn,
             drawn_in=key.call.loops if effects.drawn or CAPTURED in key.call.seeds else None,
             folder=folder if os.fsencode(folder) in data else None,
         )
@@ -217,9 +218,12 @@ class SavedResults:
 
     def _change_since(self, key: ResultKey, record: ResultRecord, context: str) -> str | None:
         folder, former, change = self._folder, key.call.former, None
-        changes = folder.uses.compare(context, record.listing, key.files)
-        key.epoch = key.files.listing_key if changes.new_input else record.epoch
-        if path := changes.new_input or changes.affecting(record.chain):
+        is_other_turn = record.turn not in (None, key.call.turn)
+        changes = folder.uses.compare(context, record.listing, key.files, is_other_turn)
+        used = changes.affecting(record.chain)
+        is_new_call = used and (changes.new_input or is_other_turn)
+        key.epoch = key.files.listing_key if is_new_call else record.epoch
+        if path := changes.new_input or used:
             change = f"the file {path}"
         elif record.folder not in (None, key.files.workspace.cwd):
             change = "the working folder, which its result names,"
