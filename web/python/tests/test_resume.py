@@ -511,3 +511,18 @@ def test_a_script_may_skip_rounds_that_pass_their_state_in_files(open_gateway, s
     assert list(rounds_of_two_stages(main, [0])) == [2]
     assert list(rounds_of_two_stages(main, [1, 2])) == [4, 6]
     assert list(rounds_of_two_stages(main, [2, 3])) == [6, 8]
+
+
+def time_out(donor, failing):
+    error, line = {"name": "TimeoutError", "message": "", "stack": ""}, donor.line
+    return mock.patch.object(
+        donor, "line", lambda at: {"index": at, "error": error} if at == failing else line(at)
+    )
+
+
+def test_retrying_only_the_failed_replicates_repeats_no_other(donor):
+    with time_out(donor, 1):
+        assert with_map(abs, [0, 0], return_exceptions=True)[0] == 1
+    assert with_map(abs, [0], limits={"itemMs": 10**6}) == [2]
+    restart()
+    assert with_map(abs, [0, 0]) == [1, 2]

@@ -72,10 +72,13 @@ class Receiver:
         outcome = call.decoder.outcome(job, line, call.name, call.chunk_size)
         outcome, effects = call.compared(outcome), outcome.effects
         if self.saved and call.key:
-            self.saved.observe(call.key, effects, outcome.error)
-            is_good = outcome.error is None and self.session.files.effects.accepts(
-                effects, call.workspace
-            )
+            self.saved.observe(call.key, effects)
+            is_valid = self.session.files.effects.accepts(effects, call.workspace)
+            if outcome.error is not None:
+                self.saved.note_failure(
+                    call.key.call, outcome.error, is_valid and not effects.written
+                )
+            is_good = is_valid and outcome.error is None
             call.is_saved = is_good and self.saved.save(call.key, job, line, effects)
         return outcome
 

@@ -28,6 +28,13 @@ class CallNumbers:
         if former := call.former:
             call.former = former._replace(call=f"{former.call}-{take(former.call, call.undo)}")
 
+    def release(self, call: CallIdentity) -> None:
+        """It has failed, and left no trace. The next run looks for its retry under its numbers."""
+        give_back(call.undo[1:])
+        del call.undo[1:]
+        if self._first_turns.get(call.text) == call.turn:
+            del self._first_turns[call.text]
+
     def _round_of(self, call: CallIdentity) -> object:
         """Its turn, if an equal call came in an earlier one. Other calls may change their turns."""
         first = self._first_turns.setdefault(call.text, call.turn)

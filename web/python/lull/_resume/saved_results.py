@@ -63,12 +63,13 @@ class SavedResults:
         self.journal, self._session = folder.journal, session
         self.former = FormerKeys(session) if folder.has_former_keys else None
         self._calls: list[CallIdentity] = []
+        self._failed: set[CallIdentity] = set()
         self._contexts: dict[tuple[str, str], tuple[str, dict[str, str]]] = {}
         self.file_state = functools.lru_cache(1)(FileState)
         self._wheels_digest = functools.cache(lambda names: files_digest(session.wheels_for(names)))
         failed, folder.last_failed = folder.last_failed, None
         if failed and failed._session.options.limits != session.options.limits:
-            failed.rewind()
+            failed._rewind_for_other_limits()
 
     def number(self, call: CallIdentity) -> CallIdentity:
         with self._folder.lock:
@@ -137,7 +138,7 @@ class SavedResults:
         pairs = zip(self.journal.get(record.numbers), key.call.code.objects)
         return record, {number: one for number, one in pairs if number is not None}
 
-    def observe(self, key: ResultKey, effects: Effects, error: BaseException | None) -> None:
+    def observe(self, key: ResultKey, effects: Effects) -> None:
         """For every call that arrives, since a failed one may have filled a cache too."""
         folder, call = self._folder, key.call
         is_checked = self._session.options.files.is_checked
@@ -145,15 +146,20 @@ class SavedResults:
         drawn = [source for source in RANDOM_SOURCES if source in reported]
         key.context = self.key_for(call, key.files.workspace).context
         key.listing, key.text = key.files.listing_key, key.text_for(drawn)
-        if error is not None:
-            folder.last_failed = self
-            if type(error) is not ItemError or error.name not in ("TimeoutError", "MemoryError"):
-                # With the same random numbers, a retry would fail in the same way.
-                call.seed_undo.clear()
         # Applying malformed effects fails too, and reports why.
         with folder.lock, contextlib.suppress(ValueError, LookupError):
             folder.drawn[self.journal.intern(_DRAWN_PREFIX, drawn)] = drawn
             folder.uses.record(key.context, effects, key.files.workspace)
+
+    def note_failure(self, call: CallIdentity, error: BaseException, is_traceless: bool) -> None:
+        with self._folder.lock:
+            self._folder.last_failed = self
+            self._failed.add(call)
+            if is_traceless:
+                self._folder.numbers.release(call)
+            if type(error) is not ItemError or error.name not in ("TimeoutError", "MemoryError"):
+                # With the same random numbers, a retry would fail in the same way.
+                call.seed_undo.clear()
 
     def save(self, key: ResultKey, job: str, line: dict[str, Any], effects: Effects) -> bool:
         """Precedes writing its files, which a replay can then complete."""
@@ -201,6 +207,14 @@ class SavedResults:
             if key.text in self.journal and getattr(error, "code", "") != "storage":
                 self.journal.put(key.text, None)
             raise
+
+    def _rewind_for_other_limits(self) -> None:
+        """If only failed replicates are tried again, they must not get the others' results."""
+        finished = {call.text for call in self._calls if call.undo and call not in self._failed}
+        if any(call.text in finished for call in self._failed.copy()):
+            notify("these calls count as new ones, because a failed call equals a finished one.")
+        else:
+            self.rewind()
 
     def _record(self, key: ResultKey) -> ResultRecord | None:
         return ResultRecord(**fields) if (fields := self.journal.get(key.text)) else None
