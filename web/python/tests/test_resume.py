@@ -526,3 +526,20 @@ def test_retrying_only_the_failed_replicates_repeats_no_other(donor):
     assert with_map(abs, [0], limits={"itemMs": 10**6}) == [2]
     restart()
     assert with_map(abs, [0, 0]) == [1, 2]
+
+
+def test_an_append_that_was_refused_does_not_count(donor, rerun, script):
+    script("", {"out/log": "header\n", "table": ""})
+    donor.effects = {"missing": ["table"], "written": [(0, "log", b"1\n", True)]}
+    with pytest.raises((lull.LullError, lull.ItemError), match="shared="):
+        rerun(outputs=["out"])
+    del donor.effects["missing"]
+    assert rerun(outputs=["out"], shared=["table"]) == [2]
+
+
+def test_a_write_through_a_link_is_not_followed(donor, script, folder):
+    script("", {"out/a": "", "private/notes": "text"})
+    (folder / "out/link").symlink_to(folder / "private")
+    donor.effects = {"written": [(0, "link/notes", b"1", True)]}
+    with_map(abs, [0], outputs=["out"])
+    assert not Journal("saved").keys("wrote:")

@@ -177,8 +177,8 @@ class OutputChanges:
 def _writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, bytes | None, bool]]:
     """Donors name them, so only those inside their output may be looked at."""
     for index, below, data, is_appended in effects.written:
-        path = os.path.normpath(os.path.join(workspace.outputs[index], below))
-        if is_within(path, workspace.outputs[index]):
+        path = os.path.normpath(os.path.join(top := workspace.outputs[index], below))
+        if "\0" not in path and is_within(path, top) and is_within(os.path.realpath(path), top):
             yield path, data, is_appended
 
 

@@ -200,7 +200,8 @@ class SavedResults:
         has_appends = any(is_appended for *_, is_appended in effects.written)
         try:
             with folder.lock, folder.appends.locked() if has_appends else contextlib.nullcontext():
-                folder.history.note_writes(key, effects)
+                if effects.written and self._session.files.effects.accepts(effects, workspace):
+                    folder.history.note_writes(key, effects)
                 self._session.files.effects.apply(effects, workspace, subject, begin_append)
         except Exception as error:
             # A result that is refused must not fail every later run. A full disk is not its fault.
