@@ -543,3 +543,15 @@ def test_a_write_through_a_link_is_not_followed(donor, script, folder):
     donor.effects = {"written": [(0, "link/notes", b"1", True)]}
     with_map(abs, [0], outputs=["out"])
     assert not Journal("saved").keys("wrote:")
+
+
+def test_a_script_may_work_in_several_folders(donor, script, folder):
+    script("", {"a/data": "1", "b/data": "2"})
+    donor.effects = {"read": ["data"], "uses": ["", "read:data"]}
+    for name in "abab":
+        if name == "a":
+            restart()
+        os.chdir(folder / name)
+        donor.effects["written"] = [(0, "", name.encode(), False)]
+        lull.map(abs, [0], resume=folder / "saved", shared=["data"], outputs=["data"])
+    assert donor.count == 2

@@ -29,27 +29,32 @@ class Write(NamedTuple):
 
 
 class FileUses:
-    """Paths are real ones, but the journal has them relative to the working folder."""
+    """Names are relative to the working folder of their call. Those of 0.4.0 are absolute."""
 
     def __init__(self, journal: Journal) -> None:
         self._journal = journal
         self._written_by: dict[str, set[str]] = collections.defaultdict(set)
-        self.written: set[str] = set()
-        """By the calls of any context."""
+        self._written: set[str] = set()
         self._clock = 0
         self.compare = functools.lru_cache(256)(self._compare)
+        self._holds_own = functools.lru_cache(256)(self._find_own)
         for key in journal.keys(_WRITES_PREFIX):
             if record := journal.get(key):
-                self._add(record[0], {os.path.abspath(path) for path in record[1]["written"]})
+                self._add(record[0], set(record[1]["written"]))
 
     def record(self, context: str, effects: Effects, workspace: Workspace) -> None:
         link_key = _LINK_PREFIX + link_digest(effects.uses)
         if len(effects.uses) > 1 and self._journal.get(link_key) is None:
             self._journal.put(link_key, list(effects.uses))
-        if new := {path for path, *_ in _writes_of(effects, workspace)} - self._written_by[context]:
-            names = sorted(relative_path(path, workspace.cwd) for path in new)
-            self._journal.intern(_WRITES_PREFIX, [context, {"written": names}])
+        names = {relative_path(path, workspace.cwd) for path, *_ in _writes_of(effects, workspace)}
+        if new := names - self._written_by[context]:
+            self._journal.intern(_WRITES_PREFIX, [context, {"written": sorted(new)}])
             self._add(context, new)
+
+    def was_written(self, path: str, workspace: Workspace, context: str = "") -> bool:
+        """By a call of this context, or of any."""
+        names = self._written_by[context] if context else self._written
+        return path in names or relative_path(path, workspace.cwd) in names
 
     def begin(self, stage: str) -> None:
         """`stage` is a context and a listing. Its calls precede all that is written from now on."""
@@ -66,7 +71,7 @@ class FileUses:
         self, context: str, effects: Effects, workspace: Workspace
     ) -> Iterator[tuple[str, bool]]:
         """Precedes them. Yields those that must not happen twice, and whether each is an append."""
-        read = {workspace.resolve(path) for path in effects.read if is_safe_to_look_up(path)}
+        read = set(_real_paths(effects.read, workspace).values())
         for path, data, is_appended in _writes_of(effects, workspace):
             if data is not None:
                 name = relative_path(path, workspace.cwd)
@@ -93,21 +98,25 @@ class FileUses:
     ) -> Effects:
         """What a call found missing or empty may hold its own and later outputs by now."""
 
-        def is_own(path: str) -> bool:
-            return path in self._written_by[context] or self._is_later(
-                path, context + listing, workspace
-            )
-
-        def holds_own(folder: str) -> bool:
-            return any(is_within(path, folder) and is_own(path) for path in self.written)
-
-        def others(paths: Sequence[str], is_exempt: Callable[[str], bool]) -> list[str]:
-            safe = (path for path in paths if is_safe_to_look_up(path, workspace.drives))
-            return [path for path in safe if not is_exempt(workspace.resolve(path))]
+        def others(paths: Sequence[str], is_exempt: Callable[..., bool]) -> list[str]:
+            found = _real_paths(paths, workspace).items()
+            return [
+                path for path, real in found if not is_exempt(real, context, listing, workspace)
+            ]
 
         return effects._replace(
-            missing=others(effects.missing, is_own), listed=others(effects.listed, holds_own)
+            missing=others(effects.missing, self._is_own),
+            listed=others(effects.listed, self._holds_own),
         )
+
+    def _is_own(self, path: str, context: str, listing: str, workspace: Workspace) -> bool:
+        is_of_context = self.was_written(path, workspace, context)
+        return is_of_context or self._is_later(path, context + listing, workspace)
+
+    def _find_own(self, folder: str, context: str, listing: str, workspace: Workspace) -> bool:
+        paths = (os.path.normpath(os.path.join(workspace.cwd, name)) for name in self._written)
+        inside = (path for path in paths if is_within(path, folder))
+        return any(self._is_own(path, context, listing, workspace) for path in inside)
 
     def _compare(
         self, context: str, listing: str, now: FileState, is_other_turn: bool
@@ -128,17 +137,20 @@ class FileUses:
                 continue
             changes.conflicts["missing", path] = changes.conflicts["read", path] = name
             changes.conflicts["listed", os.path.dirname(path)] = name
-            if name in before and entry != FOLDER_ENTRY and path not in self._written_by[context]:
+            was_file = name in before and entry != FOLDER_ENTRY
+            if was_file and not self.was_written(path, workspace, context):
                 changes.new_input = name
         return changes
 
     def _is_later(self, path: str, stage: str, workspace: Workspace) -> bool:
+        if not self.was_written(path, workspace):
+            return False
         name = relative_path(path, workspace.cwd)
-        return path in self.written and self.follows(self.last_write(name, workspace.cwd), stage)
+        return self.follows(self.last_write(name, workspace.cwd), stage)
 
-    def _add(self, context: str, paths: set[str]) -> None:
-        self.written |= paths
-        self._written_by[context] |= paths
+    def _add(self, context: str, names: set[str]) -> None:
+        self._written |= names
+        self._written_by[context] |= names
 
 
 class OutputChanges:
@@ -170,8 +182,13 @@ class OutputChanges:
 
     def _conflict_of(self, use: str) -> str:
         kind, _, path = use.partition(":")
-        real = self._workspace.resolve(path) if is_safe_to_look_up(path) else ""
+        real = _real_paths([path], self._workspace).get(path, "")
         return self.conflicts.get((kind, real), "")
+
+
+def _real_paths(paths: Sequence[str], workspace: Workspace) -> dict[str, str]:
+    safe = (one for one in paths if "\0" not in one and is_safe_to_look_up(one, workspace.drives))
+    return {path: workspace.resolve(path) for path in safe}
 
 
 def _writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, bytes | None, bool]]:

@@ -104,10 +104,10 @@ class SavedResults:
     def verify(self, workspace: Workspace) -> None:
         """Follows an upload, which reads the files of a strict job a second time."""
         files = self.file_state(workspace)
-        with self._folder.lock:
-            paths = workspace.versions.keys() - self._folder.uses.written
+        changed = filter(workspace.has_changed, workspace.versions)
+        paths = (path for path in changed if not self._folder.uses.was_written(path, workspace))
         is_at_risk = workspace.rules.is_strict and files.is_exact
-        if is_at_risk and (path := next(filter(workspace.has_changed, paths), None)):
+        if is_at_risk and (path := next(paths, None)):
             files.is_exact = False
             notify(f"warning: results are not saved for resume=, because {path} is changing.")
 
