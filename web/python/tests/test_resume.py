@@ -555,3 +555,20 @@ def test_a_script_may_work_in_several_folders(donor, script, folder):
         donor.effects["written"] = [(0, "", name.encode(), False)]
         lull.map(abs, [0], resume=folder / "saved", shared=["data"], outputs=["data"])
     assert donor.count == 2
+
+
+def test_results_are_replayed_in_the_order_of_their_updates(manual, script, folder):
+    def update(index, data):
+        effects = {"read": ["total"], "written": [(0, "", data, False)]}
+        return encoded(index, {WITH_EFFECTS: (0, effects)})
+
+    script("", {"total": ""})
+    with lull.Executor(resume="saved", shared=["total"], outputs=["total"]) as pool:
+        pool.map(abs, [0, 1])
+        manual.deliver(sent(manual, 2), update(1, b"1"))
+        manual.until((folder / "total").read_text)
+        manual.deliver(manual.jobs[0], update(0, b"0"))
+        manual.deliver(sent(manual, 1, job=1), update(0, b"10"))
+    restart()
+    with_executor(abs, [0, 1], shared=["total"], outputs=["total"])
+    assert (folder / "total").read_text() == "10"

@@ -207,7 +207,7 @@ class Dispatcher:
 
     def _replay(self, activity: Activity, batch: list[Call]) -> Iterator[Call]:
         """Settles the calls that have a saved result, and yields the others."""
-        for call in batch:
+        for call in sorted(batch, key=self.receiver.replay_order):
             if outcome := self.receiver.replay(call):
                 activity.replayed += 1
                 self._settle(activity, call, call.compared(outcome))

@@ -82,6 +82,12 @@ class Receiver:
             call.is_saved = is_good and self.saved.save(call.key, job, line, effects)
         return outcome
 
+    def replay_order(self, call: Expected) -> tuple[Any, ...]:
+        """That of their arrival, since each may have updated the file of the one before."""
+        if self.saved and call.key and call.is_saved:
+            return 0, self.saved.journal.position(call.key.text)
+        return (1,)
+
     def replay(self, call: Expected) -> Outcome | None:
         """None if the call must be computed."""
         if not call.is_saved:

@@ -63,6 +63,11 @@ class Journal:
     def __contains__(self, key: object) -> bool:
         return key in self._places
 
+    def position(self, key: str) -> tuple[str, int]:
+        """Sorts records by their age."""
+        path, offset = self._places[key]
+        return path.name, offset
+
     def get(self, key: str) -> Any:
         """None if the record is absent or cannot be read."""
         with contextlib.suppress(KeyError, OSError, ValueError):
