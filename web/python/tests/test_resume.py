@@ -572,3 +572,9 @@ def test_results_are_replayed_in_the_order_of_their_updates(manual, script, fold
     restart()
     with_executor(abs, [0, 1], shared=["total"], outputs=["total"])
     assert (folder / "total").read_text() == "10"
+
+
+def test_a_renamed_function_is_not_computed_again_in_silence(donor, rerun, capsys):
+    rerun(abs)
+    rerun(round)
+    assert "results of other code" in capsys.readouterr().err

@@ -38,6 +38,8 @@ class RunHistory:
         self._has_lasting_write: set[str] = set()
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
+        self._is_first_stage = bool(journal.keys(""))
+        """In a folder that has been used before."""
         atexit.register(self.finish)
 
     def begin_stage(self, key: ResultKey, ingredients: dict[str, str], is_saved: bool) -> None:
@@ -63,6 +65,9 @@ class RunHistory:
                 if is_restart and (last.argv == now.argv or last.code == now.code):
                     self._refuse_repetition(key, last, changes)
                 self.explain(call.name, changes)
+        elif self._is_first_stage and not is_saved and not self._has_former_results(key):
+            notify(f"{call.name}() starts anew: {journal.folder.parent} has results of other code.")
+        self._is_first_stage = False
         contexts.add(context)
         journal.put(place, now)
         journal.put(context, True)
@@ -116,6 +121,9 @@ class RunHistory:
     def finish(self) -> None:
         if not (self._is_interrupted or hasattr(sys, "last_value")) and self._journal.exists():
             self._journal.put(f"finished:{self._journal.writer}", True)
+
+    def _has_former_results(self, key: ResultKey) -> bool:
+        return bool(key.call.former and self._journal.keys(key.call.former.context(key.files)))
 
     def _refuse_repetition(self, key: ResultKey, last: StageRecord, changes: list[str]) -> None:
         path, is_appended = self._journal.get(f"lasting:{last.context}") or ("", False)
