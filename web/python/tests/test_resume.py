@@ -450,8 +450,13 @@ def work(n):
     with open("out/log", "a") as log:
         print(n, file=log)
     return os.urandom(4), len(WORDS)
+def double(path):
+    text = open(path).read()
+    with open(path, "w") as file:
+        file.write(text * 2)
 options = dict(resume="saved", shared=["out"], outputs=["out"])
 with lull.Pool(**options) as pool:
+    print(pool.map(double, ["out/a", "out/b"]), open("out/a").read())
     print(pool.map(work, [0, 0]))
 del options["shared"]
 print(lull.map(work, [1, 2], **options), open("out/log").read())
@@ -463,6 +468,8 @@ def test_a_journal_of_0_4_0_is_resumed(open_gateway, folder):
     archive = subprocess.check_output(["git", "archive", "a7f4a54a", "lull"], cwd=client)
     for name in ("former", "out"):
         (folder / name).mkdir()
+    for name in "ab":
+        (folder / "out" / name).write_text(name)
     subprocess.run(["tar", "-xC", "former"], input=archive, check=True)
     (folder / "main.py").write_text(SAVED_BY_040)
     before, after = (
@@ -471,7 +478,7 @@ def test_a_journal_of_0_4_0_is_resumed(open_gateway, folder):
         )
         for path in ("former", str(client))
     )
-    assert (after, len(open_gateway.jobs)) == (before, 2)
+    assert (after, len(open_gateway.jobs)) == (before, 3)
 
 
 @pytest.mark.parametrize(

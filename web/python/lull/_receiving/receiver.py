@@ -13,9 +13,10 @@ from lull._files.job_outputs import JobOutputs
 from lull._files.workspace import Workspace
 from lull._options.options import Options
 from lull._progress.resume_suggestion import resume_suggestion
+from lull._protocol.effects import Effects
 from lull._receiving.result_decoder import Outcome, ResultDecoder
 from lull._resume.identity import CallIdentity
-from lull._resume.records import ResultKey
+from lull._resume.records import ResultKey, ResultRecord
 from lull._resume.saved_results import SavedResults
 from lull._shipping.session import Session
 
@@ -34,6 +35,9 @@ class Expected:
     """Set if this machine computes it too."""
     workspace: Workspace = dataclasses.field(init=False)
     """The files that it was sent with."""
+
+    def effects_of(self, record: ResultRecord) -> Effects:
+        return self.decoder.outcome(record.job, record.line, self.name, self.chunk_size).effects
 
     def compared(self, outcome: Outcome) -> Outcome:
         """Of a chunk, only the last call is recomputed."""
@@ -66,6 +70,10 @@ class Receiver:
             call.workspace = workspace
             if self.saved and call.identity:
                 call.key = self.saved.key_for(call.identity, workspace)
+                if call.identity.former and workspace.names_in_outputs:
+                    self.saved.adopt_former(call.key, call.effects_of)
+        for call in calls:
+            if self.saved and call.key:
                 call.is_saved = self.saved.find(call.key)
 
     def receive(self, call: Expected, job: str, line: dict[str, Any]) -> Outcome:

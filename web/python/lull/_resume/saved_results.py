@@ -6,7 +6,7 @@ import contextlib
 import functools
 import os
 import threading
-from typing import Any
+from typing import Any, Callable
 
 from lull._base.digests import digest_of, files_digest
 from lull._base.errors import ItemError, LullError, notify
@@ -110,6 +110,14 @@ class SavedResults:
         if is_at_risk and (path := next(paths, None)):
             files.is_exact = False
             notify(f"warning: results are not saved for resume=, because {path} is changing.")
+
+    def adopt_former(self, key: ResultKey, effects_of: Callable[[ResultRecord], Effects]) -> None:
+        """0.4.0 did not log the writes of a call, so they would count as changes of its input."""
+        with self._folder.lock, contextlib.suppress(LookupError):
+            record, context = self._record_of(key)
+            if record and context != key.context:
+                self._folder.uses.begin(context + record.listing)
+                list(self._folder.uses.log_writes(context, effects_of(record), key.files.workspace))
 
     def find(self, key: ResultKey) -> bool:
         """Whether a saved result holds. Raises if the call can be neither replayed nor repeated."""
