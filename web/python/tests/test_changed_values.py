@@ -96,6 +96,9 @@ def test_only_what_has_changed_is_sent(pool, scientific_gateway):
     assert len(scientific_gateway.jobs[0].items[1]["lull:python"]) < 2000
     model["data"][5000] = 7
     assert pool.apply(lambda: model["data"].max()) == 7
+    rules = numpy.array([lambda: 1] * 3000)
+    for rules[:] in (lambda: 2, lambda: 3):
+        assert pool.apply(lambda: rules[0]()) == rules[0]()
 
 
 def test_large_changes_and_replaced_code_get_a_new_bundle(pool, monkeypatch):
@@ -138,3 +141,18 @@ def test_numpys_seeds_repeat_a_pool_and_keep_the_scripts_numbers(pool, scientifi
 
     first = run(1)
     assert run(1) == first and len({*first, *run(2)}) == 8
+
+
+def test_a_call_sees_deletions_registrations_and_attributes_of_members(pool, script):
+    main = script("""
+        import enum, functools
+        class Base: size = 1
+        class Model(Base): size = 2
+        class Kind(enum.Enum): A = 1
+        Kind.A.weight = 1
+        show = functools.singledispatch(lambda x: "any")
+        seen = lambda: (Kind.A.weight, Model.size, show(0))
+    """)
+    for change in ("", "Kind.A.weight = 2", "del Model.size", "show.register(int, str)"):
+        exec(change, vars(main))
+        assert pool.apply(main.seen) == main.seen()

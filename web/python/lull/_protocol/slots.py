@@ -11,7 +11,7 @@ UNSET = object()
 
 class Slot(NamedTuple):
     holder: Any
-    """A function or a class. For a global, it may be the name of its module."""
+    """A function, a class or an enum's member. For a global, it may be the name of its module."""
     kind: Literal["global", "cell", "attribute"]
     name: str
 

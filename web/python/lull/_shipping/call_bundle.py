@@ -190,12 +190,7 @@ class CallBundle(Bundle):
         return moment.captures.setdefault(key, base.joined(found or capture(False)))
 
     def _pickle_changes(self, changed: list[Captured]) -> bytes:
-        unchanged = {
-            key
-            for variable in changed
-            for key, array in variable.now.arrays.items()
-            if key in self.job.visited and self.variables.array_digests.get(key) == array.digest
-        }
+        unchanged = {key for one in changed for key in self.variables.unchanged_arrays(one.now)}
         encoder = _CallEncoder(self.job, self._session, unchanged)
         slots, values = [one.slot for one in changed], [one.now.value for one in changed]
         data = encoder.pickle_captured(

@@ -59,7 +59,7 @@ class Capture:
     visited: set[object] = dataclasses.field(default_factory=set)
     """The ids of the definitions, and the places of the variables."""
     is_outdated: bool = False
-    """Code was replaced in a way that only a new bundle can follow."""
+    """Code was replaced or a variable deleted, which only a new bundle can follow."""
 
     @functools.cached_property
     def positions(self) -> dict[int, int]:
@@ -87,10 +87,11 @@ class SentVariables:
         self._sent: dict[_Place, Fingerprint | None] = {}
         """None if donors may have an older state of one of its parts."""
         self._first_holders: dict[int, Fingerprint] = {}
-        self._code: dict[int, types.CodeType] = {}
+        self._code: dict[int, list[Any]] = {}
+        self._attributes: dict[int, list[str]] = {}
         self._outlines: dict[tuple[int, bool], Fingerprint] = {}
         self._recorded = 0
-        self.array_digests: dict[int, str] = {}
+        self._arrays: dict[int, Fingerprint] = {}
 
     def record(self, known: dict[int, Fingerprint]) -> None:
         """Notes the values that the job has just pickled."""
@@ -99,11 +100,10 @@ class SentVariables:
         self._recorded = len(job.objects)
         for definition in (*new, None):
             if type(definition) is types.FunctionType:
-                self._code[id(definition)] = definition.__code__
-                job.sent_cells.update(id(one) for one in definition.__closure__ or ())
+                job.sent_cells.update(id(cell) for cell in definition.__closure__ or ())
             for place, slot, value in self._slots_of(definition):
                 is_sent = slot.kind != "global" or job.namespaces.is_bound(*slot.place())
-                if is_sent and place not in self._sent:
+                if is_sent and value is not UNSET and place not in self._sent:
                     known[id(value)] = first = self.fingerprint(value)
                     self._sent[place] = first if self._is_as_sent(first) else None
 
@@ -135,11 +135,16 @@ class SentVariables:
                 continue
             visited.add(id(definition))
             capture.definitions.append(definition)
-            if code := self._code.get(id(definition)):
-                capture.is_outdated |= code is not definition.__code__
+            if type(definition) is types.FunctionType:
+                is_dispatcher = definition.__globals__ is vars(functools)
+                cases = vars(definition).get("registry", {}) if is_dispatcher else {}
+                code = [definition.__code__, *cases.values()]
+                capture.is_outdated |= self._code.setdefault(id(definition), code) != code
             pending += self.outline(definition).references
             for place, slot, value in self._slots_of(definition):
-                if place not in visited:
+                if value is UNSET:
+                    capture.is_outdated |= place in self._sent and not keeps_values
+                elif place not in visited:
                     visited.add(place)
                     sent = self._sent.get(place)
                     if sent and sent.value is value and issubclass(type(value), _IMMUTABLE):
@@ -152,6 +157,11 @@ class SentVariables:
                     capture.is_outdated |= type(value) is types.ModuleType and variable.differs
                     pending += variable.seen.references
         return capture
+
+    def unchanged_arrays(self, now: Fingerprint) -> list[int]:
+        """The ids of its large arrays that donors have as they are."""
+        sent = [key for key in now.arrays if key in self._arrays and key in self._job.visited]
+        return [key for key in sent if now.arrays[key].equals(self._arrays[key])]
 
     def fingerprint(self, value: Any) -> Fingerprint:
         return self._kind(value, self.scratch)
@@ -179,36 +189,39 @@ class SentVariables:
             is_own = job.namespaces.is_own
             yield class_skeleton(definition, 0), dataclass_step(definition, is_own)
             yield annotations_of(definition, is_own), registration_steps(definition)
-            if issubclass(definition, enum.Enum):
-                yield [member_attributes(member) for member in definition]
         else:
             yield job.text_of(definition)
 
     def _is_as_sent(self, first: Fingerprint) -> bool:
         """The job's pickler sends no object twice, even if it has changed."""
         for key, array in first.arrays.items():
-            self.array_digests.setdefault(key, array.digest)
+            self._arrays.setdefault(key, array)
         holders = {self._first_holders.setdefault(key, first) for key in first.parts} - {first}
-        return all(self.fingerprint(one.value).equals(one) for one in holders)
+        return all(self.fingerprint(holder.value).equals(holder) for holder in holders)
 
     def _slots_of(self, definition: Any) -> Iterator[tuple[_Place, Slot, Any]]:
         """None stands for the globals that code may look up by a computed name."""
         if definition is not None and not self._job.has_copy_of(definition):
             return
+        reached = self._job.namespaces.reached
+        scopes = {} if isinstance(definition, type) else reached.get(definition, {})
+        slots = [self._global(definition, scope, name) for (_, name), scope in scopes.items()]
         if isinstance(definition, type):
-            names = [name for name in class_attributes(definition) if name != "__firstlineno__"]
-            slots = [Slot(definition, "attribute", name) for name in names]
-        else:
-            reached = self._job.namespaces.reached.get(definition, {}).items()
-            slots = [self._global(definition, scope, name) for (_, name), scope in reached]
-        if type(definition) is types.FunctionType:
+            slots += self._attribute_slots(definition, class_attributes(definition))
+            for member in definition if issubclass(definition, enum.Enum) else ():
+                slots += self._attribute_slots(member, member_attributes(member))
+        elif definition is not None:
             names = ["__defaults__", "__kwdefaults__", *vars(definition)]
-            slots += [Slot(definition, "attribute", name) for name in names]
+            slots += self._attribute_slots(definition, names)
             slots += [Slot(definition, "cell", name) for name in definition.__code__.co_freevars]
         for slot in slots:
             owner, name = slot.place()
-            if (value := read_place(owner, name)) is not UNSET:
-                yield (id(owner), name), slot, value
+            yield (id(owner), name), slot, read_place(owner, name)
+
+    def _attribute_slots(self, holder: Any, names: Iterable[str]) -> list[Slot]:
+        """With those that it has lost since it was sent."""
+        names = dict.fromkeys([*names, *self._attributes.setdefault(id(holder), [*names])])
+        return [Slot(holder, "attribute", name) for name in names if name != "__firstlineno__"]
 
     def _global(self, reader: Any, scope: dict[str, Any], name: str) -> Slot:
         readers = [reader] if reader else self._job.namespaces.reached

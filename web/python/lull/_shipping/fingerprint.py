@@ -69,7 +69,7 @@ class Fingerprint(pickle.Pickler):
         """Those that a copy cannot stand for, by id. Frees all else that pickling has kept."""
         parts = [*self._substituted, *(part for _, part in self.memo.copy().values())]
         self.clear_memo()
-        kinds = set(filter(_has_identity, {type(one) for one in parts}))
+        kinds = set(filter(_has_identity, {type(part) for part in parts}))
         return {id(part): part for part in parts if type(part) in kinds}
 
     def reducer_override(self, value: Any) -> Any:
@@ -99,6 +99,8 @@ class Fingerprint(pickle.Pickler):
         if value.size >= _LARGE_ARRAY_ELEMENTS and not self._is_array:
             inner = self.arrays[id(value)] = type(self)(value, self._scratch, is_array=True)
             self.references += inner.references
+            self.instances += inner.instances
+            self.generators += inner.generators
             inner.clear_memo()
             return ascii, (inner.digest,)
         # NumPy's own pickle copies nothing, but includes the padding of records.
@@ -141,10 +143,6 @@ class StableFingerprint(Fingerprint):
 
 
 def _has_identity(kind: Any) -> bool:
-    if (
-        issubclass(kind, (*DEFINITION_TYPES, enum.Enum))
-        or kind is object
-        or kind in (Step, FloatBuffer)
-    ):
+    if issubclass(kind, (*DEFINITION_TYPES, enum.Enum, Step, FloatBuffer)) or kind is object:
         return False
     return kind.__hash__ in (None, object.__hash__) or is_own_module(str(kind.__module__))
