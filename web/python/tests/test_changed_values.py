@@ -156,3 +156,16 @@ def test_a_call_sees_deletions_registrations_and_attributes_of_members(pool, scr
     for change in ("", "Kind.A.weight = 2", "del Model.size", "show.register(int, str)"):
         exec(change, vars(main))
         assert pool.apply(main.seen) == main.seen()
+
+
+def test_a_change_resets_only_the_caches_that_depend_on_it(pool, script, capsys):
+    main = script("""
+        import functools
+        memo = {}
+        load = functools.cache(lambda: print("loaded"))
+        cached = functools.cache(lambda: rate)
+        seen = lambda: load() or (cached(), memo.setdefault("rate", rate))
+    """)
+    for main.rate in (1, 2, 3, 1):
+        assert pool.apply(main.seen) == (main.rate, main.rate)
+    assert capsys.readouterr().out == "loaded\n"

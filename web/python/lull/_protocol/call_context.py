@@ -17,7 +17,7 @@ class CallContext(NamedTuple):
     code: bytes
     """A packed list of increments."""
     changes: list[bytes]
-    """Each is a pickled list of values, which ends with the list of their slots."""
+    """Each is a pickled list of values, followed by their slots and the caches that they outdate."""
     generators: list[str]
     """The digests of the captured generators. Their positions tell their streams apart."""
     keys: list[bytes]

@@ -24,6 +24,11 @@ class Slot(NamedTuple):
             return vars(sys.modules[holder]) if type(holder) is str else holder.__globals__, name
         return holder, name
 
+    def key(self) -> tuple[int, str]:
+        """The same for all slots of one variable."""
+        owner, name = self.place()
+        return id(owner), name
+
 
 def read_place(owner: Any, name: Any) -> Any:
     if isinstance(owner, (dict, type)):

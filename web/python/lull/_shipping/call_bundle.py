@@ -178,8 +178,9 @@ class CallBundle(Bundle):
                     roots, moment.fingerprints, keeps_values, base.visited
                 )
                 count = len(self.job.objects)
-                if changed := found.changed():
-                    found.changes = [self._pickle_changes(changed)]
+                changed, caches = found.changed()
+                if changed:
+                    found.changes = [self._pickle_changes(changed, caches)]
                 # A changed value may lead to new code, with variables of its own.
                 if len(self.job.objects) == count:
                     return found
@@ -189,13 +190,12 @@ class CallBundle(Bundle):
         )
         return moment.captures.setdefault(key, base.joined(found or capture(False)))
 
-    def _pickle_changes(self, changed: list[Captured]) -> bytes:
+    def _pickle_changes(self, changed: list[Captured], caches: list[Any]) -> bytes:
         unchanged = {key for one in changed for key in self.variables.unchanged_arrays(one.now)}
         encoder = _CallEncoder(self.job, self._session, unchanged)
-        slots, values = [one.slot for one in changed], [one.now.value for one in changed]
-        data = encoder.pickle_captured(
-            [*values, [tuple(one) for one in slots]], [s.name for s in slots]
-        )
+        values = [variable.now.value for variable in changed]
+        slots = [tuple(variable.slot) for variable in changed]
+        data = encoder.pickle_captured([*values, slots, caches], [name for *_, name in slots])
         self._finish(values)
         return data
 

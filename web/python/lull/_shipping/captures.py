@@ -25,7 +25,7 @@ from lull._shipping.classes import (
     registration_steps,
 )
 from lull._shipping.fingerprint import Fingerprint, StableFingerprint
-from lull._shipping.ordering import DEFINITION_TYPES
+from lull._shipping.ordering import DEFINITION_TYPES, CachedFunction
 from lull._shipping.pickler import JobPickler
 
 _Place = tuple[int, str]
@@ -47,6 +47,12 @@ class Captured(NamedTuple):
     def differs(self) -> bool:
         return self.sent is None or not self.seen.equals(self.sent)
 
+    @property
+    def is_empty(self) -> bool:
+        value = self.now.value
+        is_empty = value is None or (issubclass(type(value), dict) and not dict.__len__(value))
+        return is_empty and not self.slot.name.endswith("__")
+
 
 @dataclasses.dataclass(eq=False)
 class Capture:
@@ -60,6 +66,8 @@ class Capture:
     """The ids of the definitions, and the places of the variables."""
     is_outdated: bool = False
     """Code was replaced or a variable deleted, which only a new bundle can follow."""
+    links: list[tuple[object, object]] = dataclasses.field(default_factory=list)
+    """Pairs from `visited`, of which the first refers to the second."""
 
     @functools.cached_property
     def positions(self) -> dict[int, int]:
@@ -69,15 +77,25 @@ class Capture:
         lists = self.definitions + other.definitions, self.variables + other.variables
         return Capture(*lists, self.changes + other.changes, other.visited, other.is_outdated)
 
-    def changed(self) -> list[Captured]:
-        """With those that share an object with one, which must stay shared."""
-        changed = [one for one in self.variables if one.differs]
-        others = [one for one in self.variables if not (one.differs or one.is_kept)]
-        for one in changed:
-            parts = one.now.parts.keys()
-            changed += [other for other in others if not parts.isdisjoint(other.now.parts)]
-            others = [other for other in others if parts.isdisjoint(other.now.parts)]
-        return changed
+    def changed(self) -> tuple[list[Captured], list[Any]]:
+        """The variables to send, and the cached functions that depend on them."""
+        changed = [variable for variable in self.variables if variable.differs]
+        if not changed:
+            return [], []
+        affected: set[object] = {variable.slot.key() for variable in changed}
+        while readers := {source for source, target in self.links if target in affected} - affected:
+            affected |= readers
+        # Donors may have filled an empty variable from the former values, as a cache.
+        read = {target for source, target in self.links if source in affected}
+        others = {v.slot.key(): v for v in self.variables if not (v.differs or v.is_kept)}
+        changed += [others.pop(key) for key in [*others] if key in read and others[key].is_empty]
+        # An object that two variables share must stay shared.
+        for variable in changed:
+            parts = variable.now.parts.keys()
+            keys = [key for key in others if not parts.isdisjoint(others[key].now.parts.keys())]
+            changed += [others.pop(key) for key in keys]
+        caches = [f for f in self.definitions if type(f) is CachedFunction and id(f) in affected]
+        return changed, caches
 
 
 class SentVariables:
@@ -130,6 +148,11 @@ class SentVariables:
         # Such code may find a class that nothing names.
         found = [c for c in job.objects.values() if isinstance(c, type)] if job.introspects else []
         pending, visited = [*roots, None, *found], capture.visited
+
+        def follow(source: object, value: Fingerprint) -> None:
+            pending.extend(value.references)
+            capture.links += [(source, id(target)) for target in value.references]
+
         for definition in pending:
             if id(definition) in visited:
                 continue
@@ -140,8 +163,9 @@ class SentVariables:
                 cases = vars(definition).get("registry", {}) if is_dispatcher else {}
                 code = [definition.__code__, *cases.values()]
                 capture.is_outdated |= self._code.setdefault(id(definition), code) != code
-            pending += self.outline(definition).references
+            follow(id(definition), self.outline(definition))
             for place, slot, value in self._slots_of(definition):
+                capture.links.append((id(definition), place))
                 if value is UNSET:
                     capture.is_outdated |= place in self._sent and not keeps_values
                 elif place not in visited:
@@ -155,7 +179,7 @@ class SentVariables:
                     capture.variables.append(variable)
                     # Only the variables that the code names in the former module were sent.
                     capture.is_outdated |= type(value) is types.ModuleType and variable.differs
-                    pending += variable.seen.references
+                    follow(place, variable.seen)
         return capture
 
     def unchanged_arrays(self, now: Fingerprint) -> list[int]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import functools
 import types
 from typing import Any, Callable
 
@@ -22,6 +21,7 @@ class ChangedVariables:
         self._loader = loader
         self._changes: list[bytes] = []
         self._replaced: list[tuple[Any, str, Any]] = []
+        self._caches: list[Any] = []
         self._initialized: dict[_EntryPath, Any] = {}
 
     def initialize(self, initializer: Callable[[], Any]) -> None:
@@ -42,7 +42,10 @@ class ChangedVariables:
         while self._replaced:
             write_place(*self._replaced.pop())
         loaded = [self._loader.unpickle(data) for data in changes]
-        for slot, value in [pair for *values, slots in loaded for pair in zip(slots, values)]:
+        former, self._caches = self._caches, [cache for *_, caches in loaded for cache in caches]
+        for cache in former + self._caches:
+            cache.cache_clear()
+        for slot, value in [pair for *values, slots, _ in loaded for pair in zip(slots, values)]:
             owner, name = Slot(*slot).place()
             if (id(owner), name) not in self._initialized:
                 self._replaced.append((owner, name, read_place(owner, name)))
@@ -54,9 +57,9 @@ class ChangedVariables:
     def _restore_initialized(self, place: _EntryPath, value: Any) -> None:
         for path, entry in self._initialized.items():
             if path[:2] == place:
-                parent = functools.reduce(
-                    lambda one, key: _entries_of(one).get(key), path[2:-1], value
-                )
+                parent = value
+                for key in path[2:-1]:
+                    parent = _entries_of(parent).get(key)
                 _entries_of(parent)[path[-1]] = entry
 
     def _entries(self) -> dict[_EntryPath, tuple[Any, int]]:
@@ -75,10 +78,8 @@ class ChangedVariables:
             inner = _entries_of(value)
             is_leaf = len(path) > _ENTRY_DEPTH_MAX or len(pending) + len(inner) > _ENTRIES_MAX
             pending += () if is_leaf else [((*path, key), part) for key, part in inner.items()]
-            entries[path] = (
-                value,
-                len(value) if type(value) in (list, set) else is_leaf * len(inner),
-            )
+            size = len(value) if type(value) in (list, set) else is_leaf * len(inner)
+            entries[path] = value, size
         return entries
 
 
