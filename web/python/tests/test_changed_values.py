@@ -1,6 +1,7 @@
 """An open pool follows the script's variables, except where a forked one would not."""
 
 import fractions
+import importlib
 import random
 import threading
 
@@ -169,3 +170,10 @@ def test_a_change_resets_only_the_caches_that_depend_on_it(pool, script, capsys)
     for main.rate in (1, 2, 3, 1):
         assert pool.apply(main.seen) == (main.rate, main.rate)
     assert capsys.readouterr().out == "loaded\n"
+
+
+def test_a_reloaded_function_gets_its_modules_new_globals(pool, script, tmp_path):
+    model = script("import model", {"model.py": "N = 1\ndef size(): return N"}).model
+    assert pool.apply(model.size) == 1
+    (tmp_path / "model.py").write_text("N = 20\ndef size(): return -N")
+    assert pool.apply(importlib.reload(model).size) == -20

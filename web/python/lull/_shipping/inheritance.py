@@ -24,6 +24,7 @@ class Inheritance:
     def __init__(self) -> None:
         main = vars(sys.modules["__main__"]).copy().values()
         self._defined = {id(one): one for one in main if issubclass(type(one), DEFINITION_TYPES)}
+        self._called: dict[tuple[str, str], Any] = {}
         self._has_ended = False
         self._reported: dict[str, str] = {}
         self._recent: dict[object, Capture] = {}
@@ -31,7 +32,7 @@ class Inheritance:
 
     def capture(self, key: object, roots: list[Any], take: Callable[[], Capture]) -> Capture | None:
         """None if such a pool would refuse the call, since it sends code only by name."""
-        if self._has_ended or not all(self._has_name(one) for one in roots if callable(one)):
+        if self._has_ended or not all(self._has_name(root) for root in roots if callable(root)):
             return None
         if (began := time.monotonic()) > self._next_look_at:
             self._recent.clear()
@@ -43,11 +44,8 @@ class Inheritance:
 
     def _survives(self, capture: Capture) -> bool:
         """Warns of the changes that donors miss. Redefined code, as in a notebook, ends it."""
-        stale = [
-            (slot, now, sent)
-            for slot, now, sent, _ in capture.variables
-            if sent and _is_stale(now, sent)
-        ]
+        compared = [(slot, now, sent) for slot, now, sent, _ in capture.variables if sent]
+        stale = [(slot, now, sent) for slot, now, sent in compared if _is_stale(now, sent)]
         self._has_ended = any(_redefines(now.value, sent.value) for _, now, sent in stale)
         for slot, now, sent in () if self._has_ended else stale:
             if self._reported.get(slot.name) != now.digest:
@@ -66,9 +64,12 @@ class Inheritance:
             return False
         for name in inner:
             found = getattr(found, name, None)
-        return (
-            getattr(found, "__func__", found) is definition or definition.__module__ == "builtins"
-        )
+        if getattr(found, "__func__", found) is not definition:
+            return bool(definition.__module__ == "builtins")
+        # After `importlib.reload`, the name stands for other code than a fork would have.
+        key = definition.__module__, definition.__qualname__
+        self._has_ended |= self._called.setdefault(key, definition) is not definition
+        return not self._has_ended
 
 
 def _is_still_bound(capture: Capture) -> bool:
