@@ -177,3 +177,17 @@ def test_a_reloaded_function_gets_its_modules_new_globals(pool, script, tmp_path
     assert pool.apply(model.size) == 1
     (tmp_path / "model.py").write_text("N = 20\ndef size(): return -N")
     assert pool.apply(importlib.reload(model).size) == -20
+
+
+def test_each_item_has_its_own_stream_from_the_mapped_objects_generator(pool, script):
+    main = script("""
+        import random
+        class Model:
+            def __init__(self): self.rng = random.Random(1)
+            def run(self, _): return self.rng.random()
+    """)
+    model = main.Model()
+    numbers = pool.map(model.run, range(2))
+    assert len({*numbers, *pool.map(model.run, range(2))}) == 4
+    assert list(pool.imap(main.Model().run, range(2), 2)) == numbers
+    assert pool.apply(model.run, [0]) == model.run(0)

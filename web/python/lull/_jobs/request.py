@@ -40,9 +40,8 @@ class Request:
 
     def __init__(self, dispatcher: Dispatcher, *inputs: Iterable[Any]) -> None:
         self._dispatcher, self._receiver = dispatcher, dispatcher.receiver
-        self._moment = Moment(
-            sum(operator.length_hint(one, _CALLS_GUESSED) for one in inputs[:1]) + 1
-        )
+        calls = operator.length_hint(inputs[0], _CALLS_GUESSED) if inputs else 1
+        self._moment = Moment(max(calls, 1), is_map=bool(inputs))
         self._seeds = {ENTROPY: dispatcher.seed} if dispatcher.seed else script_seeds()
         self._loops = enclosing_loops() if self._receiver.saved else ""
         self._prepared: dict[Capture, _Prepared] = {}
@@ -109,14 +108,17 @@ class Request:
     def _prepare(self, bundle: CallBundle, capture: Capture) -> _Prepared:
         if capture not in self._prepared:
             seeds, variables, session = self._seeds, capture.variables, self._receiver.session
-            current = [one for variable in variables for one, _ in variable.now.generators]
+            mapped = self._moment.mapped_generators or {}
+            current = [*mapped.values(), *(rng for v in variables for rng, _ in v.now.generators)]
             if current and ENTROPY not in seeds:
                 seeds = {CAPTURED: captured_seed(current[:_GENERATORS_NAMED_MAX]), **seeds}
             # Those in a collection come last, since they usually keep their own numbers.
             groups = sorted((variable.seen.generators for variable in variables), key=len)
+            states = [bundle.variables.generator_states.get(key, "") for key in mapped]
+            states += [state for group in groups for _, state in group]
             self._prepared[capture] = _Prepared(
                 seeds,
-                [state for group in groups for _, state in group][:_GENERATORS_NAMED_MAX],
+                states[:_GENERATORS_NAMED_MAX],
                 self._dispatcher.splitter.cut(pack(capture.changes), _SHARED_BYTES_MIN),
                 OutcomeDecoder(bundle, session.received_paths, session.trusts_donors),
                 code_version(bundle, capture, {}) if self._receiver.saved else None,

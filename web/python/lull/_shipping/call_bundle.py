@@ -42,27 +42,31 @@ class Invocation(NamedTuple):
 class Moment:
     """The script's variables as a map or a single call finds them. Each is read only once."""
 
-    def __init__(self, expected_calls: int) -> None:
+    def __init__(self, expected_calls: int, is_map: bool) -> None:
         self.expected_calls = expected_calls
         self.fingerprints: dict[int, Fingerprint] = {}
         self.captures: dict[object, Capture] = {}
         self.pinned: tuple[CallBundle, Capture] | None = None
         """What a function had, for calls whose arguments come later."""
+        self.mapped_generators: dict[int, Any] | None = None if is_map else {}
+        """That of a mapped method or partial, by id. Copies of it would repeat their numbers."""
 
 
 class _CallEncoder(ItemEncoder):
-    """Each call gets copies of its arguments, as in a process pool."""
+    """Each call gets copies of its arguments, as in a process pool. `uncopied` are ids."""
 
-    def __init__(self, job: JobPickler, session: Session, unchanged: Collection[int] = ()) -> None:
+    def __init__(self, job: JobPickler, session: Session, uncopied: Collection[int]) -> None:
         super().__init__(job, session.may_send_file)
         self.shares_memory_maps = session.options.front_end.shares_memory_maps
-        self._unchanged = unchanged
+        self._uncopied = uncopied
         self.roots: dict[int, Any] = {}
         """The functions and classes in the call, by id."""
         self.objects_seen = 0
 
     def reduce(self, value: Any) -> Reduced | None:
         self.objects_seen += 1
+        if id(value) in self._uncopied:
+            return "reference", self.job.number(value), type(value).__name__
         return super().reduce(value)
 
     def reference(self, value: Any) -> int:
@@ -71,7 +75,7 @@ class _CallEncoder(ItemEncoder):
     def has_identity(self, value: Any) -> bool:
         if isinstance(value, DEFINITION_TYPES) or type(value) is object:
             self.roots[id(value)] = value
-        return id(value) in self.roots or id(value) in self._unchanged
+        return id(value) in self.roots or id(value) in self._uncopied
 
     def check_generator(self, value: Any) -> None:
         pass
@@ -121,11 +125,18 @@ class CallBundle(Bundle):
         """None if it needs a new bundle, which also finds out what is wrong with it."""
         if self._is_damaged:
             return None
-        is_first = bool(self.items)
-        item, job = self.items.pop() if is_first else self._encode(call), self.job
+        if moment.mapped_generators is None:
+            found = self.variables.fingerprint(call.function).generators
+            # Each of several may belong to one item.
+            moment.mapped_generators = {id(rng): rng for rng, _ in found if len(found) == 1}
+        is_first, job, uncopied = bool(self.items), self.job, moment.mapped_generators
+        item = self.items[0] if is_first and not uncopied else self._encode(call, uncopied)
+        self.items = []
         size, sources = job.output.tell(), len(job.sources)
         try:
             self._define(call)
+            if uncopied:
+                self.variables.record(moment.fingerprints)
             capture = self._capture([*self.encoder.roots.values()], moment, inheritance)
         except Exception as error:
             # Earlier calls may not have been sent yet, and need the stream as it was.
@@ -230,8 +241,8 @@ class CallBundle(Bundle):
         )
         return super()._module(job, function) + epilogue
 
-    def _encode(self, call: Invocation) -> bytes:
-        self.encoder = _CallEncoder(self.job, self._session)
+    def _encode(self, call: Invocation, uncopied: Collection[int] = ()) -> bytes:
+        self.encoder = _CallEncoder(self.job, self._session, uncopied)
         try:
             return self.encoder.encode(tuple(call))
         except UnsupportedValue as error:

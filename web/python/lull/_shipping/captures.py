@@ -15,6 +15,7 @@ import types
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
+from lull._base.generators import generator_digest
 from lull._protocol.slots import UNSET, Slot, read_place
 from lull._shipping.classes import (
     annotations_of,
@@ -110,12 +111,16 @@ class SentVariables:
         self._outlines: dict[tuple[int, bool], Fingerprint] = {}
         self._recorded = 0
         self._arrays: dict[int, Fingerprint] = {}
+        self.generator_states: dict[int, str] = {}
+        """The digests that the job's generators had when they were sent, by id."""
 
     def record(self, known: dict[int, Fingerprint]) -> None:
         """Notes the values that the job has just pickled."""
         job = self._job
         new = [job.objects[number] for number in range(self._recorded, len(job.objects))]
         self._recorded = len(job.objects)
+        for generator in job.generators[len(self.generator_states) :]:
+            self.generator_states.setdefault(id(generator), generator_digest(generator))
         for definition in (*new, None):
             if type(definition) is types.FunctionType:
                 job.sent_cells.update(id(cell) for cell in definition.__closure__ or ())
