@@ -31,7 +31,8 @@ class ItemRandomness:
         self._entropy = Entropy()
         self._seedings, self._calls = Seedings(self._entropy.seed), CallStreams(self._entropy)
         self._draws: Draws | None = None
-        self._has_keys = False
+        self._has_keys, self._root_count = False, 0
+        self.streams: Streams
 
     def track_draws(self) -> None:
         self._draws = Draws(self._entropy)
@@ -39,9 +40,16 @@ class ItemRandomness:
     def discover(self, roots: list[Any], engine: dict[str, Any]) -> None:
         """Whenever code or variables have been loaded."""
         loader, seedings = self._loader, self._seedings
+        owners = {}
+        if self._has_keys:
+            self.streams.set_repetition(0)
+            # A changed variable must not hide that two calls share an indexed generator.
+            owners = self.streams.owners if len(roots) == self._root_count else {}
         self.streams = streams = Streams(
             roots, loader.default_seeds, loader.salt, self._is_overridden
         )
+        self._root_count = len(roots)
+        streams.owners = {key: owners[key] for key in owners.keys() & streams.generator_ids}
         self._calls.note_loaded(streams.shared_generators)
         self._kept = KeptGenerators(roots, streams.generator_ids, seedings, self._is_repeatable)
         self._one_time_seeds = OneTimeSeeds(roots, streams.shared_generators, engine)
@@ -57,6 +65,7 @@ class ItemRandomness:
         if context is None:
             streams.seed_by_index(index)
         else:
+            streams.set_repetition(context.repetition)
             self._calls.begin_item(context, streams.shared_generators)
             streams.shared_generators = [one for *_, one in self._calls.generators]
         self._begin_call(0)

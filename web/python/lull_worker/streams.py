@@ -46,14 +46,24 @@ class Streams:
             (one, _base_seed(one, None if is_overridden(one) else salt)) for one in shared
         ]
         # With `generators[item]`, each belongs to one item and draws what it draws in a loop.
-        if salt:
-            for generator in indexed:
-                seed_generator(generator, _base_seed(generator, salt))
-        self._indexed = [(generator, generator_state(generator)) for generator in indexed]
+        self._indexed = self._loaded = [(one, generator_state(one)) for one in indexed]
+        self._repetition = 0
         self.generator_ids = {id(generator) for generator in (*shared, *indexed)}
-        self._owners: dict[int, int] = {}
+        self.owners: dict[int, tuple[int, Any]] = {}
+        """By the id of an indexed generator: the item that has drawn from it, and itself."""
         self._begun: set[int] = set()
         self._previous_failed = False
+        self.set_repetition(salt or 0)
+
+    def set_repetition(self, count: int) -> None:
+        """A loop would have advanced the indexed generators, so a repetition gets new numbers."""
+        if count != self._repetition:
+            for generator, state in self._loaded:
+                set_generator_state(generator, state)
+                if count:
+                    seed_generator(generator, _base_seed(generator, count))
+            self._indexed = [(one, generator_state(one)) for one, _ in self._loaded]
+            self._repetition, self.owners = count, {}
 
     def begin_item(self, index: int) -> None:
         if self._indexed:
@@ -73,10 +83,10 @@ class Streams:
         if not self._indexed:
             return
         self._previous_failed = False
-        used = self._used(self._indexed[:_WATCHED])
-        for at in used:
-            set_generator_state(*self._indexed[at])
-        if any(self._owners.setdefault(at, index) != index for at in used):
+        used = [self._indexed[at] for at in self._used(self._indexed[:_WATCHED])]
+        for generator, initial in used:
+            set_generator_state(generator, initial)
+        if any(self.owners.setdefault(id(rng), (index, rng))[0] != index for rng, _ in used):
             raise RuntimeError(
                 "Several items draw from one random generator in a list or dictionary, so donors "
                 "would repeat its numbers. Create it inside the function, or give it a variable."

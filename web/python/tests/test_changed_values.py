@@ -191,3 +191,20 @@ def test_each_item_has_its_own_stream_from_the_mapped_objects_generator(pool, sc
     assert len({*numbers, *pool.map(model.run, range(2))}) == 4
     assert list(pool.imap(main.Model().run, range(2), 2)) == numbers
     assert pool.apply(model.run, [0]) == model.run(0)
+
+
+def test_a_repeated_map_draws_new_numbers_from_each_items_own_generator(pool, script):
+    main = script("""
+        import random
+        generators = [random.Random(seed) for seed in range(3)]
+        draw = lambda item: generators[first + item].random()
+        first = 0
+    """)
+    numbers = pool.map(main.draw, range(2))
+    assert len({*numbers, *pool.map(main.draw, range(2))}) == 4
+    main.first = 2
+    numbers += pool.map(main.draw, [0])
+    assert numbers == [random.Random(seed).random() for seed in range(3)]
+    main.first = 1
+    with pytest.raises(lull.ItemError, match="Several items draw"):
+        pool.map(main.draw, [1])

@@ -9,6 +9,7 @@ import os
 from collections.abc import Iterable
 from typing import Any, Callable, NamedTuple
 
+from lull._base.digests import digest_of
 from lull._base.errors import LullError
 from lull._base.occurrences import Undo
 from lull._jobs.call import Call, CallFuture, CallGroup
@@ -79,7 +80,9 @@ class Request:
         keys = _stream_keys(invocation, position, prepared.seeds, undo if saved else None)
         # Even an unseeded call draws the same numbers wherever it runs again.
         all_keys = {ENTROPY: os.urandom(STREAM_KEY_BYTES), **keys}
-        streams = pack(prepared.generators) + pack([all_keys.get(s, b"") for s in RANDOM_SOURCES])
+        repetition = self._repetition(invocation, bundle, capture, undo if saved else None)
+        key_list = [all_keys.get(source, b"") for source in RANDOM_SOURCES]
+        streams = pack(prepared.generators) + pack([key_list, repetition])
         split = self._dispatcher.splitter.split(item, prepared.changes, streams)
         call = Call(invocation, future, bundle, split, prepared.decoder)
         if saved and prepared.version:
@@ -104,6 +107,19 @@ class Request:
             )
             self.calls.identities.append(call.identity)
         return call
+
+    def _repetition(
+        self, call: Invocation, bundle: CallBundle, capture: Capture, undo: Undo | None
+    ) -> int:
+        """Only a call that is equal in everything is certain to pick the same `generators[n]`."""
+        values = [variable.seen for variable in capture.variables]
+        firsts = [value.generators[0][0] for value in values if len(value.generators) > 1]
+        if not firsts:
+            return 0
+        values += [bundle.variables.outline(definition) for definition in capture.definitions]
+        values.append(bundle.variables.fingerprint(tuple(call)))
+        seed = self._seeds.get(ENTROPY) or captured_seed(firsts)
+        return seed.repetition(digest_of([value.digest for value in values]), undo)
 
     def _prepare(self, bundle: CallBundle, capture: Capture) -> _Prepared:
         if capture not in self._prepared:

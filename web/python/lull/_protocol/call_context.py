@@ -17,11 +17,20 @@ class CallContext(NamedTuple):
     code: bytes
     """A packed list of increments."""
     changes: list[bytes]
-    """Each is a pickled list of values, followed by their slots and the caches that they outdate."""
+    """Each is a pickled list of values, followed by their slots and the caches they outdate."""
     generators: list[str]
     """The digests of the captured generators. Their positions tell their streams apart."""
-    keys: list[bytes]
-    """For each source, a key for each call of the chunk. Without one, it follows the entropy."""
+    streams: tuple[list[bytes], int]
+
+    @property
+    def keys(self) -> list[bytes]:
+        """For each source, a key for each call of the chunk. With none, it follows the entropy."""
+        return self.streams[0]
+
+    @property
+    def repetition(self) -> int:
+        """How many equal calls came before it, if it reaches a collection of generators."""
+        return self.streams[1]
 
 
 def lacks_task(function: Any, args: Sequence[Any], kwargs: Collection[str] = ()) -> bool:

@@ -34,6 +34,9 @@ class Seed:
     def __init__(self, state: str, *_origin: object) -> None:
         self._salt, self._calls = state, Occurrences()
 
+    def repetition(self, label: str, undo: Undo | None) -> int:
+        return self._calls.take(label, undo)
+
     def key_for(self, label: bytes, undo: Undo | None) -> bytes:
         if len(self._calls.counts) >= _CALLS_COUNTED_MAX:
             self._salt, self._calls = digest_of(self._salt), Occurrences()

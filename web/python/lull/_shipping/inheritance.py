@@ -59,7 +59,7 @@ class Inheritance:
 
     def _has_name(self, definition: Any) -> bool:
         outer, *inner = getattr(definition, "__qualname__", "").split(".")
-        found = getattr(sys.modules.get(definition.__module__), outer, None)
+        found: Any = getattr(sys.modules.get(definition.__module__), outer, None)
         if definition.__module__ == "__main__" and id(found) not in self._defined:
             return False
         for name in inner:
