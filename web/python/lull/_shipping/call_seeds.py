@@ -13,11 +13,17 @@ import inspect
 import itertools
 import os
 import pathlib
+import pickle
 import random
 from typing import Any
 
 from lull._base.digests import digest_of
-from lull._base.generators import default_generators, generator_digest, seed_sequence_of
+from lull._base.generators import (
+    default_generators,
+    generator_digest,
+    generator_state,
+    seed_sequence_of,
+)
 from lull._base.occurrences import Occurrences, Undo
 from lull._protocol.call_context import STREAM_KEY_BYTES
 from lull._shipping.unseeded import is_unseeded
@@ -53,14 +59,24 @@ def script_seeds() -> dict[str, Seed]:
     """Those of `random` and `numpy.random`, unless they are untouched."""
     seeds = {}
     for module, generator in default_generators().items():
-        state = generator_digest(generator)
+        state = _state_digest(generator)
         if not _is_untouched(module, state):
             seeds[module] = _default_seed(state, _seeding_of(generator))
     return seeds
 
 
 def captured_seed(generators: list[Any]) -> Seed:
-    return _captured_seed(digest_of(*(generator_digest(one) for one in generators)), *generators)
+    return _captured_seed(digest_of(*(_state_digest(rng) for rng in generators)), *generators)
+
+
+def _state_digest(generator: Any) -> str:
+    """Every call asks for it, and pickling a state is much faster than digesting it."""
+    return _cached_state_digest(generator, pickle.dumps(generator_state(generator)))
+
+
+@functools.lru_cache(64)
+def _cached_state_digest(generator: Any, _state: bytes) -> str:
+    return generator_digest(generator)
 
 
 @functools.lru_cache(4)

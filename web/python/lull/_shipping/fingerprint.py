@@ -23,6 +23,7 @@ from lull._values.msgpack import FloatBuffer
 
 _ARRAY_TYPES = ("ndarray", "DataFrame", "Series")
 _LARGE_ARRAY_ELEMENTS = 2048
+_BLOCK_BYTES = 2**16
 
 
 class Fingerprint(pickle.Pickler):
@@ -32,10 +33,10 @@ class Fingerprint(pickle.Pickler):
     """
 
     def __init__(self, value: Any, scratch: JobPickler, is_array: bool = False) -> None:
-        digest = hashlib.sha256()
+        digest, condense = hashlib.sha256(), self._condense
 
         def update(data: Any) -> None:
-            digest.update(pickle.PickleBuffer(data).raw())
+            digest.update(condense(pickle.PickleBuffer(data).raw()))
 
         super().__init__(types.SimpleNamespace(write=update), 5)
         self.value, self._scratch, self._is_array = value, scratch, is_array
@@ -95,6 +96,12 @@ class Fingerprint(pickle.Pickler):
             pass  # Donors have a placeholder.
         return ascii, (kind,)
 
+    @staticmethod
+    def _condense(data: memoryview) -> Any:
+        """Python's own hash is several times faster than SHA-256, but differs in each process."""
+        starts = range(0, len(data), _BLOCK_BYTES)
+        return b"%a" % [hash(data[at : at + _BLOCK_BYTES].tobytes()) for at in starts]
+
     def _reduce_array(self, value: Any) -> Any:
         if value.size >= _LARGE_ARRAY_ELEMENTS and not self._is_array:
             inner = self.arrays[id(value)] = type(self)(value, self._scratch, is_array=True)
@@ -126,6 +133,10 @@ class StableFingerprint(Fingerprint):
     ) -> None:
         self._sets, self._folder, self._sends_file = SortedSets(), os.getcwd(), sends_file
         super().__init__(value, scratch, is_array)
+
+    @staticmethod
+    def _condense(data: memoryview) -> Any:
+        return data
 
     def persistent_id(self, value: Any) -> object:
         kind = type(value)
