@@ -57,14 +57,8 @@ from lull_worker.strftime import portable_strftime
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
-__all__ += [
-    "skip_items",
-    "take_contexts",
-    "take_increments",
-    "track_draws",
-    "track_uses",
-    "watch_time_zone",
-]
+__all__ += ["skip_items", "take_contexts", "take_increments", "track_draws", "track_uses"]
+__all__ += ["watch_time_zone"]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "

@@ -27,7 +27,8 @@ class CallStreams:
     def note_loaded(self, generators: list[Any]) -> None:
         """Before anything seeds them."""
         for generator in generators:
-            self._loaded.setdefault(id(generator), (generator, generator_digest(generator)))
+            if id(generator) not in self._loaded:
+                self._loaded[id(generator)] = generator, generator_digest(generator)
 
     def begin_item(self, context: CallContext, shared: list[Any]) -> None:
         defaults, captured, others = default_generators(), [], list[tuple[str, int, Any]]()

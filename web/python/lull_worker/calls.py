@@ -75,11 +75,8 @@ class CallRunner:
 
     def run(self, call: tuple[Any, ...], task: CallTask) -> Any:
         function, args, kwargs = call
-        if (
-            args and lacks_task(function, args[0])
-            if kwargs is None
-            else lacks_task(function, args, kwargs)
-        ):
+        first_args = args[0] if kwargs is None and args else args
+        if lacks_task(function, first_args, kwargs or ()):
             function = functools.partial(function, task=task)
         self._recorder.begin()
         try:

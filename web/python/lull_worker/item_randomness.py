@@ -69,9 +69,8 @@ class ItemRandomness:
             self._calls.begin_item(context, streams.shared_generators)
             streams.shared_generators = [one for *_, one in self._calls.generators]
         self._begin_call(0)
-        if streams.replaces_captured and (
-            index == 0 or (context and context.generators and not self._is_repeatable)
-        ):
+        is_unseeded_call = context and context.generators and not self._is_repeatable
+        if streams.replaces_captured and (index == 0 or is_unseeded_call):
             log_once(_STREAMS_NOTICE)
 
     def begin_row(self, row: int) -> None:
@@ -90,10 +89,8 @@ class ItemRandomness:
         return self._draws.take() if self._draws else []
 
     def snapshot(self) -> Any:
-        return (
-            *self.streams.snapshot(),
-            *([self._entropy.draws] if self._draws or self._has_keys else ()),
-        )
+        entropy = [self._entropy.draws] if self._draws or self._has_keys else []
+        return (*self.streams.snapshot(), *entropy)
 
     def restore(self, snapshot: Any) -> None:
         # The draws before the checkpoint count too, so this is no seeding.

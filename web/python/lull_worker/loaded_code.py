@@ -24,8 +24,6 @@ class LoadedCode:
 
     def require(self, code: bytes, on_change: Callable[[], None]) -> None:
         """Earlier calls of a pool also run with the later increments, which only add to theirs."""
-        if self.is_current(code):
-            return
         self._last_code, needed = None, increments_in(code)
         if any(one != other for one, other in zip(needed, self._loaded)):
             self._loader.reset()

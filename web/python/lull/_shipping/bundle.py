@@ -96,7 +96,7 @@ class Bundle:
     def digest(self) -> str:
         """Of the code, and of the values that it has captured so far."""
         job = self.job
-        streams = job.output.getvalue(), "".join(ascii(one) for one in job.sources).encode()
+        streams = job.output.getvalue(), "".join(ascii(text) for text in job.sources).encode()
         digests = [hashlib.sha256(stream).digest() for stream in streams]
         return digest_of(
             digest_of(*digests, job.requirements.declaration(), self._files_digest()), self._filters
@@ -107,25 +107,15 @@ class Bundle:
         job, (_, context, *limits) = self.job, interpreter_settings().call
         context.clear_flags()
         logs = job.namespaces.mirrors_folders and "logging" in job.requirements.modules
-        settings = (
-            context,
-            limits,
-            self._filters,
-            sorted(self._library_settings),
-            logs and export_logging(),
-        )
+        libraries = sorted(self._library_settings)
+        settings = context, limits, self._filters, libraries, logs and export_logging()
         return digest_of(
             self.variables.fingerprint(settings).digest, job.module_sources(), self._files_digest()
         )
 
     def _files_digest(self) -> str:
-        return files_digest(
-            {
-                name: data
-                for name, data in self.job.requirements.files.items()
-                if name != PICKLE_FILE
-            }
-        )
+        files = self.job.requirements.files
+        return files_digest({name: files[name] for name in files if name != PICKLE_FILE})
 
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
         if not isinstance(function, str):
@@ -146,17 +136,10 @@ class Bundle:
     def _module(self, job: JobPickler, function: Any) -> str:
         """Sources stay readable, since donors may look at what they run."""
         data = job.output.getvalue()
-        modules = job.requirements.modules | imported_modules(
-            function if isinstance(function, str) else ""
-        )
-        self.contents = JobContents(
-            data,
-            [*job.sources],
-            [*job.first_lines],
-            [*job.file_aliases.values()],
-            [*modules],
-            bool(job.generators),
-        )
+        text = function if isinstance(function, str) else ""
+        modules = [*job.requirements.modules | imported_modules(text)]
+        sources_and_places = [*job.sources], [*job.first_lines], [*job.file_aliases.values()]
+        self.contents = JobContents(data, *sources_and_places, modules, bool(job.generators))
         if len(data) > _INLINE_BYTES_MAX:
             self.files[PICKLE_FILE] = data
             state = f'file="{PICKLE_FILE}"'

@@ -148,7 +148,7 @@ class CallBundle(Bundle):
                 raise
             return None
         bytes_max = min(_CHANGES_BYTES_MAX, _CHANGES_COPIED_BYTES_MAX // moment.expected_calls)
-        fits = not capture.is_outdated and sum(len(one) for one in capture.changes) <= bytes_max
+        fits = not capture.is_outdated and sum(len(data) for data in capture.changes) <= bytes_max
         return (item, capture) if fits or is_first else None
 
     def prelude(self, calls_max: int | None) -> str:
@@ -177,7 +177,7 @@ class CallBundle(Bundle):
         self, roots: list[Any], moment: Moment, inheritance: Inheritance | None
     ) -> Capture:
         # An argument may have named a further global, for `eval`.
-        key = self, len(self.job.namespaces.reached.get(None, ())), *(id(one) for one in roots)
+        key = self, len(self.job.namespaces.reached.get(None, ())), *(id(root) for root in roots)
         if key in moment.captures:
             return moment.captures[key]
         base = moment.pinned[1] if moment.pinned and moment.pinned[0] is self else self._initial
@@ -196,10 +196,8 @@ class CallBundle(Bundle):
                 if len(self.job.objects) == count:
                     return found
 
-        found = (
-            inheritance.capture((key, base), roots, lambda: capture(True)) if inheritance else None
-        )
-        return moment.captures.setdefault(key, base.joined(found or capture(False)))
+        kept = inheritance and inheritance.capture((key, base), roots, lambda: capture(True))
+        return moment.captures.setdefault(key, base.joined(kept or capture(False)))
 
     def _pickle_changes(self, changed: list[Captured], caches: list[Any]) -> bytes:
         unchanged = {key for one in changed for key in self.variables.unchanged_arrays(one.now)}

@@ -72,7 +72,7 @@ class Capture:
 
     @functools.cached_property
     def positions(self) -> dict[int, int]:
-        return {id(one): at for at, one in enumerate(self.definitions)}
+        return {id(definition): at for at, definition in enumerate(self.definitions)}
 
     def joined(self, other: Capture) -> Capture:
         lists = self.definitions + other.definitions, self.variables + other.variables
@@ -200,9 +200,8 @@ class SentVariables:
         key = id(definition), self._job.has_copy_of(definition)
         if key not in self._outlines:
             is_code = issubclass(type(definition), DEFINITION_TYPES)
-            self._outlines[key] = self.fingerprint(
-                is_code and [definition, *self._describe(definition)]
-            )
+            parts = is_code and [definition, *self._describe(definition)]
+            self._outlines[key] = self.fingerprint(parts)
         return self._outlines[key]
 
     def _describe(self, definition: Any) -> Iterator[Any]:

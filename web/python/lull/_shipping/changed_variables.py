@@ -65,10 +65,11 @@ class ChangedVariables:
     def _entries(self) -> dict[_EntryPath, tuple[Any, int]]:
         """By the place of a variable and the keys below it, with the sizes of the leaves."""
         scopes = {id(vars(module)): vars(module) for module in self._loader.modules.values()}
-        for one in self._loader.objects.values():
-            if issubclass(type(one), (type, types.FunctionType)):
-                scopes[id(one)] = dict(vars(one))
-                for cell in one.__closure__ or () if type(one) is types.FunctionType else ():
+        for holder in self._loader.objects.values():
+            if issubclass(type(holder), (type, types.FunctionType)):
+                scopes[id(holder)] = dict(vars(holder))
+            if type(holder) is types.FunctionType:
+                for cell in holder.__closure__ or ():
                     scopes[id(cell)] = {"cell_contents": read_place(cell, "cell_contents")}
         pending: list[tuple[_EntryPath, Any]] = [
             ((key, name), value) for key, scope in scopes.items() for name, value in scope.items()

@@ -51,9 +51,8 @@ class MapSeeds:
         for key in list(_generator_uses)[:-_GENERATORS_REMEMBERED]:
             del _generator_uses[key]
         if job.generators and job.is_stable and not has_own_seed:
-            self.by_source[CAPTURED] = digest_of(
-                self._reuse, *(generator_digest(one) for one in job.generators)
-            )
+            states = [generator_digest(generator) for generator in job.generators]
+            self.by_source[CAPTURED] = digest_of(self._reuse, *states)
         return Step("randomness", self.drawn, None if has_own_seed else self._reuse)
 
     def add_unnamed(self, function: Any) -> None:
