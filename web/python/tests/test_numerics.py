@@ -209,6 +209,7 @@ UNMASKED_PARTS = """
 return x[0] % 1000
 return x[0] & 255, x[1]
 total = x.sum(); return total, np.arange(4) % 2
+total = x.sum(); low = x[0] & 255; return total
 box = {0: x}; low = x[0] & 255; return box
 low = (lambda v: v & 255)(x[0]); return x
 """

@@ -88,6 +88,10 @@ class WrappedArrays:
         unused = set(self._wraps)
         while frame is not None and unused:
             values = values_read_later(frame) if is_user_frame(frame) else []
+            # Such as `total = x.sum()`, which no mask covers.
+            numbers = (one for one in values if issubclass(type(one), self._numpy.number))
+            if any(abs(number.item()) >= 2**_SMALL_BITS for number in numbers):
+                return
             # An array may also be an element or an attribute.
             for _ in range(3):
                 unused -= {id(self._owner_of(one)) for one in values if self._is_wrapped(one)}
