@@ -9,6 +9,7 @@ import types
 from collections.abc import Iterator, Sequence
 from typing import Any, NoReturn
 
+from lull._front_ends.import_hooks import when_imported
 from lull._shipping.loader import Loader
 
 _BINARY_OPERATORS = "add sub mul matmul truediv floordiv mod divmod pow lshift rshift and xor or"
@@ -86,7 +87,16 @@ def _while_unpickling() -> Iterator[None]:
         _is_unpickling = before
 
 
+def _stand_in_for_backend(parallel: Any) -> None:
+    """A nested loop that names Lull's backend runs in place, as one that names loky does."""
+    parallel.BACKENDS.setdefault("lull", lambda **_: parallel.SequentialBackend(nesting_level=0))
+
+
 class DonorLoader(Loader):
+    def __init__(self) -> None:
+        super().__init__()
+        when_imported("joblib.parallel", _stand_in_for_backend)
+
     def extend(self, sources: Sequence[str], data: bytes, first_lines: Sequence[int]) -> None:
         with _while_unpickling():
             super().extend(sources, data, first_lines)

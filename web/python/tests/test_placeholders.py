@@ -82,6 +82,17 @@ def test_only_items_that_read_the_process_state_fail(network, script, monkeypatc
     assert value == 0 and "reads sys.argv" in str(argv) and "variable PATH" in str(path)
 
 
+def test_a_nested_joblib_loop_may_name_the_backend(scientific_gateway):
+    def inner():
+        import joblib
+
+        with joblib.parallel_config(backend="lull", shared=["data"]):
+            return joblib.Parallel(2)(joblib.delayed(abs)(n) for n in (-1, -2))
+
+    with lull.Pool() as pool:
+        assert pool.apply(inner) == [1, 2]
+
+
 def test_an_object_may_keep_the_pool_that_runs_its_method(open_gateway, script):
     model = script("class Model:\n def run(self, x): return x * self.scale").Model()
     with lull.Pool() as model.pool:
