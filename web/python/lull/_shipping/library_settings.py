@@ -201,7 +201,7 @@ def _changes_in(source: str) -> list[_Change]:
     for statement in parsed_source(source).body:
         if isinstance(statement, ast.Assign) and isinstance(statement.value, ast.Attribute):
             root, _, rest = ast.unparse(statement.value).partition(".")
-            if root in imports and "(" not in rest:
+            if root in imports and "(" not in rest and type(statement.targets[0]) is ast.Name:
                 imports.setdefault(ast.unparse(statement.targets[0]), f"{imports[root]}.{rest}")
     lines, changes = source.split("\n"), []
     for node in ast.walk(parsed_source(source)):
