@@ -122,7 +122,9 @@ class DonorLoader(Loader):
         except ImportError as error:
             top, missing = name.partition(".")[0], error.name or name
             message = f"Donors cannot import {missing}. Use it outside the function."
-            if top in (*sys.stdlib_module_names, "test"):
+            # Declared by lull/_shipping/requirements.py.
+            unavailable = getattr(sys.modules.get("job"), "_unavailable", ())
+            if top in (*sys.stdlib_module_names, "test", *unavailable):
                 return _CallablePlaceholder(message)
             if missing.partition(".")[0] == top or missing in sys.modules:
                 raise

@@ -98,3 +98,18 @@ def test_an_object_may_keep_the_pool_that_runs_its_method(open_gateway, script):
     with lull.Pool() as model.pool:
         model.scale = 3
         assert model.pool.map(model.run, [2]) == [6]
+
+
+def test_a_package_that_the_site_lacks_fails_only_the_calls_that_use_it(open_gateway, script):
+    main = script("""
+        import numpy
+        from numpy import eye, zeros
+        def work(n):
+            if n == 2:
+                import pandas
+            return n and numpy.linalg.norm(eye(1) + zeros(1))
+    """)
+    with lull.Pool() as pool, pytest.warns(lull.LullWarning, match="site does not have"):
+        assert pool.apply(main.work, [0]) == 0
+        with pytest.raises(lull.ItemError, match="cannot import numpy"):
+            pool.apply(main.work, [1])

@@ -17,6 +17,7 @@ from lull._shipping.source import nested_code
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
 _PROCESS_STATE = {"parse_args", "parse_known_args", "expandvars", "expanduser"}
 _BINARY_FORMATS = {"Struct", "array", "calcsize", "iter_unpack", "pack", "unpack", "unpack_from"}
+_BRANCHES = (ast.BoolOp, ast.If, ast.IfExp, ast.Try)
 _FILE_TIMES = {"st_mtime", "st_mtime_ns", "st_ctime", "getmtime", "getctime"}
 
 
@@ -71,6 +72,7 @@ class Usage:
         self.attributes: set[str] = set()
         self.called: set[str] = set()
         self.has_error_number = self.has_native_long = self.computes_import = False
+        self.has_branches = any(isinstance(node, _BRANCHES) for node in ast.walk(tree))
         self.strings: set[str] = set()
         self.accumulators: set[str] = set()
         """Outer variables that the code updates in place, as in `global total; total += x`."""

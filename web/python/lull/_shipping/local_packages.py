@@ -6,6 +6,7 @@ import csv
 import functools
 import importlib.metadata
 import io
+import os
 import pathlib
 import re
 import sys
@@ -139,6 +140,13 @@ def _announce(wheels: set[str], origin: str) -> None:
         _announced_wheels.update(new)
         names = ", ".join(" ".join(name.split("-")[:2]) for name in new)
         print(f"lull: sending {names} {origin}", file=sys.stderr)
+
+
+def is_unavailable(module: str, wheels: Iterable[str], site_has: Callable[[str], bool]) -> bool:
+    """Whether neither the site nor these wheels have the installed package that provides it."""
+    sent = {_canonical(os.path.basename(name).partition("-")[0]) for name in wheels}
+    names = [package.name for package in _packages_providing(module)]
+    return bool(names) and not any(name in sent or site_has(name) for name in (*names, module))
 
 
 def local_version(module: str) -> tuple[str, str] | None:

@@ -53,6 +53,8 @@ class Namespaces:
         """Whether donors have the user's files at the same absolute paths."""
         self.reached: dict[object, dict[tuple[int, str], dict[str, Any]]] = {}
         """The globals that each function names. Under None: those that any code may find."""
+        self.whole_modules: dict[object, set[str]] = {}
+        """Those of which each function may read any variable."""
         self.reader: object = None
         self.hazards: list[str] = []
         """What the user has yet to be warned of."""
@@ -78,7 +80,7 @@ class Namespaces:
             elif self.is_own(name):
                 step = Step("module", name, hasattr(module, "__path__"))
             else:
-                self._requirements.add_library(name)
+                self._requirements.add_library(name, is_certain=False)
                 step = Step("library", name)
             self._modules[id(module)] = step
         return self._modules[id(module)]
@@ -118,12 +120,21 @@ class Namespaces:
         reached.update(((id(variables), name), variables) for name in named)
         return [once(name) for name in named if name in variables]
 
+    def note_new_variables(self) -> None:
+        """Of the modules that travel whole."""
+        for reader, names in self.whole_modules.items():
+            self.reader = reader
+            for scope in (vars(sys.modules[name]) for name in sorted(names & sys.modules.keys())):
+                self.bind(scope, list(scope))
+        self.reader = None
+
     def is_bound(self, variables: dict[str, Any], name: str) -> bool:
         return (id(variables), name) in self._bound
 
     def whole(self, module: types.ModuleType) -> list[Any]:
         if not self.is_own(module.__name__):
             return []
+        self.whole_modules.setdefault(self.reader, set()).add(module.__name__)
         inner = [
             value
             for value in vars(module).values()
@@ -143,7 +154,9 @@ class Namespaces:
                 steps.append(self.module(module))
             else:
                 # Other functions, such as a class's plot(), may never be called.
-                self._requirements.add_library(name, optional or not is_entry)
+                self._requirements.add_library(
+                    name, optional or not is_entry, not usage.has_branches
+                )
                 if optional or not is_entry:
                     self._requirements.add_attempted_import(name)
         paths = [(roots[root], rest, steps) for root, *rest in usage.chains if root in roots]
@@ -158,6 +171,8 @@ class Namespaces:
             into = steps if is_own else []
             paths += [(module, imported + rest, into) for at, *rest in usage.chains if at == alias]
         for start, path, into in paths:
+            if is_entry and not usage.has_branches and type(start) is types.ModuleType:
+                self._requirements.certain.add(start.__name__.partition(".")[0])
             value = self._resolve(start, path, into)
             self._note_generator(value)
             if isinstance(value, types.ModuleType) and not self.is_own(value.__name__):

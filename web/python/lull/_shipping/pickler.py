@@ -242,7 +242,7 @@ class JobPickler(pickle.Pickler):
                 return Step("library_attribute", found[0], name).then()
         # A tuple's class decides: those of DataFrame.itertuples() travel without pandas.
         if not self.namespaces.is_own(module) and not isinstance(value, tuple):
-            self.requirements.add_library(import_name(module))
+            self._require(module, value)
         return reduce_wrapper(value) or reduce_compiled(value, self.requirements) or NotImplemented
 
     def reduce_singleton(self, value: Any) -> tuple[Any, ...] | None:
@@ -281,6 +281,12 @@ class JobPickler(pickle.Pickler):
         )
         return self.namespaces.is_own(module) or not (is_builtin or _is_importable(definition))
 
+    def _require(self, module: str, value: Any) -> None:
+        """Code in a variable may never be called, but data needs its library to load."""
+        is_code = isinstance(value, type) or inspect.isroutine(value)
+        is_certain = value is self._entry or not (is_code and self.order.trail)
+        self.requirements.add_library(import_name(module), is_certain=is_certain)
+
     def _reduce_definition(self, value: Any) -> Any:
         module = value.__module__
         if self._is_sent_by_value(value):
@@ -291,7 +297,7 @@ class JobPickler(pickle.Pickler):
             return NotImplemented
         if is_lull_module(module):
             return getattr, (Step("client_module", module), value.__name__)
-        self.requirements.add_library(import_name(module))
+        self._require(module, value)
         if (public := _public_module(value)) != module:
             return Step("library_attribute", public, value.__name__).then()
         return NotImplemented

@@ -27,6 +27,7 @@ class Requirements:
         self.files: dict[str, bytes] = {}
         self.modules: set[str] = set()
         """The top-level names of all libraries that the job uses, including standard ones."""
+        self.certain: set[str] = set()
         self.variables: set[str] = set()
         """The environment variables that are set, and that the script mentions."""
         self._revision = 1
@@ -35,8 +36,11 @@ class Requirements:
         self._installed_locally: set[str] = set()
         self._versions: dict[str, tuple[str, str]] = {}
 
-    def add_library(self, module: str, optional: bool = False) -> None:
+    def add_library(self, module: str, optional: bool = False, is_certain: bool = True) -> None:
+        """Unless its use `is_certain`, a placeholder may stand for it."""
         top = module.partition(".")[0]
+        if is_certain and not optional:
+            self.certain.add(top)
         self.modules.add(top.removeprefix("_"))
         if top == "zoneinfo":
             # For keys that the code computes, which `add_zone` cannot know.
@@ -111,9 +115,21 @@ class Requirements:
     def _imports(self) -> str:
         """The site reads a job's imports to choose its packages. This function is never called."""
         lines = [
-            f"    try:\n        import {name}\n    except ImportError:\n        pass\n"
+            _optional_import(name)
             if optional
             else f"    import {name}{self._comments.get(name, '')}\n"
             for name, optional in sorted(self._libraries.items())
         ]
         return f"def _requirements():\n{''.join(lines)}\n\n" if lines else ""
+
+
+def without_libraries(code: str, names: list[str]) -> str:
+    """Makes them optional in a job's code. Donors that lack them have placeholders instead."""
+    before, head, rest = code.partition("def _requirements():\n")
+    for name in names:
+        rest = rest.replace(f"    import {name}\n", _optional_import(name), 1)
+    return f"{before}_unavailable = {names}\n{head}{rest}" if names else code
+
+
+def _optional_import(name: str) -> str:
+    return f"    try:\n        import {name}\n    except ImportError:\n        pass\n"

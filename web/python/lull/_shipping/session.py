@@ -7,13 +7,14 @@ import os
 import pathlib
 from typing import Any
 
-from lull._base.errors import LullError
+from lull._base.errors import LullError, warn
 from lull._files.file_session import FileSession
 from lull._files.shared_files import expand_folders, files_by_name
 from lull._options.options import Options
 from lull._protocol.revision import revision_check, worker_call
 from lull._shipping.bundle import Bundle
-from lull._shipping.local_packages import local_wheels
+from lull._shipping.local_packages import is_unavailable, local_wheels
+from lull._shipping.requirements import without_libraries
 from lull._transport.gateway import Gateway
 
 PICKLING_CODE = f"{revision_check(5)}{worker_call('pickle_results')}"
@@ -40,6 +41,7 @@ class Session:
         self.wheel_names = [os.path.basename(name) for name in self.packages]
         self.received_paths: dict[int, pathlib.PurePath] = {}
         self._own_paths: set[pathlib.PurePath] = set()
+        self._is_unavailable: dict[str, bool] = {}
         self._wheels: dict[tuple[str, ...], dict[str, Any]] = {}
 
     @functools.cached_property
@@ -77,8 +79,18 @@ class Session:
 
     def spec(self, name: str, bundle: Bundle, code: str, shared: dict[str, Any]) -> dict[str, Any]:
         """All of a job but its input."""
-        spec = {"name": name, "runtime": "python", **self.options.forwarded, "code": code}
-        if wheels := self.wheels_for(tuple(bundle.libraries)):
+        libraries, requirements = tuple(bundle.libraries), bundle.job.requirements
+        wheels = self.wheels_for(libraries)
+        required = {library for library, is_optional in requirements.imports if not is_optional}
+        uncertain = required - requirements.certain
+        for library in uncertain - self._is_unavailable.keys():
+            self._is_unavailable[library] = is_unavailable(library, wheels, self._site_has)
+            if self._is_unavailable[library]:
+                warn(f"This site does not have {library}. If calls use it, pass it in packages=.")
+        missing = sorted(filter(self._is_unavailable.get, uncertain))
+        spec = {"name": name, "runtime": "python", **self.options.forwarded}
+        spec["code"] = without_libraries(code, missing)
+        if wheels:
             spec["packages"] = wheels
         return {**spec, "shared": {**bundle.files, **shared}}
 
