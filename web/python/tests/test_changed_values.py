@@ -208,3 +208,11 @@ def test_a_repeated_map_draws_new_numbers_from_each_items_own_generator(pool, sc
     main.first = 1
     with pytest.raises(lull.ItemError, match="Several items draw"):
         pool.map(main.draw, [1])
+
+
+def test_a_call_sees_a_modules_new_variable_and_an_equal_copy(pool, script):
+    source = "import config\na = b = []\nseen = lambda: (getattr(config, 'x', 0), a is b)"
+    main = script(source, {"config.py": ""})
+    assert pool.apply(main.seen) == (0, True)
+    main.config.x, main.b = 1, []
+    assert pool.apply(main.seen) == (1, False)

@@ -46,7 +46,10 @@ class Captured(NamedTuple):
 
     @property
     def differs(self) -> bool:
-        return self.sent is None or not self.seen.equals(self.sent)
+        if self.sent is None or not self.seen.equals(self.sent):
+            return True
+        # Unlike the original, an equal copy is not shared with other variables.
+        return self.seen.value is not self.sent.value and id(self.sent.value) in self.sent.parts
 
     @property
     def is_empty(self) -> bool:
@@ -150,6 +153,8 @@ class SentVariables:
     ) -> Capture:
         """`known` has the fingerprints of this moment, by the ids of their values."""
         job, capture = self._job, Capture(visited=set(skipped))
+        if not keeps_values:
+            job.namespaces.note_new_variables()
         # Such code may find a class that nothing names.
         found = [c for c in job.objects.values() if isinstance(c, type)] if job.introspects else []
         pending, visited = [*roots, None, *found], capture.visited
