@@ -585,3 +585,13 @@ def test_a_renamed_function_is_not_computed_again_in_silence(donor, rerun, capsy
     rerun(abs)
     rerun(round)
     assert "results of other code" in capsys.readouterr().err
+
+
+def test_a_failed_stage_does_not_make_the_next_a_restart(donor, script):
+    main = script("SCALE = 1\ndef work(_): return SCALE", {"a": "1"})
+    donor.effects = {"read": ["a"], "written": [(0, "", b"2", False)]}
+    with_map(main.work, [0], shared=["a"], outputs=["a"])
+    with time_out(donor, 0), pytest.raises(lull.ItemError):
+        with_map(abs, [0])
+    main.SCALE = 2
+    assert with_map(main.work, [0], shared=["a"], outputs=["a"]) == [2]

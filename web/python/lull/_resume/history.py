@@ -34,7 +34,8 @@ class RunHistory:
 
     def __init__(self, journal: Journal, uses: FileUses) -> None:
         self._journal, self._uses = journal, uses
-        self._contexts: dict[str, set[str]] = collections.defaultdict(set)
+        self._contexts: dict[str, dict[str, CallIdentity]] = collections.defaultdict(dict)
+        """By function, each with its first call."""
         self._has_lasting_write: set[str] = set()
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
@@ -68,7 +69,7 @@ class RunHistory:
         elif self._is_first_stage and not is_saved and not self._has_former_results(key):
             notify(f"{call.name}() starts anew: {journal.folder.parent} has results of other code.")
         self._is_first_stage = False
-        contexts.add(context)
+        contexts[context] = call
         journal.put(place, now)
         journal.put(context, True)
 
@@ -114,8 +115,9 @@ class RunHistory:
             "refused",
         )
 
-    def interrupt(self) -> None:
-        self._contexts.clear()
+    def interrupt(self, rewound: set[CallIdentity]) -> None:
+        for name, contexts in self._contexts.items():
+            self._contexts[name] = {k: call for k, call in contexts.items() if call not in rewound}
         self._is_interrupted = True
 
     def finish(self) -> None:

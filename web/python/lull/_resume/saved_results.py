@@ -80,8 +80,9 @@ class SavedResults:
     def rewind(self, calls: list[CallIdentity] | None = None) -> None:
         """After Ctrl-C or an error, the same calls continue the run instead of adding to it."""
         with self._folder.lock:
-            self._folder.history.interrupt()
-            for call in reversed(self._calls if calls is None else calls):
+            calls = self._calls if calls is None else calls
+            self._folder.history.interrupt(set(calls))
+            for call in reversed(calls):
                 give_back(call.undo)
                 give_back(call.seed_undo)
 
