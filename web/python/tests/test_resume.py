@@ -595,3 +595,10 @@ def test_a_failed_stage_does_not_make_the_next_a_restart(donor, script):
         with_map(abs, [0])
     main.SCALE = 2
     assert with_map(main.work, [0], shared=["a"], outputs=["a"]) == [2]
+
+
+def test_the_partial_file_of_a_killed_run_is_removed(donor, script):
+    script("", {"out/.lull-0123456789abcdef": ""})
+    donor.effects = {"written": [(0, "a", b"1", False)]}
+    with_map(abs, [0], outputs=["out"])
+    assert os.listdir("out") == ["a"]

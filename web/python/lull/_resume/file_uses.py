@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import functools
 import os
+import pathlib
+import time
 from collections.abc import Iterator, Sequence
 from typing import Callable, NamedTuple
 
@@ -36,6 +39,7 @@ class FileUses:
         self._written_by: dict[str, set[str]] = collections.defaultdict(set)
         self._written: set[str] = set()
         self._clock = 0
+        self._tidy_once = functools.cache(functools.partial(_remove_partial_files, time.time()))
         self.compare = functools.lru_cache(256)(self._compare)
         self._holds_own = functools.lru_cache(256)(self._find_own)
         for key in journal.keys(_WRITES_PREFIX):
@@ -74,6 +78,7 @@ class FileUses:
         read = set(_real_paths(effects.read, workspace).values())
         for path, data, is_appended in _writes_of(effects, workspace):
             if data is not None:
+                self._tidy_once(os.path.dirname(path))
                 name = relative_path(path, workspace.cwd)
                 key = f"wrote:{digest_of(name, is_appended or content_digest(data))}"
                 size = len(data) if not is_appended else max(len(data), _size_of(path))
@@ -197,6 +202,14 @@ def _writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, by
         path = os.path.normpath(os.path.join(top := workspace.outputs[index], below))
         if "\0" not in path and is_within(path, top) and is_within(os.path.realpath(path), top):
             yield path, data, is_appended
+
+
+def _remove_partial_files(before: float, folder: str) -> None:
+    """Those that `OutputWriter` was about to rename when an earlier run was killed."""
+    with contextlib.suppress(OSError):
+        for file in pathlib.Path(folder).glob(".lull-" + "[0-9a-f]" * 16):
+            if file.lstat().st_mtime < before:
+                file.unlink()
 
 
 def _size_of(path: str) -> int:
