@@ -198,7 +198,7 @@ def test_a_moved_project_resumes_and_a_change_is_named(
         run(moved, scale=2)
     (moved / "out/log").unlink()
     assert run(moved, scale=2)[0][0][0] == 2
-    assert "computed again, because the variable SCALE has changed" in capsys.readouterr().err
+    assert "not used, because the variable SCALE has changed" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("seeds", [range(3), [None] * 3])

@@ -602,3 +602,12 @@ def test_the_partial_file_of_a_killed_run_is_removed(donor, script):
     donor.effects = {"written": [(0, "a", b"1", False)]}
     with_map(abs, [0], outputs=["out"])
     assert os.listdir("out") == ["a"]
+
+
+def test_another_seed_does_not_repeat_an_interrupted_runs_appends(donor, rerun):
+    donor.effects = {"written": [(0, "log", b"line", True)], "drawn": ["random"]}
+    random.seed(1)
+    rerun(outputs=["out"])
+    random.seed(2)
+    with pytest.raises(lull.LullError, match="random seed has changed.*already changed out/log"):
+        rerun(outputs=["out"])

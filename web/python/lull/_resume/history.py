@@ -27,6 +27,7 @@ class StageRecord(NamedTuple):
     context: str
     causes: list[dict[str, str]]
     """Digests by name. The first group that differs also changes the later ones."""
+    seeds: dict[str, str]
 
 
 class RunHistory:
@@ -43,8 +44,13 @@ class RunHistory:
         """In a folder that has been used before."""
         atexit.register(self.finish)
 
-    def begin_stage(self, key: ResultKey, ingredients: dict[str, str], is_saved: bool) -> None:
-        """Raises if computing it again would repeat what an interrupted run did to a file."""
+    def begin_stage(
+        self, key: ResultKey, ingredients: dict[str, str], is_saved: bool, drawn: set[str]
+    ) -> None:
+        """Raises if computing it again would repeat what an interrupted run did to a file.
+
+        `drawn` are the random sources whose seeds have mattered to any saved call.
+        """
         journal, call, context = self._journal, key.call, key.context
         if context in (contexts := self._contexts[call.name]):
             return
@@ -53,18 +59,27 @@ class RunHistory:
             ingredients,
             {"a variable": context},
             {"the first call's input": call.arguments},
-            {"the random seed": digest_of(call.seeds)},
         ]
-        argv = digest_of(sys.argv)
-        now = StageRecord(journal.writer, argv, call.loops, call.code.digest, context, causes)
+        argv, seeds = digest_of(sys.argv), {name: digest_of(s) for name, s in call.seeds.items()}
+        now = StageRecord(
+            journal.writer, argv, call.loops, call.code.digest, context, causes, seeds
+        )
         if not is_saved and (fields := journal.get(place)):
             last = StageRecord(*fields)
             groups = (_changed_names(*pair) for pair in zip(last.causes, causes))
-            if changes := next(filter(None, groups), None):
-                # Otherwise it may be the next round of a script that tracks its own progress.
-                is_restart = not contexts and last.loops == now.loops and context not in journal
-                if is_restart and (last.argv == now.argv or last.code == now.code):
-                    self._refuse_repetition(key, last, changes)
+            changes = next(filter(None, groups), [])
+            if is_reseeded := not changes and drawn.intersection(_changed_names(last.seeds, seeds)):
+                changes = ["the random seed"]
+            # Otherwise it may be the next round or replicate of a script that tracks its progress.
+            is_restart = not contexts and last.loops == now.loops
+            is_edited = last.argv == now.argv and (is_reseeded or context not in journal)
+            if (
+                changes
+                and is_restart
+                and (is_edited or (last.code == now.code and context not in journal))
+            ):
+                self._refuse_repetition(key, last, changes)
+            if changes:
                 self.explain(call.name, changes)
         elif self._is_first_stage and not is_saved and not self._has_former_results(key):
             notify(f"{call.name}() starts anew: {journal.folder.parent} has results of other code.")
@@ -82,7 +97,7 @@ class RunHistory:
             )
 
     def explain(self, name: str, changes: list[str]) -> None:
-        self._notify_once(f"{name}() is computed again, because {_as_clause(changes)}.")
+        self._notify_once(f"saved results of {name}() are not used, because {_as_clause(changes)}.")
 
     def note_writes(self, key: ResultKey, effects: Effects) -> None:
         for path, is_appended in self._uses.log_writes(key.context, effects, key.files.workspace):

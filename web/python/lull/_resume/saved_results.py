@@ -128,7 +128,8 @@ class SavedResults:
             record, context = self._record_of(key)
             change = self._change_since(key, record, context) if record else None
             history.refuse_second_update(key, bool(record and not change), change)
-            history.begin_stage(key, ingredients, bool(record))
+            drawn = {CAPTURED}.union(*folder.drawn.values())
+            history.begin_stage(key, ingredients, bool(record), drawn)
             if change:
                 history.explain(call.name, [change])
             elif record:
