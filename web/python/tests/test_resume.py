@@ -7,6 +7,7 @@ import random
 import subprocess
 import sys
 import textwrap
+import types
 from unittest import mock
 
 import dask
@@ -611,3 +612,8 @@ def test_another_seed_does_not_repeat_an_interrupted_runs_appends(donor, rerun):
     random.seed(2)
     with pytest.raises(lull.LullError, match="random seed has changed.*already changed out/log"):
         rerun(outputs=["out"])
+
+
+def test_the_address_of_an_attribute_is_not_part_of_a_key(donor, rerun):
+    first, second = (types.SimpleNamespace(words=one, seen=id(one)) for one in (["a"], ["a"]))
+    assert rerun(items=[first]) == rerun(items=[second])

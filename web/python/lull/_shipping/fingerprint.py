@@ -138,6 +138,15 @@ class StableFingerprint(Fingerprint):
     def _condense(data: memoryview) -> Any:
         return data
 
+    def _reduce_data(self, value: Any) -> Any:
+        reduced = super()._reduce_data(value)
+        if len(reduced) > 2 and type(state := reduced[2]) is dict:
+            # An object may note the address of an attribute, as scikit-learn's vectorizers do.
+            addresses = {id(part) for part in state.values()}
+            if noted := [k for k, part in state.items() if type(part) is int and part in addresses]:
+                return *reduced[:2], {**state, **dict.fromkeys(noted)}, *reduced[3:]
+        return reduced
+
     def persistent_id(self, value: Any) -> object:
         kind = type(value)
         if kind is str:
