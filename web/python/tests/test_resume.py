@@ -617,3 +617,12 @@ def test_another_seed_does_not_repeat_an_interrupted_runs_appends(donor, rerun):
 def test_the_address_of_an_attribute_is_not_part_of_a_key(donor, rerun):
     first, second = (types.SimpleNamespace(words=one, seen=id(one)) for one in (["a"], ["a"]))
     assert rerun(items=[first]) == rerun(items=[second])
+
+
+def test_imap_continues_in_the_same_pool_after_an_error(open_gateway, script):
+    work, firsts = script("import os\ndef work(n): return os.urandom(8 // n)").work, []
+    with lull.Pool(resume="saved") as pool:
+        for _ in range(2):
+            with pytest.raises(ZeroDivisionError):
+                firsts.extend(pool.imap(work, [1, 0]))
+    assert firsts[0] == firsts[1]

@@ -7,10 +7,11 @@ import math
 import operator
 import os
 import threading
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from typing import Any, Callable
 
 from lull._base.errors import LullError
+from lull._checking.sample_check import function_key
 from lull._front_ends.pool_results import AnyFuture, AsyncResult, Callback, ResultIterator
 from lull._jobs.dispatcher import Dispatcher
 from lull._jobs.request import Request
@@ -60,6 +61,7 @@ class Pool:
         self._dispatcher.inherit()
         self._callback_lock = threading.RLock()
         self._iterators: list[ResultIterator] = []
+        self._latest: tuple[Hashable, ResultIterator] | None = None
         self._is_running, self._is_terminated = True, False
 
     def apply(
@@ -173,12 +175,15 @@ class Pool:
     ) -> ResultIterator:
         if size < 1:
             raise ValueError(f"Chunksize must be 1+, not {size}")
+        if self._latest and self._latest[0] == function_key(function):
+            self._latest[1].yield_to_retry()
         request = self._request(items)
         # Its variables are captured now, not when the thread gets to it.
         request.declare(function, is_only=True)
         futures = self._submit_chunks(request, function, self._paced(items), size)
         iterator = ResultIterator(request.calls, futures, is_ordered)
         self._iterators = [*(other for other in self._iterators if not other.is_fed), iterator]
+        self._latest = function_key(function), iterator
         return iterator
 
     def _paced(self, items: Iterable[Any]) -> Iterator[tuple[Any]]:

@@ -110,7 +110,7 @@ class ResultIterator:
         self._values: collections.deque[Any] = collections.deque()
         self._unread = 0
         self._is_bounded = True
-        self.is_fed = False
+        self.is_fed = self._has_just_raised = False
         CallThread(target=self._feed, args=(futures,), name="lull-input", daemon=True).start()
 
     def __iter__(self) -> ResultIterator:
@@ -118,6 +118,7 @@ class ResultIterator:
 
     def next(self, timeout: float | None = None) -> Any:
         with self._calls.blocking(), self._changed:
+            self._has_just_raised = False
             while not self._values:
                 if not self._wait_for(self._has_news, timeout):
                     raise _timeout_error()
@@ -127,11 +128,17 @@ class ResultIterator:
                 self._unread -= 1
                 self._changed.notify_all()
                 if (error := _error_of(future)) is not None:
+                    self._has_just_raised = True
                     raise error
                 self._values.extend(future.result())
             return self._values.popleft()
 
     __next__ = next
+
+    def yield_to_retry(self) -> None:
+        """With `resume=`, if the script has left its loop by an error."""
+        if self._has_just_raised and self._calls.identities:
+            self._calls.interrupt()
 
     def stop_waiting_for_reader(self) -> None:
         with self._changed:

@@ -32,11 +32,14 @@ class CallGroup:
         try:
             yield
         except KeyboardInterrupt:
-            self.is_interrupted = True
-            for future in self.unfinished.copy():
-                future.cancel()
-            self._abandon(self.identities)
+            self.interrupt()
             raise
+
+    def interrupt(self) -> None:
+        self.is_interrupted = True
+        for future in self.unfinished.copy():
+            future.cancel()
+        self._abandon(self.identities)
 
     def on_raise(self) -> None:
         """One call's error costs the script the results of the others."""
