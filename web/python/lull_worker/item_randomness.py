@@ -5,7 +5,7 @@ from __future__ import annotations
 import types
 from typing import Any
 
-from lull._base.generators import default_generators
+from lull._base.generators import default_generators, generator_digest
 from lull._protocol.call_context import CallContext
 from lull._shipping.loader import Loader
 from lull_worker.call_streams import CallStreams
@@ -83,10 +83,15 @@ class ItemRandomness:
 
     def end_item(self, index: int) -> list[str]:
         """Returns the sources that it has drawn from, if those are tracked."""
-        self.streams.end_item(index)
+        used = self.streams.end_item(index)
         self._one_time_seeds.end_item()
         self._kept.end_item()
-        return self._draws.take() if self._draws else []
+        # Only the client can tell that calls on different donors share an indexed generator.
+        reported = used if self._has_keys and not self._is_repeatable else []
+        return [
+            *(self._draws.take() if self._draws else ()),
+            *(generator_digest(rng) for rng in reported),
+        ]
 
     def snapshot(self) -> Any:
         entropy = [self._entropy.draws] if self._draws or self._has_keys else []

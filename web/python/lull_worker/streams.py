@@ -78,10 +78,10 @@ class Streams:
         for generator, base in self._shared:
             seed_generator(generator, base << 64 | index)
 
-    def end_item(self, index: int) -> None:
-        """Raises if a generator that looked like one item's own turns out to be shared."""
+    def end_item(self, index: int) -> list[Any]:
+        """Returns the indexed generators that it has used. Raises if another item has too."""
         if not self._indexed:
-            return
+            return []
         self._previous_failed = False
         used = [self._indexed[at] for at in self._used(self._indexed[:_WATCHED])]
         for generator, initial in used:
@@ -91,6 +91,7 @@ class Streams:
                 "Several items draw from one random generator in a list or dictionary, so donors "
                 "would repeat its numbers. Create it inside the function, or give it a variable."
             )
+        return [generator for generator, _ in used]
 
     def snapshot(self) -> Any:
         indexed = {at: generator_state(self._indexed[at][0]) for at in self._used(self._indexed)}

@@ -216,3 +216,11 @@ def test_a_call_sees_a_modules_new_variable_and_an_equal_copy(pool, script):
     assert pool.apply(main.seen) == (0, True)
     main.config.x, main.b = 1, []
     assert pool.apply(main.seen) == (1, False)
+
+
+def test_calls_on_different_donors_that_share_a_generator_are_reported(pool, open_gateway, pyodide):
+    open_gateway.donor = lambda **span: pyodide(**{**span, "interpreter": str(span["items"])})
+    generators = [random.Random(seed) for seed in range(2)]
+    with pytest.warns(lull.LullWarning, match="drew the same numbers"):
+        for step in range(2):
+            pool.apply(lambda _: generators[0].random(), [step])

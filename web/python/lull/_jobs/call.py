@@ -5,7 +5,7 @@ from __future__ import annotations
 import concurrent.futures
 import contextlib
 import threading
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Callable
 
 from lull._base.interruptible import wait_interruptibly
@@ -103,6 +103,7 @@ class CallThread(threading.Thread):
 
 
 class Call(Expected):
+    on_draws: Callable[[Sequence[str]], None] | None = None
     on_result: Callable[[Call, str, dict[str, Any]], None]
 
     def __init__(

@@ -228,6 +228,8 @@ class Dispatcher:
             try:
                 activity.display.write_output(effects.stdout)
                 self.receiver.write(call, outcome)
+                if call.on_draws:
+                    call.on_draws(effects.drawn)
             except BaseException as failure:
                 failure.__cause__, error = error, failure
             activity.failed += error is not None

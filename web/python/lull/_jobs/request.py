@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import hashlib
 import operator
 import os
@@ -85,6 +86,8 @@ class Request:
         streams = pack(prepared.generators) + pack([key_list, repetition])
         split = self._dispatcher.splitter.split(item, prepared.changes, streams)
         call = Call(invocation, future, bundle, split, prepared.decoder)
+        if (source := CAPTURED if CAPTURED in keys else ENTROPY) in keys:
+            call.on_draws = functools.partial(prepared.seeds[source].note_draws, keys[source])
         if saved and prepared.version:
             session, former = self._receiver.session, None
             found = StableFingerprint(

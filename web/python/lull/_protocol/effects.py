@@ -35,7 +35,7 @@ class Effects(NamedTuple):
     uses: Sequence[str] = ()
     """With `resume=`, a link of the interpreter's `UseChain`."""
     drawn: Sequence[str] = ()
-    """With `resume=`, the random sources that it has drawn from."""
+    """The digests of the indexed generators that it drew from. With `resume=`, also the sources."""
 
 
 NO_EFFECTS = Effects()

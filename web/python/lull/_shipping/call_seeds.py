@@ -15,9 +15,11 @@ import os
 import pathlib
 import pickle
 import random
+from collections.abc import Sequence
 from typing import Any
 
 from lull._base.digests import digest_of
+from lull._base.errors import warn
 from lull._base.generators import (
     default_generators,
     generator_digest,
@@ -25,7 +27,7 @@ from lull._base.generators import (
     seed_sequence_of,
 )
 from lull._base.occurrences import Occurrences, Undo
-from lull._protocol.call_context import STREAM_KEY_BYTES
+from lull._protocol.call_context import RANDOM_SOURCES, STREAM_KEY_BYTES
 from lull._shipping.unseeded import is_unseeded
 from lull._values.instances import attributes_of
 
@@ -39,6 +41,16 @@ class Seed:
 
     def __init__(self, state: str, *_origin: object) -> None:
         self._salt, self._calls = state, Occurrences()
+        self._owners: dict[str, bytes] = {}
+
+    def note_draws(self, key: bytes, drawn: Sequence[str]) -> None:
+        """Of the call with this key."""
+        generators = set(drawn[:_LABELLED_ELEMENTS_MAX]).difference(RANDOM_SOURCES)
+        if [state for state in generators if self._owners.setdefault(state, key) != key]:
+            warn(
+                "Several calls drew the same numbers from one random generator in a list or "
+                "dictionary. Create it inside the function, or give it a variable."
+            )
 
     def repetition(self, label: str, undo: Undo | None) -> int:
         return self._calls.take(label, undo)
