@@ -23,6 +23,7 @@ export const formats = new Map([
   [13, 'cbad8978'],
   [14, '1ee41972'],
   [15, '3052a4c3'],
+  [16, 'd3c086ac'],
 ]);
 
 /** The first format that has each of these. */
