@@ -626,3 +626,7 @@ def test_imap_continues_in_the_same_pool_after_an_error(open_gateway, script):
             with pytest.raises(ZeroDivisionError):
                 firsts.extend(pool.imap(work, [1, 0]))
     assert firsts[0] == firsts[1]
+
+
+def test_built_in_classes_in_arguments_are_told_apart(donor, rerun):
+    assert rerun(items=[int]) != rerun(items=[float])

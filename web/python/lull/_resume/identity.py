@@ -89,7 +89,9 @@ def code_version(bundle: Bundle, capture: Capture, extras: dict[str, str]) -> Co
 
 def arguments_digest(found: StableFingerprint, capture: Capture) -> str:
     positions = [capture.positions.get(id(one)) for one in found.references]
-    return digest_of(found.digest, positions, [state for _, state in found.generators])
+    # Those that travel as values, such as `float`, have no position.
+    names = [getattr(one, "__qualname__", "") for one in found.references]
+    return digest_of(found.digest, positions, names, [state for _, state in found.generators])
 
 
 def enclosing_loops() -> str:
