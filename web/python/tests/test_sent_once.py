@@ -178,11 +178,14 @@ def test_a_library_setting_does_not_outlive_its_calls(open_gateway, script):
     assert with_joblib(other.limit, [()] * 2) == [default] * 2
 
 
-@pytest.mark.parametrize("reason", ["package", "size", "time limit"])
+@pytest.mark.parametrize("reason", ["package", "size", "time limit", "old gateway"])
 def test_some_functions_need_a_new_job(manual, script, monkeypatch, reason):
     main = script("import six\ndef as_bytes(text): return six.b(text)\ndef plain(x): return x")
     if reason == "size":
         monkeypatch.setattr(job_code, "_COPIED_BYTES_MAX", 100)
+    if reason == "old gateway":
+        has = Gateway.has
+        monkeypatch.setattr(Gateway, "has", lambda *it: it[1] != "itemPieces" and has(*it))
     pool = lull.Executor(limits={"itemMs": 5000} if reason == "time limit" else {})
     pool.submit(len, DATA)
     sent(manual, 1)
@@ -202,9 +205,3 @@ def test_a_package_that_came_as_a_dependency_needs_no_new_job(manual, script):
         sent(manual, count)
     assert len(manual.jobs) == 1
     pool.shutdown(cancel_futures=True)
-
-
-def test_a_site_without_pieces_is_named_as_too_old(manual, monkeypatch):
-    monkeypatch.setattr(Gateway, "has", lambda _, feature: feature != "itemPieces")
-    with pytest.raises(lull.LullError, match="site is too old"):
-        lull.Executor().submit(abs, 1)

@@ -76,7 +76,7 @@ class Dispatcher:
         """Guards the bundles."""
         self._bundle: CallBundle | None = None
         self._inheritance: Inheritance | None = None
-        self.splitter = ItemSplitter()
+        self.splitter = ItemSplitter(lambda: self._gateway.has("itemPieces"))
 
         # Guards the rest.
         self._changed = threading.Condition()
@@ -105,8 +105,7 @@ class Dispatcher:
         return bundle, *added
 
     def create_future(self, group: CallGroup) -> CallFuture:
-        # Such a gateway has all else that open jobs use.
-        if not self._gateway.has("itemPieces"):
+        if not self._gateway.has("encodedValues"):
             raise LullError("The gateway or the site is too old for this. Update it.", "not-built")
         future = CallFuture(group, self._on_settled)
         future.add_done_callback(self._on_done)

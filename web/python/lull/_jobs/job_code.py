@@ -92,7 +92,7 @@ class JobCode:
         # The results of a checked job must not depend on what an interpreter has yet to load.
         is_unchecked = spec.get("redundancy", 1) == 1
         has_time = spec["limits"]["itemMs"] >= _CALL_MS_MIN
-        return bool(is_unchecked and has_time)
+        return is_unchecked and has_time and self._own.gateway.has("itemPieces")
 
     def _has_packages_for(self, key: JobKey) -> bool:
         wheels, own = key.spec.get("packages", {}), self._own

@@ -39,9 +39,12 @@ class OpenJob:
         self._carriers = Carriers()
         self._appends = self._size = 0
         items = self._encode(calls, [OWN_CODE])
-        spec = {**key.spec, "transient": True, "open": True, "inputs": items}
+        spec = {**key.spec, "open": True, "inputs": items}
+        if key.gateway.has("transientJobs"):
+            spec["transient"] = True
         # An attached job ends even if this process is killed.
-        self.id = post_job(key.gateway, spec, "/jobs?attached=on")
+        path = "/jobs?attached=on" if key.gateway.has("attachedJobs") else "/jobs"
+        self.id = post_job(key.gateway, spec, path)
         self.code = JobCode(key, self.id)
         self._closes_at = time.time() + _OPEN_SECONDS_MAX
         self._is_open, self._has_ended = True, False
@@ -132,7 +135,8 @@ class OpenJob:
         failure: BaseException = LullError("The job ended before the call finished.", "job-ended")
         delivering: list[Call] = []
         try:
-            path = f"/jobs/{self.id}/results?form=encoded&order=completed&attached=on"
+            query = "&attached=on" if self._gateway.has("attachedResults") else ""
+            path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
             for line in follow_results(self._gateway, path, self._is_pending, self._before_retry):
                 delivering.append(self._pending.pop(line["index"]))
                 self._deliver(delivering[0], line)
@@ -188,7 +192,7 @@ class OpenJob:
         kept = {*self._pending.copy(), *self._carriers.kept()}
         gaps = [-1, *sorted(index for index in kept if index < size), size]
         ranges = [(gap + 1, end) for gap, end in zip(gaps, gaps[1:]) if gap + 1 < end]
-        if ranges != self._released:
+        if ranges != self._released and self._gateway.has("releases"):
             self._gateway.request("POST", f"/jobs/{self.id}/release", json.dumps(ranges).encode())
             self._released = ranges
 

@@ -10,7 +10,7 @@ import hashlib
 import threading
 import weakref
 from collections.abc import Iterable, Sequence
-from typing import Union
+from typing import Callable, Union
 
 from lull._jobs.boundaries import boundaries_in
 from lull._protocol.increments import context_header
@@ -57,7 +57,8 @@ def joined_parts(parts: Sequence[ItemPart]) -> bytes:
 class ItemSplitter:
     """Equal pieces of waiting calls are one object, so they also take up memory only once."""
 
-    def __init__(self) -> None:
+    def __init__(self, has_pieces: Callable[[], bool]) -> None:
+        self._has_pieces = has_pieces
         self._pieces: weakref.WeakValueDictionary[bytes, Piece] = weakref.WeakValueDictionary()
 
     def split(self, call: bytes, changes: list[ItemPart], streams: bytes) -> SplitItem:
@@ -71,7 +72,7 @@ class ItemSplitter:
         return SplitItem(context, parts, weight)
 
     def cut(self, data: bytes, bytes_min: int = PIECE_BYTES_MIN) -> list[ItemPart]:
-        if len(data) < bytes_min:
+        if len(data) < bytes_min or not self._has_pieces():
             return [data]
         cuts = boundaries_in(data, PIECE_BYTES_MIN)
         parts: list[ItemPart] = []
