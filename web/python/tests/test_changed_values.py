@@ -224,3 +224,20 @@ def test_calls_on_different_donors_that_share_a_generator_are_reported(pool, ope
     with pytest.warns(lull.LullWarning, match="drew the same numbers"):
         for step in range(2):
             pool.apply(lambda _: generators[0].random(), [step])
+
+
+def test_a_change_resets_what_an_object_has_cached(pool, script):
+    main = script("""
+        import functools
+        class Model:
+            @functools.cached_property
+            def doubled(self): return 2 * rate
+        class Box:
+            def __init__(self): self.kept = None
+        model, box = Model(), Box()
+        def seen():
+            box.kept = box.kept or rate
+            return model.doubled, box.kept
+    """)
+    for main.rate in (1, 2, 3):
+        assert pool.apply(main.seen) == (2 * main.rate, main.rate)

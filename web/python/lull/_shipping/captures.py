@@ -16,6 +16,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 from lull._base.generators import generator_digest
+from lull._base.modules import is_own_module
 from lull._protocol.slots import UNSET, Slot, read_place
 from lull._shipping.classes import (
     annotations_of,
@@ -28,6 +29,7 @@ from lull._shipping.classes import (
 from lull._shipping.fingerprint import Fingerprint, StableFingerprint
 from lull._shipping.ordering import DEFINITION_TYPES, CachedFunction
 from lull._shipping.pickler import JobPickler
+from lull._values.instances import attributes_of
 
 _Place = tuple[int, str]
 _IMMUTABLE = (type(None), bool, int, float, complex, str, bytes, *DEFINITION_TYPES)
@@ -51,11 +53,16 @@ class Captured(NamedTuple):
         # Unlike the original, an equal copy is not shared with other variables.
         return self.seen.value is not self.sent.value and id(self.sent.value) in self.sent.parts
 
-    @property
-    def is_empty(self) -> bool:
-        value = self.now.value
-        is_empty = value is None or (issubclass(type(value), dict) and not dict.__len__(value))
-        return is_empty and not self.slot.name.endswith("__")
+    def may_hold_cache(self, has_affected_methods: bool) -> bool:
+        """Whether donors may have filled it, or one of its attributes, from former values."""
+        value, kind = self.now.value, type(self.now.value)
+        if issubclass(kind, DEFINITION_TYPES) or self.slot.name.endswith("__"):
+            return False
+        attributes = attributes_of(value) if is_own_module(str(kind.__module__)) else {}
+        return has_affected_methods or any(
+            part is None or (issubclass(type(part), dict) and not dict.__len__(part))
+            for part in (value, *attributes.values())
+        )
 
 
 @dataclasses.dataclass(eq=False)
@@ -89,10 +96,12 @@ class Capture:
         affected: set[object] = {variable.slot.key() for variable in changed}
         while readers := {source for source, target in self.links if target in affected} - affected:
             affected |= readers
-        # Donors may have filled an empty variable from the former values, as a cache.
         read = {target for source, target in self.links if source in affected}
         others = {v.slot.key(): v for v in self.variables if not (v.differs or v.is_kept)}
-        changed += [others.pop(key) for key in [*others] if key in read and others[key].is_empty]
+        stale = [
+            key for key in others if key in read and others[key].may_hold_cache(key in affected)
+        ]
+        changed += [others.pop(key) for key in stale]
         # An object that two variables share must stay shared.
         for variable in changed:
             parts = variable.now.parts.keys()

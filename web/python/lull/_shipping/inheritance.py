@@ -53,7 +53,7 @@ class Inheritance:
                 warn(
                     f"{slot.name} was {'changed' if now.value is sent.value else 'reassigned'}, "
                     "but donors keep the value that it had at the first call, as a process pool "
-                    "does. Pass it as an argument, or use a new executor."
+                    "does. Pass it as an argument, or use a new pool."
                 )
         return not self._has_ended
 
