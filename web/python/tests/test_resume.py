@@ -630,3 +630,17 @@ def test_imap_continues_in_the_same_pool_after_an_error(open_gateway, script):
 
 def test_built_in_classes_in_arguments_are_told_apart(donor, rerun):
     assert rerun(items=[int]) != rerun(items=[float])
+
+
+@pytest.mark.parametrize("run", [with_executor, with_map])
+def test_replicates_of_one_seed_cannot_be_skipped(donor, run):
+    def replicates(numbers):
+        restart()
+        random.seed(1)
+        for _number in numbers:
+            yield run(abs, [0])
+
+    donor.effects = {"drawn": ["random"]}
+    assert list(replicates([0, 1])) == list(replicates([0, 1]))
+    with pytest.raises(lull.LullError, match="give each its own seed"):
+        list(replicates([2]))

@@ -14,6 +14,7 @@ from lull._protocol.effects import Effects
 from lull._resume.file_uses import FileUses
 from lull._resume.identity import CallIdentity
 from lull._resume.journal import Journal
+from lull._resume.numbering import round_key
 from lull._resume.records import ResultKey, ResultRecord
 
 _CHANGES_NAMED_MAX = 4
@@ -91,10 +92,14 @@ class RunHistory:
     def announce_replay(self, call: CallIdentity, record: ResultRecord) -> None:
         self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
         if call.turn == call.loops and record.drawn_in not in (None, call.loops):
-            self._notify_once(
-                f"warning: {call.name}() repeats random numbers from another turn of your "
-                "loop. If the script skips finished turns, give each its own seed."
+            message = (
+                f"{call.name}() repeats random numbers from another turn of your loop. "
+                "If the script skips finished turns, give each its own seed, or skip none."
             )
+            # Only an equal call in several turns shows that they are replicates.
+            if round_key(call, str(record.drawn_in)) in self._journal:
+                raise LullError(f"resume= cannot continue: {message}", "refused")
+            self._notify_once(f"warning: {message}")
 
     def explain(self, name: str, changes: list[str]) -> None:
         self._notify_once(f"saved results of {name}() are not used, because {_as_clause(changes)}.")

@@ -39,10 +39,14 @@ class CallNumbers:
         """Its turn, if an equal call came in an earlier one. Other calls may change their turns."""
         first = self._first_turns.setdefault(call.text, call.turn)
         for turn, label in ((first, None), (call.turn, call.turn)):
-            key = f"round:{digest_of(call.text, turn)}"
+            key = round_key(call, turn)
             if first != call.turn and key not in self._journal:
                 self._journal.put(key, label)
         return self._journal.get(key)
+
+
+def round_key(call: CallIdentity, turn: str) -> str:
+    return f"round:{digest_of(call.text, turn)}"
 
 
 def give_back(steps: Undo) -> None:
