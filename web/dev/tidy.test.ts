@@ -538,18 +538,18 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 16,
+  version: 17,
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: 'bfc9ef531bdf2e9c',
-    executor: '08c6481e18f33418',
+    directory: '06db3e76149ee705',
+    executor: 'dcdce7c4c863def9',
     frame: 'f35b2af241253d8d',
     gossip: 'f323161034d9294f',
     groups: 'f69d18166cece6db',
     hello: '6a5894b741da523d',
-    ledger: 'd0c88f7a21c4b338',
+    ledger: '93502668d59ae655',
     shards: '1147b14eda1c4487',
     membership: 'b34fe95c59b9db7b',
     names: 'f48d3ff9eb8b9bfc',
@@ -558,7 +558,7 @@ const recorded = {
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
     scheduler: '64ebd233a4c59ef4',
-    signed: '9a49a3ff1d56c385',
+    signed: '3b414730ccbee378',
     usage: '10470af9394ff89e',
   },
 };

@@ -25,6 +25,8 @@ export interface Net extends Lull {
   readonly encodedValues?: boolean;
   /** Whether Python items may share data and bring code. Absent in older releases. */
   readonly itemPieces?: boolean;
+  /** Whether jobs have `withdraw`. Absent in older releases. */
+  readonly withdrawals?: boolean;
   /**
    * Whether the identity, and so its jobs, outlive this visit. False if the browser gives embedded
    * pages no persistent storage, as Safari does: save `exportIdentity()` then.

@@ -11,6 +11,13 @@ import type { Inputs } from './data.ts';
 import type { MethodDescriptor } from './method.ts';
 import type { Runtime } from './runtimes.ts';
 
+export interface Withdrawal {
+  /** They add to those of earlier calls, and may repeat them. */
+  readonly ranges: readonly (readonly [first: number, end: number])[];
+  /** How many items you have computed yourself so far, also of those that you never sent. */
+  readonly computedLocally?: number;
+}
+
 export interface JobMethods<Value = unknown> {
   pause(): Promise<void>;
   resume(): Promise<void>;
@@ -36,6 +43,11 @@ export interface JobMethods<Value = unknown> {
    * hour. Frees nothing without `autoRelease`.
    */
   release(ranges: readonly (readonly [first: number, end: number])[]): Promise<void>;
+  /**
+   * Takes items of a job that was submitted open back for good, even if they have finished. They
+   * have no result and no error, and streams skip them. Their input stays until it is released.
+   */
+  withdraw(withdrawal: Withdrawal): Promise<void>;
   setPriority(priority: number): Promise<void>;
   /**
    * Replaces the job's layers. A running item without checkpoints starts again. Only for a job
@@ -105,6 +117,7 @@ export type JobMethod = keyof JobMethods;
 
 const integer = { type: 'integer' };
 const object = { type: 'object' };
+const ranges = { type: 'array', items: { type: 'array', items: integer } };
 
 export const jobMethods: Readonly<Record<JobMethod, MethodDescriptor>> = {
   pause: { http: { summary: 'Pauses the job' } },
@@ -124,7 +137,14 @@ export const jobMethods: Readonly<Record<JobMethod, MethodDescriptor>> = {
     arity: 1,
     http: {
       summary: 'Frees the items in these ranges [first, end), whose results you have',
-      body: { type: 'array', items: { type: 'array', items: integer } },
+      body: ranges,
+    },
+  },
+  withdraw: {
+    arity: 1,
+    http: {
+      summary: 'Takes back the items in `ranges`, and counts those `computedLocally`',
+      body: { ...object, properties: { ranges, computedLocally: integer }, required: ['ranges'] },
     },
   },
   setPriority: {

@@ -22,6 +22,10 @@ export interface Progress {
    */
   readonly running: number;
   readonly failed: number;
+  /** Items that the submitter has taken back: neither committed nor failed. Absent if 0. */
+  readonly withdrawn?: number;
+  /** What the submitter says it has computed itself, withdrawn or never sent. Absent if 0. */
+  readonly computedLocally?: number;
   readonly ratePerSecond: number;
   /** null while it is not known. */
   readonly etaSeconds: number | null;

@@ -80,3 +80,11 @@ export function checkRanges(ranges: unknown, items: number): void {
   if (!Array.isArray(ranges) || !ranges.every(isRange))
     throw badInput(`Ranges must be a list of [first, end] within the job's ${items} items.`);
 }
+
+/** @throws LullError 'bad-input' */
+export function checkWithdrawal(withdrawal: unknown, items: number): void {
+  const { ranges, computedLocally = 0 } = (withdrawal ?? {}) as Record<string, unknown>;
+  checkRanges(ranges, items);
+  if (!Number.isSafeInteger(computedLocally) || (computedLocally as number) < 0)
+    throw badInput('"computedLocally" must be a non-negative integer.');
+}

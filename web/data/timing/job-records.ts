@@ -14,6 +14,7 @@ import { isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { JobHistory } from './donor-reports.ts';
 import { alignedParts, type Interval } from './intervals.ts';
+import { undecidedCount } from '../../kernel/lib/jobs/item-counts.ts';
 
 /** How many bundles one reader holds. */
 export const bundlesMax = 96;
@@ -27,7 +28,7 @@ export interface DeliveryTimes extends Interval {
   readonly event: EventId;
 }
 
-const isDecided = ({ committed, failed, items }: JobSummary) => committed + failed >= items;
+const isDecided = (job: JobSummary) => undecidedCount(job) <= 0;
 /** No donor has work, although an open job may get more. */
 export const isAtRest = (job: JobSummary): boolean => hasEnded(job) || isDecided(job);
 

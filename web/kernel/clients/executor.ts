@@ -6,6 +6,7 @@ export const executorClient = createClient(executorContract, {
   run: ['runs', 'submit'],
   listRuns: ['runs', 'query'],
   truncateRun: ['runs', 'update'],
+  skipItems: ['skips', 'update'],
   stopRuns: ['runs', 'delete'],
   leaseCore: ['cores', 'create'],
   releaseCore: ['cores', 'delete'],

@@ -12,6 +12,7 @@ export const ledgerClient = createClient(ledgerContract, {
   listJobStates: ['archive', 'query'],
   listDecided: ['decisions', 'query'],
   listUndecided: ['decisions', 'lookup'],
+  listWithdrawn: ['withdrawals', 'query'],
   getFold: ['decisions', 'get'],
   listReputations: ['reputations', 'query'],
   getReputation: ['reputations', 'get'],

@@ -36,6 +36,8 @@ class Job:
     batches = property(lambda self: self._call("logged", self.id, "batches"))
     ended_by = property(lambda self: self._call("logged", self.id, "endedBy"))
     release = property(lambda self: self._call("release", self.id))
+    withdrawn = property(lambda self: self._call("withdrawn", self.id))
+    computed_locally = property(lambda self: self._call("computedLocally", self.id))
     size = property(lambda self: sum(self.batches))
 
 

@@ -14,7 +14,7 @@ INFO = {
     "network": "digest",
     "encodedValues": True,
     **dict.fromkeys(("attachedResults", "attachedJobs", "attachedFiles", "attachedItems"), True),
-    **dict.fromkeys(("transientJobs", "releases", "handover", "itemPieces"), True),
+    **dict.fromkeys(("transientJobs", "releases", "handover", "itemPieces", "withdrawals"), True),
 }
 
 

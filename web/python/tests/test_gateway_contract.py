@@ -1,5 +1,6 @@
 """`lull.map` does the same with the real gateway as with the stub that other tests use."""
 
+import json
 import pathlib
 import random
 
@@ -8,6 +9,7 @@ from stub_gateway import INFO
 
 import lull
 from lull._shipping.local_packages import _make_wheel
+from lull._transport.lines import follow_results
 
 LARGE = random.Random(0).randbytes(5000)
 
@@ -50,3 +52,18 @@ def test_a_failure_has_its_item_and_traceback_and_logs_are_shown(capsys):
     assert (error.index, error.input, value) == (0, 0, 1.0)
     assert "ZeroDivisionError" in str(error) and __file__ in str(error.__cause__)
     assert "item 1: inverting 1" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("gateway", ["manual"], indirect=True)
+def test_a_closed_job_ends_once_its_items_are_withdrawn(gateway):
+    def post(path, body=None):
+        return lull.current_gateway().request("POST", path, json.dumps(body).encode())
+
+    spec = {"code": "export default (n) => n", "inputs": [1, 2, 3], "open": True}
+    path = "/jobs/" + post("/jobs", spec)["id"]
+    post(path + "/withdraw", {"ranges": [[2, 3]], "computedLocally": 1})
+    post(path + "/close")
+    post(path + "/withdraw", {"ranges": [[0, 2]], "computedLocally": 7})
+    assert (gateway.jobs[0].withdrawn, gateway.jobs[0].computed_locally) == ([[0, 3]], 7)
+    results = follow_results(lull.current_gateway(), path + "/results", lambda _: True, pytest.fail)
+    assert list(results) == []

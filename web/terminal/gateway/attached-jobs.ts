@@ -4,6 +4,7 @@ import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import type { Job } from '../../client/api/types.ts';
+import { undecidedCount } from '../../kernel/lib/jobs/item-counts.ts';
 
 /** lull.py makes its last attempt after 16 s, or later on a busy machine. */
 export const gracePeriodMs = 30_000;
@@ -64,12 +65,14 @@ export class AttachedJobs {
   }
 
   async #end(job: Job, sent: RangeSet): Promise<void> {
-    if (sent.size < job.progress.items) {
+    const { items, withdrawn = 0 } = job.progress;
+    // An item may have been both sent and withdrawn, so the sum alone can hide unfinished ones.
+    if (sent.size + withdrawn < items || (withdrawn > 0 && undecidedCount(job.progress) > 0)) {
       if (!hasEnded(job)) this.#cancelled.add(job);
       await job.cancel();
     } else if (job.open) {
       // A pool holds back the items whose data later calls might have shared.
-      if (this.#transient.has(job)) await job.release([[0, job.progress.items]]);
+      if (this.#transient.has(job)) await job.release([[0, items]]);
       await job.close();
     }
   }

@@ -41,6 +41,7 @@ export const networkInfoOf = (net: NodeNet, about: GatewayInfo) => ({
   others: countOtherPeers(net),
   encodedValues: net.encodedValues === true,
   itemPieces: net.itemPieces === true,
+  withdrawals: net.withdrawals === true,
   embedded: net.embedded,
   ...Object.fromEntries(Object.keys(features).map((name) => [name, true])),
   ...about,

@@ -65,6 +65,8 @@ const progress: PropertiesOf<Progress> = {
   committed: integer('Items that have a result.'),
   running: integer(),
   failed: integer(),
+  withdrawn: integer('Items that the submitter has taken back. Absent if 0.'),
+  computedLocally: integer('Items that the submitter has computed, sent or not. Absent if 0.'),
   ratePerSecond: { type: 'number' },
   etaSeconds: { type: ['number', 'null'], description: 'null while unknown.' },
 };
@@ -94,7 +96,7 @@ const status: PropertiesOf<JobStatusReport> = {
   expiresAt: time,
   submitter: id("The submitter's identity."),
   closable: flag('Other peers store the job, so it continues without the gateway.'),
-  progress: object(progress),
+  progress: object(progress, allBut(progress, 'withdrawn', 'computedLocally')),
   others: integer('Members of the network besides the gateway.'),
   notes: list(
     text(),
@@ -258,6 +260,7 @@ const network: PropertiesOf<ReturnType<typeof networkInfoOf>> = {
   },
   attached: flag('The gateway exits with the program that started it.'),
   encodedValues: flag('The site supports the form `encoded`.'),
+  withdrawals: flag('Items can be withdrawn.'),
   itemPieces: flag("Python items may refer to other items' data, and bring code."),
   ...Object.fromEntries(Object.entries(features).map(([name, about]) => [name, flag(about)])),
   site: text(),

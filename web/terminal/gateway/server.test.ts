@@ -167,6 +167,7 @@ describe('/openapi.json', () => {
     },
     '/jobs/{id}/inputs': [1, { $bytes: '' }],
     '/jobs/{id}/release': [[0, 1]],
+    '/jobs/{id}/withdraw': { ranges: [[0, 1]], computedLocally: 2 },
     '/jobs/{id}/extend': '2030-01-31',
     '/jobs/{id}/retry': [0],
     '/jobs/{id}/priority': 5,

@@ -32,6 +32,7 @@ export function fakeNet(
     'delete',
     'extend',
     'release',
+    'withdraw',
     'close',
     'retry',
     'setPriority',

@@ -158,6 +158,16 @@ export class TestGateway {
     return (await this.#group.summary(this.#peers[1], jobId(id)))?.release ?? {};
   }
 
+  /** As the gateway's ledger has them. */
+  async withdrawn(id: string) {
+    const { bus } = this.#peers[0].kernel;
+    return unwrap(await ledgerClient.listWithdrawn(bus, { job: jobId(id) })).body.ranges;
+  }
+
+  async computedLocally(id: string): Promise<number> {
+    return (await this.#group.summary(this.#peers[0], jobId(id)))?.computedLocally ?? 0;
+  }
+
   setNetwork(digest: string | null): void {
     this.#about.network = digest;
   }

@@ -11,7 +11,12 @@ import type { LayerSpec } from '../../api/layer-spec.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import { throwIfStopped } from '../results/collect.ts';
 import { moveItem } from './move-item.ts';
-import { checkedExtension, checkIndices, checkRanges } from '../argument-checks.ts';
+import {
+  checkedExtension,
+  checkIndices,
+  checkRanges,
+  checkWithdrawal,
+} from '../argument-checks.ts';
 import { checkValue } from '../spec/validate-spec.ts';
 import type { Inputs, Job } from '../../api/types.ts';
 import { resolveLayersFor } from '../spec/resolve-layers.ts';
@@ -28,6 +33,7 @@ import { extendJob, renewJob } from '../release/job-expiry.ts';
 import { renewHolds } from '../release/file-holds.ts';
 import { findRelease } from '../release/releases.ts';
 import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
+import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 
 /**
  * The ledger waits for members and then for other groups, which can exceed the default timeout
@@ -103,7 +109,7 @@ export class JobHandle extends JobView implements Job {
     const { summary } = this.lifecycle;
     if (summary === undefined || hasEnded(this)) return;
     // A program behind a port waits unseen. A gateway's forgotten jobs are paused or idle.
-    const hasWork = this.state !== 'paused' && summary.committed + summary.failed < summary.items;
+    const hasWork = this.state !== 'paused' && undecidedCount(summary) > 0;
     if (!(isActive || this.isAwaited || (this.#isSubmittedHere && hasWork))) return;
     const until = renewalOf(summary, this.host.wall());
     if (until === undefined || this.host.now() < this.#renewAt) return;
@@ -180,6 +186,13 @@ export class JobHandle extends JobView implements Job {
     checkRanges(ranges, this.itemCount);
     await this.autoRelease.release(ranges);
   }
+  async withdraw(withdrawal: Parameters<Job['withdraw']>[0]): Promise<void> {
+    const { manifest } = await this.#requireSubmitter();
+    if (!manifest.open)
+      throw badInput('Only items of a job that was submitted open can be withdrawn.');
+    checkWithdrawal(withdrawal, this.itemCount);
+    await this.withdrawals.add(withdrawal);
+  }
   async move(index: number): Promise<boolean> {
     checkIndices([index]);
     const { id } = await this.#requireSubmitter();
@@ -215,7 +228,10 @@ export class JobHandle extends JobView implements Job {
 
   async close(): Promise<void> {
     await this.#requireSubmitter();
-    await this.lifecycle.explainDelay(this.#appends.close());
+    await Promise.all([
+      this.lifecycle.explainDelay(this.#appends.close()),
+      this.withdrawals.flush(),
+    ]);
     await this.autoRelease.markClosed();
   }
 

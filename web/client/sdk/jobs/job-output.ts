@@ -17,7 +17,9 @@ import { throwIfRemoved } from '../release/removal.ts';
 import { ResultDownload } from '../results/result-download.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobLifecycle } from './job-lifecycle.ts';
+import type { Withdrawals } from './withdrawals.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
+import { uncovered } from '../../../kernel/lib/collections/uncovered-ranges.ts';
 
 export class JobOutput {
   readonly streams: ResultStreams;
@@ -29,8 +31,9 @@ export class JobOutput {
     private readonly host: JobHost,
     private readonly job: JobLifecycle,
     private readonly autoRelease: AutoRelease,
+    private readonly withdrawals: Withdrawals,
   ) {
-    this.streams = new ResultStreams(host, job, () => this.reader);
+    this.streams = new ResultStreams(host, job, () => this.reader, withdrawals);
     this.#lost = new LostResults(host);
   }
 
@@ -96,7 +99,10 @@ export class JobOutput {
     ));
   }
 
-  async #afterRead(unreadable: readonly DecidedSpan[]): Promise<void> {
+  async #afterRead(spans: readonly DecidedSpan[]): Promise<void> {
+    // Items may have been withdrawn and released during the read.
+    const unreadable =
+      spans.length === 0 ? spans : uncovered(spans, await this.withdrawals.ranges());
     const missing = unreadable.map(({ range }) => range);
     await throwIfRemoved(this.host.bus(), this.job.summary!, missing, this.host.wall(), () =>
       this.#lost.areGone(unreadable),

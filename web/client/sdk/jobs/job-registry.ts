@@ -123,6 +123,7 @@ export class JobRegistry implements JobFeed {
       void handle.poller.refreshClaimed();
       void handle.poller.checkClosable();
       void handle.poller.confirmUnloadable();
+      handle.withdrawals.writeDue().catch(() => undefined);
       handle.renew();
     }
     // After a move to another group or a kernel restart, the ledger must follow these jobs again.

@@ -48,6 +48,8 @@ import { decodeArgs } from '../lib/decode-args.ts';
 import { jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
 import { expiryWarning } from '../release/job-expiry.ts';
 import { jobLifeMsDefault } from '../../../kernel/limits.ts';
+import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
+import { Withdrawals } from './withdrawals.ts';
 
 export abstract class JobView extends JobResults {
   protected inputNotes: readonly string[] = [];
@@ -55,6 +57,7 @@ export abstract class JobView extends JobResults {
   protected isAwaited = false;
   readonly lifecycle: JobLifecycle;
   readonly poller: JobPoller;
+  readonly withdrawals: Withdrawals;
   protected readonly output: JobOutput;
   protected readonly autoRelease = new AutoRelease(
     { bus: () => this.host.bus(), wall: () => this.host.wall() },
@@ -76,7 +79,8 @@ export abstract class JobView extends JobResults {
     });
     this.poller = new JobPoller(host, this.lifecycle, () => this.#listeners.size > 0);
     this.#timing = new TimingReader(host);
-    this.output = new JobOutput(host, this.lifecycle, this.autoRelease);
+    this.withdrawals = new Withdrawals(host, this.lifecycle);
+    this.output = new JobOutput(host, this.lifecycle, this.autoRelease, this.withdrawals);
   }
 
   protected abstract get itemCount(): number;
@@ -137,9 +141,9 @@ export abstract class JobView extends JobResults {
   get progress(): Progress {
     const summary = this.lifecycle.summary;
     if (summary === undefined) return noProgress;
-    const { committed, failed, ratePerSecond } = summary;
+    const { committed, failed, withdrawn, computedLocally, ratePerSecond } = summary;
     const items = this.itemCount;
-    const left = items - committed - failed;
+    const left = undecidedCount({ items, committed, failed, withdrawn });
     const etaSeconds =
       left > 0 && ratePerSecond > 0 ? left / ratePerSecond : left > 0 || this.open ? null : 0;
     return {
@@ -147,6 +151,8 @@ export abstract class JobView extends JobResults {
       committed,
       running: hasEnded(this) ? 0 : Math.min(this.poller.claimed, left),
       failed,
+      ...(withdrawn && { withdrawn }),
+      ...(computedLocally && { computedLocally }),
       ratePerSecond,
       etaSeconds,
     };

@@ -8,6 +8,8 @@ import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.t
 import { StorageDeadline } from '../status/storage-deadline.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobLifecycle } from './job-lifecycle.ts';
+import type { Withdrawals } from './withdrawals.ts';
+import { countItems } from '../../../kernel/lib/collections/range-list.ts';
 
 const resultsPerRead = 2_000;
 const refetchAfterMs = 1_000;
@@ -20,12 +22,14 @@ export class ResultStreams {
    * new count.
    */
   #itemsMin = 0;
+  #withdrawn: readonly Span[] = [];
   readonly #storageDeadline = new StorageDeadline();
 
   constructor(
     private readonly host: JobHost,
     private readonly job: JobLifecycle,
     private readonly reader: () => ResultReader,
+    private readonly withdrawals: Withdrawals,
   ) {}
 
   get isActive(): boolean {
@@ -47,6 +51,7 @@ export class ResultStreams {
         // Read the state first, so that items decided or appended during the read are not missed.
         const { items, open, isStopped } = await this.#snapshot();
         decisions.take();
+        at = this.#pastWithdrawn(at);
         if (at >= items) {
           if (!open) return await job.waitUntil(() => hasEnded(job));
           await this.#nextChange(decisions.waitFor(at));
@@ -55,11 +60,12 @@ export class ResultStreams {
         const until = Math.min(items, at + resultsPerRead);
         const { results, end } = await reader().readBatch(at, until, decode);
         for (const result of results) {
-          if (result.index !== at) break;
-          at++;
+          if (result.index < at) continue;
+          if (result.index > at) break;
+          at = this.#pastWithdrawn(at + 1);
           yield result;
         }
-        if (at === end) continue;
+        if (at >= end) continue;
         if (isStopped) {
           // Missing results will never arrive, so skip to the next available one.
           const next =
@@ -104,6 +110,7 @@ export class ResultStreams {
     try {
       for (let begun = false; ; begun = true) {
         const { items, decided, open, isStopped } = await this.#snapshot();
+        for (const range of this.#withdrawn) yielded.add(...range);
         if (yielded.size >= items && !open) return await job.waitUntil(() => hasEnded(job));
         const before = yielded.size;
         yield* fresh(decisions.take());
@@ -127,13 +134,20 @@ export class ResultStreams {
 
   /** The last published state. Once the job has stopped, missing results will not arrive. */
   async #snapshot() {
-    const { items, committed, failed } = await this.job.loaded();
-    return {
+    const { items, committed, failed, withdrawn = 0 } = await this.job.loaded();
+    const snapshot = {
       items: Math.max(items, this.#itemsMin),
-      decided: committed + failed,
+      decided: committed + failed + withdrawn,
       open: this.job.open,
       isStopped: wasStopped(this.job),
     };
+    if (withdrawn > countItems(this.#withdrawn)) this.#withdrawn = await this.withdrawals.ranges();
+    return snapshot;
+  }
+
+  /** The first item from `at` on that is not withdrawn. */
+  #pastWithdrawn(at: number): number {
+    return this.#withdrawn.find(([first, end]) => first <= at && at < end)?.[1] ?? at;
   }
 
   #nextChange(sooner: Promise<void>): Promise<void> {

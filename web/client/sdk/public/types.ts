@@ -1,6 +1,6 @@
 // The types that the package and /sdk.d.ts export.
 export type { AppMethod, AppMethods } from '../../api/app-methods.ts';
-export type { JobMethod, JobMethods } from '../../api/job-methods.ts';
+export type { JobMethod, JobMethods, Withdrawal } from '../../api/job-methods.ts';
 export type { Runtime } from '../../api/runtimes.ts';
 export type { IdentityId, JobId, ObjectId, PeerId } from '../../../kernel/lib/ids.ts';
 export type { LayerSpec } from '../../api/layer-spec.ts';

@@ -83,6 +83,7 @@ async function connectLocally(lull: Lull): Promise<Net> {
     site: location.origin,
     encodedValues: true,
     itemPieces: true,
+    withdrawals: true,
     kept: true,
     exportIdentity: () =>
       Promise.reject(

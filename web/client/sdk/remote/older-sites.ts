@@ -25,6 +25,7 @@ export const laterMethods: readonly string[] = [
   'extend',
   'item-pieces',
   'timing',
+  'withdraw',
 ];
 
 /** Such a site sends only a message. Node must recognise an audit, or it would never start one. */

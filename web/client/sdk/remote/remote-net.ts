@@ -231,6 +231,9 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     get itemPieces() {
       return calls.supports('item-pieces');
     },
+    get withdrawals() {
+      return calls.supports('withdraw');
+    },
     ready: up,
     get kept() {
       return persistent;

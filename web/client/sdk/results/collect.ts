@@ -41,7 +41,12 @@ export function throwIfStopped(job: Pick<Job, 'state' | 'reason'>): void {
  */
 function throwIfIncomplete(job: ResultSource, results: number): void {
   throwIfStopped(job);
-  const { items } = job.progress;
+  const { items, withdrawn } = job.progress;
+  if (withdrawn)
+    throw new LullError(
+      'job-ended',
+      'Withdrawn items have no value. Read the others with results().',
+    );
   if (results < items)
     throw new LullError(
       'job-ended',

@@ -19,6 +19,7 @@ import {
   type MemoryShortfall,
   type WaitCause,
 } from '../../../kernel/lib/jobs/activity.ts';
+import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 
 const probeEveryMs = 5_000;
 /** Long enough for other groups to be invited and to start. */
@@ -33,7 +34,7 @@ const silent: ExclusionCode = 'silent';
 const decidedOf = ({ committed, failed }: JobSummary) => committed + failed;
 const hasWork = (job: JobSummary) =>
   (job.state === 'queued' || job.state === 'running') &&
-  (decidedOf(job) < job.items || isWaitingFor(job, 'audit'));
+  (undecidedCount(job) > 0 || isWaitingFor(job, 'audit'));
 
 interface Stall {
   readonly decided: number;

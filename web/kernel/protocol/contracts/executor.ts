@@ -233,6 +233,17 @@ export const executorContract = contract({
       ),
     },
     /**
+     * Has a run leave out these items. Repeat it while the run lasts: an item in progress is given
+     * up only by a later call. `isSpent`: no other items remain. 'not-found' if the run has ended.
+     */
+    skips: {
+      update: operation(
+        'local',
+        v.strictObject({ record: recordIdSchema, ranges: v.array(rangeSchema) }),
+        v.strictObject({ isSpent: v.boolean() }),
+      ),
+    },
+    /**
      * Leases one of the donor's cores to the tab's apps. `create` replies once it is free; `delete`
      * releases it, or withdraws the request.
      */

@@ -97,6 +97,9 @@ const jobSummarySchema = v.strictObject({
   /** Items with a result, and items that have failed permanently. */
   committed: natural,
   failed: natural,
+  /** Items that the submitter has taken back, and how many it says it has computed. Absent if 0. */
+  withdrawn: v.optional(positive),
+  computedLocally: v.optional(positive),
   priority: v.number(),
   /**
    * The group responsible for completing the job: the one in the manifest, or one that has taken
@@ -469,6 +472,14 @@ export const ledgerContract = contract({
         v.strictObject({
           part: v.nullable(v.strictObject({ range: rangeSchema, round: natural })),
         }),
+      ),
+    },
+    /** The withdrawn items, in ascending order. */
+    withdrawals: {
+      query: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, within: v.optional(rangeSchema) }),
+        v.strictObject({ ranges: v.array(rangeSchema) }),
       ),
     },
     /** Team contributions to all jobs known here. */

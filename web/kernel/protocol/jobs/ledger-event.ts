@@ -50,6 +50,8 @@ const legacyLeaseRangesMax = 64;
  * than `eventBytesMax`.
  */
 export const acceptedSpansMax = 512;
+/** The same for a withdrawal. */
+export const withdrawnRangesMax = 2_048;
 
 export const sealSaltBytes = 16;
 /** How many seals a revealed result may name. */
@@ -239,6 +241,15 @@ export const eventBodySchema = v.variant('kind', [
     ),
     /** The size of the audit's sample, on the first acceptance of one without a mismatch. */
     sampled: v.optional(natural),
+  }),
+  /**
+   * The submitter takes these items of an open job back for good (rule 6). `computedLocally`: how
+   * many it has computed itself, also of those that it never sent. The highest counts.
+   */
+  v.strictObject({
+    kind: v.literal('withdrawn'),
+    ranges: listOf(rangeSchema, withdrawnRangesMax),
+    computedLocally: natural,
   }),
   /** The home group leases a shard, or takes items of it back (rule 13). */
   v.strictObject({ kind: v.literal('leased'), ...leaseFields }),

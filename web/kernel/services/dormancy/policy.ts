@@ -6,6 +6,7 @@ import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { ResourceState } from '../../protocol/contracts/resources.ts';
 import { isOverridableReason } from '../../protocol/donors/idle-reasons.ts';
+import { undecidedCount } from '../../lib/jobs/item-counts.ts';
 
 /** The tracker key of the dormant tabs that have a job or data for the next donor. */
 export const donorKey = 'donor';
@@ -24,7 +25,7 @@ export interface Facts {
 /** An open job may merely wait for input, and a partial copy may never learn of its job's end. */
 export const hasWork = (job: JobSummary): boolean =>
   (job.state === 'queued' || job.state === 'running') &&
-  (job.partial ? (job.sharding?.here ?? 0) > 0 : !job.open || undecidedOf(job) > 0);
+  (job.partial ? (job.sharding?.here ?? 0) > 0 : !job.open || undecidedCount(job) > 0);
 
 /** A donor that only yields to its user or to other programs may resume at any moment. */
 export const mayCompute = ({ resources }: Facts): boolean =>
@@ -59,9 +60,8 @@ export function wantsDonors(facts: Facts): boolean {
   if (apps.some(lacksKeepers)) return true;
   const isCaller =
     ownJobs(facts).length > 0 || members.every(({ peer }) => peer >= members[0]!.peer);
-  return isCaller && sum(jobs.map(undecidedOf)) > sum(members.map(claimedBy));
+  return isCaller && sum(jobs.map(undecidedCount)) > sum(members.map(claimedBy));
 }
 
-const undecidedOf = ({ items, committed, failed }: JobSummary) => items - committed - failed;
 const claimedBy = (member: Member | undefined) => member?.offer?.sandbox.claimed ?? 0;
 const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0);

@@ -29,6 +29,8 @@ import type { LoadableJob, LoadedSandbox } from './sandbox-pool.ts';
 import { mayShareSandbox, reuseKeyOf } from './sharing-keys.ts';
 import { RunEndError, WorkerSlot } from './worker-slot.ts';
 import { ItemStates, type RemoteItemState, type LocalItemState } from './item-resume-states.ts';
+import { intersect } from '../../lib/collections/range-list.ts';
+import { RangeSet } from '../../lib/collections/range-map.ts';
 
 /** A run that has collected this much, or lost too many sandboxes, ends early with what it has. */
 export const runResultBytesMax = 48 * 1024 * 1024;
@@ -102,6 +104,11 @@ export class Run {
   #span: RunningSpan | undefined;
   /** Ends that span for `retryInNewSandbox`. */
   #retry: (() => boolean) | undefined;
+  /** Ends that span for `skip`. */
+  #abandon: (() => void) | undefined;
+  readonly #skipped = new RangeSet();
+  /** Since when that span has been computing skipped items. */
+  #wastingSince: number | undefined;
   #computedMs = 0;
   #accountedMs = 0;
 
@@ -168,6 +175,22 @@ export class Run {
     if (this.#slot.stopped || this.#next >= this.#end) return undefined;
     this.#end = Math.min(this.#end, Math.max(end, this.#next + 1));
     return this.#end;
+  }
+
+  /**
+   * Leaves out these items, and returns whether no others remain. Only killing the sandbox stops a
+   * span, so one that has reached them may go on for as long as a new sandbox would take to start.
+   */
+  skip(ranges: readonly Range[]): boolean {
+    for (const range of ranges) this.#skipped.add(...range);
+    const wanted = [...this.#skipped.gaps(this.#next, this.#end)];
+    const isSpent = intersect(this.request.ranges, wanted).length === 0;
+    const { workerMs, loadMs, phase } = this.#slot;
+    const isWasting = this.#span?.state === 'computing' && this.#skipped.has(this.#next);
+    this.#wastingSince = isWasting ? (this.#wastingSince ?? workerMs) : undefined;
+    if (isSpent && phase !== 'running') this.kill('The remaining items were withdrawn.');
+    else if (workerMs - (this.#wastingSince ?? Infinity) >= loadMs) this.#abandon!();
+    return isSpent;
   }
 
   /**
@@ -376,6 +399,9 @@ export class Run {
     this.#next = input.first;
     const { itemMs } = code.job;
     while (this.#next < Math.min(input.end, this.#end)) {
+      const [wanted] = this.#skipped.gaps(this.#next, input.end);
+      this.#next = wanted?.[0] ?? input.end;
+      if (wanted === undefined || this.#next >= this.#end) return;
       if (stoppable && this.#stopReason !== '') throw new RunEndError('stopped', this.#stopReason);
       if (this.#isFull) {
         this.#slot.releaseSandbox();
@@ -386,6 +412,7 @@ export class Run {
       // Starting an engine and loading the code use the core too.
       this.#computedMs += this.deps.clock.now() - loadingSince;
       const saved = await this.#slot.unlessStopped(this.#states.load(this.#next));
+      if (this.#skipped.has(this.#next)) continue;
       const until = this.#states.endFrom(this.#next, this.#spanEnd());
       const span: SandboxSpan = {
         ...spanOf(input, this.#next, until, this.#slot.supervision.careful),
@@ -460,6 +487,7 @@ export class Run {
     const firstAged = this.tenant?.hasResults ? span.first : span.first + 1;
     const end = await this.#slot.unlessStopped(
       new Promise<SpanEnd>((resolve) => {
+        this.#abandon = () => resolve({ type: 'replace' });
         this.#retry = () => {
           const isAged = this.#next >= firstAged;
           // Otherwise earlier items may have finished unreported, which a careful run will show.
@@ -489,7 +517,7 @@ export class Run {
 
   #endSpan(): void {
     this.#span?.end();
-    this.#span = this.#retry = undefined;
+    this.#span = this.#retry = this.#abandon = this.#wastingSince = undefined;
   }
 
   get #itemMs(): number {
@@ -511,7 +539,8 @@ export class Run {
   #spanEnd(): number {
     const room = runResultBytesMax - this.#collector.bytes;
     const items = Math.floor(room / 2 / (this.deps.pool.itemBytes(this.request.job) ?? 1));
-    return Math.min(this.#end, this.#next + Math.max(1, items));
+    const [skipped] = this.#skipped.spans(this.#next);
+    return Math.min(this.#end, skipped?.[0] ?? Infinity, this.#next + Math.max(1, items));
   }
 
   #log(index: number, text: string): void {

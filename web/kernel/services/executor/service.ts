@@ -192,6 +192,13 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           return {};
         },
       },
+      skips: {
+        update: ({ record, ranges }) => {
+          const run = runs.find(record);
+          if (run === undefined) throw notRunning();
+          return { isSpent: run.skip(ranges) };
+        },
+      },
       cores: {
         create: ({ lease }) => cores.acquire(lease).then(() => ({})),
         delete: ({ lease }) => {

@@ -153,6 +153,7 @@ function asRunning({
   items,
   committed,
   failed,
+  withdrawn = 0,
   away,
   partial,
   sharding,
@@ -160,7 +161,9 @@ function asRunning({
   const home = !away && !partial;
   const runsHere =
     (state === 'queued' || state === 'running') && (home || (sharding?.here ?? 0) > 0);
-  return runsHere ? [{ id, name: manifest.name, items, done: committed + failed, home }] : [];
+  return runsHere
+    ? [{ id, name: manifest.name, items: items - withdrawn, done: committed + failed, home }]
+    : [];
 }
 
 function activityOf(log: JobLog): JobActivity {
@@ -179,6 +182,7 @@ function activityOf(log: JobLog): JobActivity {
 
 function summaryOf(log: JobLog, nowMs: number): JobSummary {
   const { fold, state } = log;
+  const { withdrawn, computedLocally } = fold;
   const isAdvancing = log.rate.isAdvancing(nowMs);
   return {
     id: log.id,
@@ -191,6 +195,8 @@ function summaryOf(log: JobLog, nowMs: number): JobSummary {
     tail: fold.tail,
     committed: fold.committed,
     failed: fold.failed,
+    ...(withdrawn > 0 && { withdrawn }),
+    ...(computedLocally > 0 && { computedLocally }),
     priority: fold.settings.priority,
     home: fold.homes[0]!,
     ...(fold.settings.layers && { layers: [...fold.settings.layers] }),

@@ -1,6 +1,7 @@
 // Predicates on jobs, for claiming and planning. Pure.
 import { runsElsewhere, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { hasCheckpoints, isVoted } from '../../protocol/jobs/job-manifest.ts';
+import { undecidedCount } from '../../lib/jobs/item-counts.ts';
 
 export const isJobActive = ({ state }: JobSummary) => state === 'queued' || state === 'running';
 
@@ -9,9 +10,7 @@ export const isJobActive = ({ state }: JobSummary) => state === 'queued' || stat
  * are reopened.
  */
 export const hasUndecidedItems = (job: JobSummary) =>
-  isJobActive(job) &&
-  !(job.partial && runsElsewhere(job)) &&
-  job.committed + job.failed < job.items;
+  isJobActive(job) && !(job.partial && runsElsewhere(job)) && undecidedCount(job) > 0;
 
 /**
  * `queued`: parts of some job are waiting. They may belong to an open job whose new item count has

@@ -7,15 +7,13 @@ import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { queueClient } from '../../clients/queue.ts';
 import { assumeWilling, workersOf } from './worker-census.ts';
 import { isRunning, type ShardsContext } from './shards-context.ts';
+import { undecidedCount } from '../../lib/jobs/item-counts.ts';
 
 /** Long enough for an engine to start and for the job's rate to show. */
 export const observeMs = 5_000;
 const worthShardingMs = 15_000;
 /** How long the elected coordinator has for a job's first lease. */
 const firstLeaseMs = 3 * observeMs;
-
-export const undecidedItemCount = ({ items, committed, failed }: JobSummary): number =>
-  items - committed - failed;
 
 export class JobDemand {
   #backlogSince = new Map<JobId, number>();
@@ -26,7 +24,7 @@ export class JobDemand {
   update(): void {
     const now = this.host.context.platform.clock.now();
     const waiting = [...this.host.jobs.values()].filter(
-      (job) => job.away === undefined && isRunning(job) && undecidedItemCount(job) > 0,
+      (job) => job.away === undefined && isRunning(job) && undecidedCount(job) > 0,
     );
     this.#backlogSince = new Map(waiting.map(({ id }) => [id, this.#backlogSince.get(id) ?? now]));
   }
@@ -54,14 +52,14 @@ export class JobDemand {
     if (
       context.platform.clock.now() - since < observeMs ||
       (job.isAdvancing === true &&
-        (1_000 * undecidedItemCount(job)) / job.ratePerSecond < worthShardingMs)
+        (1_000 * undecidedCount(job)) / job.ratePerSecond < worthShardingMs)
     )
       return false;
     const { records } = unwrap(await queueClient.listRecords(context, { job: job.id })).body;
     const claimsOf = (peer: PeerId) =>
       records.filter(({ owner }) => owner === peer).map(({ range }) => range);
     return (
-      undecidedItemCount(job) >
+      undecidedCount(job) >
       countItems(members.flatMap((member) => claimsOf(member.peer).slice(0, workersOf(member))))
     );
   }

@@ -8,10 +8,10 @@ import type { JobOffer } from '../../protocol/contracts/shards.ts';
 import { trackerClient } from '../../clients/tracker.ts';
 import type { GroupDemand } from '../../protocol/contracts/tracker.ts';
 import { assumeWilling } from './worker-census.ts';
-import { undecidedItemCount } from './job-demand.ts';
 import { isRunning, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
 import { inFairOrder } from './offer-order.ts';
 import { ShardSession } from './job-session.ts';
+import { undecidedCount } from '../../lib/jobs/item-counts.ts';
 
 /**
  * Donors divide their time among the jobs in the group. With more submitters than this, groups
@@ -106,10 +106,7 @@ export class ShardAgent {
     const own = [...jobs.values()]
       .filter(
         (job) =>
-          !job.away &&
-          job.sharding?.active === true &&
-          isRunning(job) &&
-          undecidedItemCount(job) > 0,
+          !job.away && job.sharding?.active === true && isRunning(job) && undecidedCount(job) > 0,
       )
       .map(({ id, priority, manifest }) => ({
         job: id,

@@ -132,6 +132,13 @@ export function validateEvent(
           ? 'The event refers to items outside the job.'
           : undefined)
       );
+    case 'withdrawn':
+      if (manifest.open !== true)
+        return 'Only items of a job that was submitted open can be withdrawn.';
+      return (
+        onlySubmitter ??
+        (body.ranges.some(outside) ? 'The event refers to items outside the job.' : undefined)
+      );
     case 'setting':
       return (
         onlySubmitter ??

@@ -9,6 +9,8 @@ import type { Range } from '../../../protocol/schemas.ts';
 import {
   redecided,
   emptyCellInRound,
+  isUndecided,
+  isWithdrawn,
   withAccepted,
   withFailed,
   withFailedShard,
@@ -68,6 +70,7 @@ export class BatchFold {
   readonly first: number;
   readonly end: number;
   readonly #cells = new RangeMap<PackedCell>();
+  /** Includes the withdrawn items. */
   readonly decided = new RangeSet();
   /** How many decided items have their outcome from each identity. */
   readonly itemsOf = new Map<IdentityId, number>();
@@ -76,6 +79,7 @@ export class BatchFold {
   readonly tallies = new DonorTallies();
   readonly #byRound = new Map<number, number[]>();
   failed = 0;
+  withdrawn = 0;
   surplus = 0;
   accepted = 0;
 
@@ -262,8 +266,8 @@ export class BatchFold {
       const after = change(before, first, end);
       if (after === before) return packed;
       this.#count(before, after, end - first);
-      const wasOpen = (before?.decision ?? null) === null;
-      const isOpen = (after?.decision ?? null) === null;
+      const wasOpen = isUndecided(before);
+      const isOpen = isUndecided(after);
       if (wasOpen && !isOpen) append(decided, first, end);
       if (!wasOpen && isOpen) append(reopened, first, end);
       return after === undefined ? undefined : this.#pack(after);
@@ -290,6 +294,7 @@ export class BatchFold {
       items *
       (Number(after?.decision?.outcome === 'failed') -
         Number(before?.decision?.outcome === 'failed'));
+    this.withdrawn += items * (Number(isWithdrawn(after)) - Number(isWithdrawn(before)));
     this.accepted +=
       items *
       (Number(after?.decision?.accepted === true) - Number(before?.decision?.accepted === true));

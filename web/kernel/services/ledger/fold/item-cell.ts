@@ -119,6 +119,14 @@ export const emptyCellInRound = (round: number): ItemCell => ({
   decision: null,
 });
 
+/** Withdrawn items are in a round that no result can name, and no other round can follow. */
+export const withdrawnRound = Infinity;
+
+export const isWithdrawn = (cell: ItemCell | undefined): boolean => cell?.round === withdrawnRound;
+
+export const isUndecided = (cell: ItemCell | undefined): boolean =>
+  (cell?.decision ?? null) === null && !isWithdrawn(cell);
+
 export const redecided = (cell: ItemCell, failureQuorum: number): ItemCell =>
   decided(cell, failureQuorum);
 

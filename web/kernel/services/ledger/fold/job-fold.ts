@@ -3,7 +3,12 @@
 // job.
 import type { EventId, GroupId, IdentityId } from '../../../lib/ids.ts';
 import { hasEnded } from '../../../lib/jobs/terminal-states.ts';
-import { countItems, subtract } from '../../../lib/collections/range-list.ts';
+import {
+  countItems,
+  overlap,
+  subtract,
+  type RangeList,
+} from '../../../lib/collections/range-list.ts';
 import { RangeSet } from '../../../lib/collections/range-map.ts';
 import { unreachable } from '../../../lib/unreachable.ts';
 import { itemAttemptsMax } from '../../../limits.ts';
@@ -17,7 +22,8 @@ import {
   type InputBatch,
   type JobManifest,
 } from '../../../protocol/jobs/job-manifest.ts';
-import { failedBy } from './item-cell.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import { failedBy, withdrawnRound } from './item-cell.ts';
 import { AppendChain } from './append-chain.ts';
 import {
   ChangeCollector,
@@ -63,6 +69,8 @@ export class JobFold {
   /** Rows of computed events whose batch has not been appended yet. */
   readonly #early = new Map<EventId, number[]>();
   readonly #rounds: NonNullable<SettingBody['round']>[] = [];
+  readonly #withdrawn = new RangeSet();
+  #computedLocally = 0;
   readonly #contributions = new Map<IdentityId, { parts: number; tookMs: number }>();
   /** The number of parts run for a team, by `teamKeyOf`. */
   readonly #partsForTeams = new Map<string, number>();
@@ -133,6 +141,10 @@ export class JobFold {
         for (const { event: of, ...span } of body.spans)
           this.#addAcceptance(of, row, { by: id, ...span }, changes);
         break;
+      case 'withdrawn':
+        this.#computedLocally = Math.max(this.#computedLocally, body.computedLocally);
+        this.#withdraw(body.ranges, changes);
+        break;
       case 'unloadable':
         this.#unloadable.set(id, { identity: event.identity, message: body.message });
         break;
@@ -173,7 +185,19 @@ export class JobFold {
   }
 
   get committed(): number {
-    return this.#decided - this.failed;
+    return this.#decided - this.failed - this.withdrawn;
+  }
+
+  get withdrawn(): number {
+    return this.#live.reduce((sum, batch) => sum + batch.withdrawn, 0);
+  }
+
+  withdrawnRanges([first, end]: Range = [0, this.items]): RangeList {
+    return Array.from(this.#withdrawn.spans(first, end), (range) => [...range]);
+  }
+
+  get computedLocally(): number {
+    return this.#computedLocally;
   }
 
   /** Items that have failed permanently. */
@@ -186,7 +210,10 @@ export class JobFold {
    * passed yet.
    */
   get unaccepted(): number {
-    return this.#live.reduce((sum, batch) => sum + batch.decided.size - batch.accepted, 0);
+    return this.#live.reduce(
+      (sum, batch) => sum + batch.decided.size - batch.withdrawn - batch.accepted,
+      0,
+    );
   }
 
   /** The items that an audit has recomputed, in all its samples. */
@@ -269,7 +296,7 @@ export class JobFold {
     return hasEnded(this);
   }
 
-  /** Whether every item of [first, end) has an outcome. */
+  /** Whether every item of [first, end) has an outcome, or is withdrawn. */
   isDecided(first: number, end: number): boolean {
     if (end > this.items) return false;
     return this.#live.every(
@@ -558,6 +585,11 @@ export class JobFold {
       this.#batches.set(id, fold);
       for (const each of this.#rounds)
         fold.openRound(each.round, each.ranges, new ChangeCollector());
+      fold.openRound(
+        withdrawnRound,
+        this.withdrawnRanges([fold.first, fold.end]),
+        new ChangeCollector(),
+      );
       for (const early of this.#early.get(id) ?? [])
         this.#addToBatch(
           early,
@@ -572,6 +604,14 @@ export class JobFold {
     this.#rounds.push(round);
     for (const batch of this.#batches.values())
       batch.openRound(round.round, round.ranges, this.#changesOf(batch, changes));
+  }
+
+  #withdraw(ranges: readonly Range[], changes: ChangeCollector): void {
+    for (const range of ranges) this.#withdrawn.add(...range);
+    for (const batch of this.#batches.values()) {
+      const own = ranges.filter((range) => overlap(range, [batch.first, batch.end]));
+      if (own.length > 0) batch.openRound(withdrawnRound, own, this.#changesOf(batch, changes));
+    }
   }
 
   /** Changes are reported only for batches that count. */

@@ -20,6 +20,7 @@ interface FoldState {
   readonly items: number;
   readonly committed: number;
   readonly failed: number;
+  readonly withdrawn: number;
   readonly unaccepted: number;
   readonly open: boolean;
   readonly loadError: string;
@@ -41,7 +42,7 @@ export function jobStatusOf(fold: FoldState, manifest: JobManifest, facts: Statu
   const failure = failureOf(fold, manifest, facts);
   if (failure !== undefined) return { state: 'failed', activity: { kind: 'failed', ...failure } };
   const decided = fold.committed + fold.failed;
-  const isAllDecided = decided >= items;
+  const isAllDecided = decided + fold.withdrawn >= items;
   const closing = fold.closingChecks().length > 0;
   const auditing = isAllDecided && isAudited(manifest) && fold.unaccepted > 0;
   if (isAllDecided && !closing && !auditing && !open)

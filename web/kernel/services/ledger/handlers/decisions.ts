@@ -15,7 +15,7 @@ const contributorsMax = 1_000;
 
 export function decisionHandlers(
   deps: LedgerHandlerDeps,
-): LedgerHandlers<'decisions' | 'batches' | 'teams' | 'work'> {
+): LedgerHandlers<'decisions' | 'withdrawals' | 'batches' | 'teams' | 'work'> {
   const {
     context,
     store,
@@ -72,6 +72,11 @@ export function decisionHandlers(
           tail: fold.tail,
         };
       },
+    },
+    withdrawals: {
+      query: async ({ job, within }) => ({
+        ranges: (await logOf(job)).fold.withdrawnRanges(within),
+      }),
     },
     batches: {
       query: async ({ job, from, end, waitMs }) => {

@@ -66,6 +66,7 @@ export function eventHandlers(
         const written = unwrap(await writer.write(log, body, acknowledged, at));
         if (body.kind === 'setting')
           await waitAtMost(platform.clock, pushWaitMs, replication.push(log));
+        else if (body.kind === 'withdrawn') void replication.push(log);
         return written;
       },
       insert: async ({ job, ...chunk }, call) => {

@@ -24,6 +24,7 @@ import { spanRanges, undecidedIn } from '../sharding/job-router.ts';
 import type { LocalShard, LocalShards } from '../sharding/local-shards.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import { countedDeliveries, leaseChanges, readDelivery } from '../sharding/shard-history.ts';
+import { undecidedCount } from '../../../lib/jobs/item-counts.ts';
 
 type Ledger = typeof ledgerContract;
 
@@ -63,7 +64,7 @@ function rootStatus(
     })),
     isMarkedSharded: root.isMarkedSharded,
     leasedItems: countItems(fold.leases.leased),
-    undecidedItems: fold.items - fold.committed - fold.failed,
+    undecidedItems: undecidedCount(fold),
     eventsLeft: root.eventsLeftFor(writer),
     spentMs: fold.work.spentMs,
     itemMs: fold.work.itemMs,

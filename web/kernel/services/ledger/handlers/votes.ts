@@ -67,7 +67,11 @@ export function voteHandlers(
             (log) =>
               log.fold.votes
                 ?.tiesOf(self.identity)
-                .filter((tie) => router.logAt(root, tie) === log) ?? [],
+                .filter(
+                  (tie) =>
+                    router.logAt(root, tie) === log &&
+                    root.fold.withdrawnRanges(tie.range).length === 0,
+                ) ?? [],
           );
         return {
           closing,

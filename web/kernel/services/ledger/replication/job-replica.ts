@@ -18,6 +18,7 @@ import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import type { JobRoles } from '../job-roles.ts';
 import type { EventWriter } from '../storage/event-writer.ts';
 import { isShardable } from '../../../formats/job-rules.ts';
+import { undecidedCount } from '../../../lib/jobs/item-counts.ts';
 
 const pollMs = 1_000;
 const idlePollMs = 5_000;
@@ -107,8 +108,7 @@ export class JobReplica {
   }
 
   get #hasWork(): boolean {
-    const { fold } = this.log;
-    return fold.committed + fold.failed < fold.items;
+    return undecidedCount(this.log.fold) > 0;
   }
 
   async #poll(group: GroupId): Promise<void> {

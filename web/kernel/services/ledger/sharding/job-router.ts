@@ -32,6 +32,7 @@ import type { LocalShards } from './local-shards.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
 import type { JobRoles } from '../job-roles.ts';
 import { isShardable } from '../../../formats/job-rules.ts';
+import { undecidedCount } from '../../../lib/jobs/item-counts.ts';
 
 type PartPosition = Pick<ComputedBody, 'batch' | 'range' | 'round'>;
 
@@ -120,8 +121,7 @@ export class JobRouter {
 
   partItemsMin(root: JobLog): number {
     const { fold } = root;
-    if (!isShardable(root.manifest))
-      return smallestPart(root, fold.items - fold.committed - fold.failed);
+    if (!isShardable(root.manifest)) return smallestPart(root, undecidedCount(fold));
     return Math.max(
       1,
       ...this.shards

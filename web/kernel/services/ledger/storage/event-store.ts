@@ -161,7 +161,7 @@ export class EventStore {
       decided.push(...ranges);
       const { at, body } = event.event;
       // Events from before this tab learned of the job say nothing about its current rate.
-      if (at < log.knownSince || ranges.length === 0) continue;
+      if (at < log.knownSince || ranges.length === 0 || body.kind === 'withdrawn') continue;
       const tookMs = body.kind === 'computed' ? body.tookMs : 0;
       const isSharded = log.fold.leases.version > 0;
       log.rate.add(this.platform.clock.now(), countItems(ranges), isSharded ? undefined : tookMs);
@@ -180,8 +180,10 @@ export class EventStore {
 
   #add(log: JobLog, event: VerifiedEvent, loose = true) {
     const before = log.bytes;
-    // A returning submitter may accept results long after they were computed.
-    if (event.event.body.kind !== 'accepted') log.latestAt = Math.max(log.latestAt, event.event.at);
+    const { body, at } = event.event;
+    // The submitter may accept results, or count its own, long after the job has ended.
+    const mayEndJob = body.kind === 'withdrawn' ? body.ranges.length > 0 : body.kind !== 'accepted';
+    if (mayEndJob) log.latestAt = Math.max(log.latestAt, at);
     const added = this.index.track(log, () => log.add(event, loose));
     if (this.index.isCurrent(log))
       this.index.quotas.charge(log.manifest.submitter, event.event.identity, log.bytes - before);

@@ -8,6 +8,7 @@ import type { PeerId, RecordId } from '../../../lib/ids.ts';
 import type { Running } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import type { OwnPart } from '../planning/donor-state.ts';
 import { countSpanItems, spansBefore, type UndecidedRange } from '../spans.ts';
 
@@ -56,6 +57,8 @@ interface PartHistory {
 export class ClaimedPart {
   /** The donor that gets a head start once this part returns to the queue. */
   successor: PeerId | undefined;
+  /** Those of its items that were withdrawn after it was queued. */
+  withdrawn: readonly Range[] = [];
   #state: PartState = { kind: 'preparing' };
   #items: readonly UndecidedRange[] = [];
   #history: PartHistory = { preempted: [], checkpoints: [] };

@@ -182,6 +182,7 @@ export class DonorLoop {
     if ([...jobs.keys()].some((id) => !this.view.jobs.has(id))) this.#pacer.onQueueChanged(1);
     for (const part of this.#parts.all()) {
       const [before, after] = [this.view.jobs.get(part.job.id), jobs.get(part.job.id)];
+      if (before?.withdrawn !== after?.withdrawn) void this.supervisor.skipWithdrawn(part);
       if (
         before?.away !== after?.away ||
         before?.sharding?.version !== after?.sharding?.version ||
@@ -212,6 +213,8 @@ export class DonorLoop {
   #tick(): void {
     this.#plan();
     this.supervisor.tick();
+    for (const part of this.#parts.all())
+      if (this.view.jobs.get(part.job.id)?.withdrawn) void this.supervisor.skipWithdrawn(part);
     this.#runner.flushDue();
     this.#verifier.tick(this.view.jobs, this.view.members);
     this.checkpoints.tick();

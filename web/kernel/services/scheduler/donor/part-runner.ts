@@ -32,6 +32,7 @@ import { lookUpUndecided } from '../look-up-undecided.ts';
 import { isUnreliable } from './retry-policy.ts';
 import { findAbleDonors } from './able-donors.ts';
 import type { PartOutcome } from './claim-ending.ts';
+import { countItems, subtract } from '../../../lib/collections/range-list.ts';
 
 /** Parts are sized for seconds. One whose items turn out to be long commits them as it goes. */
 const flushEveryMs = 30_000;
@@ -61,6 +62,9 @@ interface ActiveRun {
   /** How long it had run when they were last taken. */
   flushedAtMs: number;
 }
+
+const wantedOf = ({ withdrawn }: ClaimedPart, blobs: ResultBlobs): ResultBlobs =>
+  blobs.filter(({ range }) => subtract([range], withdrawn).length > 0);
 
 export class PartRunner {
   readonly #active = new WeakMap<ClaimedPart, ActiveRun>();
@@ -132,12 +136,14 @@ export class PartRunner {
     const handover = checkpointed.end(saved, reply.value.buffers);
     if (blobs.length > 0) await this.deps.supervisor.waitForAdoption(part);
     if (!checked || ended === 'finished' || reachedLimit)
-      await partCommit.commitBlobs(blobs, reply.value.buffers);
+      await partCommit.commitBlobs(wantedOf(part, blobs), reply.value.buffers);
     await handover;
     const committed = partCommit.items > 0;
     const hasFailures = partCommit.failed > 0;
     await this.#recordRun(part, reply.value.body, partCommit);
-    await this.#updateBackoff(job.id, reply.value.body, partCommit);
+    // The input of withdrawn items may have been released.
+    if (ended !== 'no-data' || part.withdrawn.length === 0)
+      await this.#updateBackoff(job.id, reply.value.body, partCommit);
     // Until the rest of a split has been appended, this part covers all items.
     const owed = spansBefore(spans, await this.deps.splitter.splitAt(part));
     // A checked part stays in the queue until enough donors have computed it.
@@ -195,7 +201,7 @@ export class PartRunner {
       const reply = await executorClient.takeFinishedResults(this.context, { record });
       if (!reply.ok || reply.value.body.blobs.length === 0) return;
       await this.deps.supervisor.waitForAdoption(part);
-      await active.commit.commitBlobs(reply.value.body.blobs, reply.value.buffers);
+      await active.commit.commitBlobs(wantedOf(part, reply.value.body.blobs), reply.value.buffers);
     });
   }
 
@@ -269,7 +275,10 @@ export class PartRunner {
       if (!(await committing)) return false;
       this.#hasCommitted = true;
       if (partCommit.items === 0) contribution.addPart();
-      contribution.addItems(this.context.scope.now(), countSpanItems([run]));
+      contribution.addItems(
+        this.context.scope.now(),
+        countItems(subtract([run.range], part.withdrawn)),
+      );
       return true;
     });
     return partCommit;

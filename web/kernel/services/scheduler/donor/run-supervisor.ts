@@ -8,12 +8,14 @@ import { queueClient } from '../../../clients/queue.ts';
 import { announcedRunsMax, type AnnouncedRun } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
-import { wasSplit, type UndecidedRange } from '../spans.ts';
+import { rangesOf, wasSplit, type UndecidedRange } from '../spans.ts';
 import type { ClaimedPart } from './claimed-part.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
 import { mayMigrate } from '../job-predicates.ts';
 import { lookUpUndecided } from '../look-up-undecided.ts';
 import { tickMs } from '../timing.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
+import { executorClient } from '../../../clients/executor.ts';
 
 /** How long an orphan's results wait for the job's home. By then a standby has taken over. */
 const adoptionMsMax = 600_000;
@@ -28,6 +30,8 @@ interface SupervisedRun {
 export class RunSupervisor {
   readonly #runs = new Map<ClaimedPart, SupervisedRun>();
   readonly #awaitingAdoption = new Set<ClaimedPart>();
+  /** Their remaining items are all withdrawn. The executor ends them, and spares their sandboxes. */
+  readonly #spent = new WeakSet<ClaimedPart>();
   #announced = '[]';
   #published = '[]';
 
@@ -56,6 +60,17 @@ export class RunSupervisor {
   setPaused(part: ClaimedPart, isPaused: boolean): void {
     Object.assign(this.#supervise(part), { isPaused, isContested: true });
     this.#announce();
+  }
+
+  /** Called periodically for the parts of a job with withdrawn items, and when it gets more. */
+  async skipWithdrawn(part: ClaimedPart): Promise<void> {
+    const { job, range: within, record } = part.claim;
+    const listed = await ledgerClient.listWithdrawn(this.context, { job, within });
+    const ranges = listed.ok ? intersect(listed.value.body.ranges, rangesOf(part.items)) : [];
+    if (ranges.length === 0) return;
+    part.withdrawn = ranges;
+    const reply = await executorClient.skipItems(this.context, { record, ranges });
+    if (reply.ok && reply.value.body.isSpent) this.#spent.add(part);
   }
 
   /** The job's home does not need this orphan. */
@@ -105,7 +120,7 @@ export class RunSupervisor {
   #end(part: ClaimedPart): void {
     const run = this.#runs.get(part);
     if (run !== undefined) run.status = 'obsolete';
-    this.parts.stop([part], 'obsolete');
+    if (!this.#spent.has(part)) this.parts.stop([part], 'obsolete');
   }
 
   async #statusOf(part: ClaimedPart): Promise<SupervisedRun['status']> {

@@ -49,17 +49,18 @@ export class JobSurveyor {
 
   /** Measures the parts that have just decided these items. */
   async onDecided(job: JobId, ranges: readonly Range[]): Promise<void> {
-    for (const [first] of ranges.slice(-measuredRangesMax)) {
-      const [part] = await this.#timings(job, first, spansPerEventMax);
+    for (const [first, end] of ranges.slice(-measuredRangesMax)) {
+      const [part] = await this.#timings(job, first, spansPerEventMax, end);
       if (part !== undefined) this.tracker.onResult(job, part.donor, part);
     }
   }
 
-  /** The decided parts from item `from` on. All spans of one event count as one part. */
-  async #timings(job: JobId, from: number, max: number) {
+  /** The decided parts that have items in [from, end). All spans of one event count as one part. */
+  async #timings(job: JobId, from: number, max: number, end = Infinity) {
     const reply = await ledgerClient.listDecided(this.bus, { job, from, max, view: 'local' });
     const byEvent = new Map<string, PartTiming & { readonly donor: PeerId }>();
     for (const { event, range, tookMs, actor } of reply.ok ? reply.value.body.spans : []) {
+      if (range[0] >= end && !byEvent.has(event)) continue;
       const items = (byEvent.get(event)?.items ?? 0) + range[1] - range[0];
       byEvent.set(event, { items, tookMs, donor: actor });
     }

@@ -32,6 +32,7 @@ import {
 import type { CheckRunner } from './check-runner.ts';
 import type { Committer } from '../commit/committer.ts';
 import { patienceMs, propagationMs, retryMsMax } from '../timing.ts';
+import { undecidedCount } from '../../../lib/jobs/item-counts.ts';
 
 /** An open job is audited whenever it has caught up, or has this many samples' worth of results. */
 const samplesPerBatch = 10;
@@ -105,7 +106,7 @@ export class Auditor {
 
   async #audit(job: JobSummary): Promise<boolean> {
     try {
-      const progress = this.#progress.get(job.id) ?? (await this.#draw(job.id));
+      const progress = (await this.#resume(job)) ?? (await this.#draw(job.id));
       if (progress === undefined) return true;
       this.#progress.set(job.id, progress);
       await this.#complete(job, progress);
@@ -115,6 +116,26 @@ export class Auditor {
       if (!(error instanceof FaultError)) throw error;
       return false;
     }
+  }
+
+  /**
+   * The data of a withdrawn item may be gone, through no donor's fault. A sample that has found a
+   * mismatch ends without such items, and any other is drawn again.
+   */
+  async #resume({ id: job, withdrawn }: JobSummary): Promise<AuditProgress | undefined> {
+    const progress = this.#progress.get(job);
+    if (progress === undefined || withdrawn === undefined) return progress;
+    const { sample, verdicts } = progress;
+    const { ranges } = unwrap(await ledgerClient.listWithdrawn(this.context, { job })).body;
+    const drawn = sample.drawn.filter(
+      ({ item }) =>
+        verdicts.has(item) || !ranges.some(([first, end]) => first <= item && item < end),
+    );
+    const hasMismatch = [...verdicts.values()].some((verdict) => verdict !== 'match');
+    if (hasMismatch || drawn.length === sample.drawn.length)
+      return { ...progress, sample: { ...sample, drawn } };
+    this.#progress.delete(job);
+    return undefined;
   }
 
   async #draw(id: JobId): Promise<AuditProgress | undefined> {
@@ -315,10 +336,11 @@ export class Auditor {
   }
 }
 
-function isDue({ manifest, audit, committed, failed, items, open, partial }: JobSummary): boolean {
+function isDue(job: JobSummary): boolean {
+  const { manifest, audit, open, partial } = job;
   if (audit === undefined || audit.pending === 0 || partial) return false;
   return (
-    committed + failed >= items ||
+    undecidedCount(job) <= 0 ||
     (open &&
       audit.failedSamples === 0 &&
       audit.pending >= samplesPerBatch * sampleSizeOf(manifest, audit))

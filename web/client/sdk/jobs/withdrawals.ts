@@ -1,0 +1,87 @@
+// Records a caller's withdrawals in the ledger (rule 6). Each item is written once, at once. A
+// count alone is written less and less often, so that a day of calls adds under 1 000 events.
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { waitAtMost } from '../../../kernel/lib/async/wait-at-most.ts';
+import { subtract, union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
+import { withdrawnRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
+import type { Withdrawal } from '../../api/job-methods.ts';
+import { valueOf } from '../errors.ts';
+import type { JobHost } from './job-host.ts';
+import type { JobLifecycle } from './job-lifecycle.ts';
+
+const promptWritesMax = 100;
+/** After those, the count may lag by this share of the time since the first. */
+const lagShare = 0.01;
+/** The ledger's writer may be waiting for members that have gone. */
+const writeWaitMs = 500;
+
+export class Withdrawals {
+  #unwritten: RangeList = [];
+  #count = 0;
+  #writtenCount = 0;
+  #writes = 0;
+  #firstWriteAt: number | undefined;
+  #countDueAt = -Infinity;
+  #writing: Promise<void> | undefined;
+
+  constructor(
+    private readonly host: JobHost,
+    private readonly job: JobLifecycle,
+  ) {}
+
+  add({ ranges, computedLocally = 0 }: Withdrawal): Promise<void> {
+    this.#unwritten = union([...this.#unwritten, ...ranges]);
+    this.#count = Math.max(this.#count, computedLocally);
+    return this.writeDue();
+  }
+
+  /** Includes those of other handles, and those that are still to be written. */
+  async ranges(): Promise<RangeList> {
+    return union([...this.#unwritten, ...(await this.#written())]);
+  }
+
+  flush(): Promise<void> {
+    this.#countDueAt = -Infinity;
+    return this.writeDue();
+  }
+
+  /** Also called periodically, which retries after a failure. */
+  async writeDue(): Promise<void> {
+    if (!this.#isDue) return;
+    this.#writing ??= this.#write().finally(() => (this.#writing = undefined));
+    await waitAtMost(this.host, writeWaitMs, this.#writing);
+  }
+
+  get #isDue(): boolean {
+    return (
+      this.#unwritten.length > 0 ||
+      (this.#count > this.#writtenCount && this.host.now() >= this.#countDueAt)
+    );
+  }
+
+  async #write(): Promise<void> {
+    while (this.#isDue) {
+      const written = await this.#written();
+      this.#unwritten = subtract(this.#unwritten, written);
+      if (!this.#isDue) return;
+      const ranges = this.#unwritten.slice(0, withdrawnRangesMax);
+      const body = { kind: 'withdrawn' as const, ranges, computedLocally: this.#count };
+      const request = { job: this.job.summary!.id, body, acknowledged: false as const };
+      valueOf(
+        await ledgerClient.createEvent(this.host.bus(), request),
+        'The withdrawal could not be recorded',
+      );
+      this.#unwritten = subtract(this.#unwritten, ranges);
+      this.#writtenCount = body.computedLocally;
+      const now = this.host.now();
+      this.#firstWriteAt ??= now;
+      if (++this.#writes >= promptWritesMax)
+        this.#countDueAt = now + lagShare * (now - this.#firstWriteAt);
+    }
+  }
+
+  async #written(): Promise<RangeList> {
+    const reply = await ledgerClient.listWithdrawn(this.host.bus(), { job: this.job.summary!.id });
+    return valueOf(reply, 'The ledger did not respond').body.ranges;
+  }
+}
