@@ -2,6 +2,7 @@
 
 import fractions
 import importlib
+import multiprocessing
 import random
 import threading
 
@@ -241,3 +242,9 @@ def test_a_change_resets_what_an_object_has_cached(pool, script):
     """)
     for main.rate in (1, 2, 3):
         assert pool.apply(main.seen) == (2 * main.rate, main.rate)
+
+
+def test_a_queue_in_initargs_is_refused_by_name(open_gateway):
+    refusal = pytest.raises(lull.LullError, match=r"initargs\[1\] is a queue")
+    with refusal, lull.Pool(1, lambda *_: None, (0, multiprocessing.Queue())) as pool:
+        pool.apply(abs, [0])

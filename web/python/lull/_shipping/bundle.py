@@ -122,9 +122,9 @@ class Bundle:
             job.entry_method = method_behind(function)
             job.dump(Step("entry", job.entry_variable(function), needs_task(function)))
         encoder = ItemEncoder(job, self.may_send_file)
-        self.args = _encode(encoder, args, "args")
+        self.args = encode_input(encoder, args, "args")
         job.generators += encoder.generators.values()
-        self.items = [_encode(encoder, item, f"items[{at}]") for at, item in enumerate(items)]
+        self.items = [encode_input(encoder, item, f"items[{at}]") for at, item in enumerate(items)]
         job.finish([items, args])
 
     def _add_library_settings(self, job: JobPickler) -> None:
@@ -163,7 +163,7 @@ def _escaped(source: str) -> str:
     return source.replace("\\", "\\\\").replace('"""', '\\"\\"\\"')
 
 
-def _encode(encoder: ItemEncoder, value: Any, name: str) -> bytes:
+def encode_input(encoder: ItemEncoder, value: Any, name: str) -> bytes:
     try:
         return encoder.encode(value)
     except UnsupportedValue as error:

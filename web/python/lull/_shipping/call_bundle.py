@@ -10,7 +10,7 @@ from typing import Any, Callable, NamedTuple
 from lull._base.errors import LullError
 from lull._base.function_names import function_name
 from lull._protocol.revision import revision_check, worker_call
-from lull._shipping.bundle import Bundle, interpreter_settings
+from lull._shipping.bundle import Bundle, encode_input, interpreter_settings
 from lull._shipping.captures import Capture, Captured
 from lull._shipping.fingerprint import Fingerprint
 from lull._shipping.inheritance import Inheritance
@@ -215,7 +215,12 @@ class CallBundle(Bundle):
         self.initializer_number = None
         if (start := self._initializer) is not None:
             self.initializer_number = job.number(functools.partial(start.function, *start.args))
-            self._define(start)
+            try:
+                self._define(start)
+            except Exception:
+                # Unlike the pickler, an encoder can say which argument is at fault.
+                encode_input(_CallEncoder(job, self._session, ()), start.args, "initargs")
+                raise
         self.items = [self._encode(self._first)]
         self._define(self._first)
 
