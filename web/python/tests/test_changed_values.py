@@ -1,10 +1,12 @@
 """An open pool follows the script's variables, except where a forked one would not."""
 
+import decimal
 import fractions
 import importlib
 import multiprocessing
 import random
 import threading
+import warnings
 
 import pytest
 
@@ -248,3 +250,31 @@ def test_a_queue_in_initargs_is_refused_by_name(open_gateway):
     refusal = pytest.raises(lull.LullError, match=r"initargs\[1\] is a queue")
     with refusal, lull.Pool(1, lambda *_: None, (0, multiprocessing.Queue())) as pool:
         pool.apply(abs, [0])
+
+
+def test_a_call_sees_the_settings_of_its_moment(pool, script):
+    main = script("""
+        import csv, decimal, tarfile, warnings
+        def configure(level): tarfile.TarFile.errorlevel = level
+        seen = lambda: (
+            decimal.Decimal(1) / 3, tarfile.TarFile.errorlevel, "piped" in csv.list_dialects()
+        )
+    """)
+    with decimal.localcontext() as main.context:
+        for change in (
+            *("", "context.prec = 5", "configure(2)", "csv.register_dialect('piped')"),
+            "configure(1); csv.unregister_dialect('piped'); context.prec = 28",
+        ):
+            exec(change, vars(main))
+            assert pool.apply(main.seen) == main.seen()
+    warnings.simplefilter("error", BytesWarning)
+    with pytest.raises(BytesWarning):
+        pool.apply(lambda: warnings.warn("", BytesWarning, stacklevel=1))
+
+
+def test_a_forked_pools_function_keeps_its_settings(open_gateway, script):
+    main = script("import decimal\ndef third(): return decimal.Decimal(1) / 3")
+    with lull.Pool() as pool, decimal.localcontext() as context:
+        first, context.prec = pool.apply(main.third), 5
+        with pytest.warns(lull.LullWarning, match="decimal context was changed"):
+            assert pool.apply(main.third) == first

@@ -18,7 +18,7 @@ from lull._protocol.warning_filters import export_filters
 from lull._shipping.analysis import imported_modules
 from lull._shipping.captures import SentVariables
 from lull._shipping.items import ItemEncoder
-from lull._shipping.library_settings import library_settings
+from lull._shipping.library_settings import LibrarySettings
 from lull._shipping.logging_config import export_logging
 from lull._shipping.map_seeds import MapSeeds
 from lull._shipping.mutations import method_behind
@@ -63,8 +63,9 @@ class Bundle:
         self.may_send_file = lambda path: not (files and files.covers(path))
         self._filters = export_filters()
         self._revision_check = ""
-        self._library_settings: set[str] = set()
+        self._interpreter = interpreter_settings()
         self.job = job = JobPickler(wheels, is_stable)
+        self._library_settings = LibrarySettings(job)
         self.variables = SentVariables(job)
         job.namespaces.mirrors_folders = files is not None and files.rules.mirrors
         job.requirements.add_platform(job.namespaces.mirrors_folders)
@@ -76,7 +77,7 @@ class Bundle:
             raise LullError(_refusal(job.order.trail, error)) from None
         self.seeds = MapSeeds(job)
         if not isinstance(function, str):
-            job.dump([interpreter_settings(), self.seeds.draw(seeded)])
+            job.dump([self._interpreter, self.seeds.draw(seeded)])
             self._add_library_settings(job)
         self.initial_digest = self.digest() if is_stable else ""
         if not (seeded or isinstance(function, str)):
@@ -104,14 +105,21 @@ class Bundle:
 
     def settings_digest(self) -> str:
         """Of all that belongs to no function or class."""
-        job, (_, context, *limits) = self.job, interpreter_settings().call
-        context.clear_flags()
+        job, (_, context, *limits) = self.job, self._interpreter.call
+        (context := context.copy()).clear_flags()
         logs = job.namespaces.mirrors_folders and "logging" in job.requirements.modules
-        libraries = sorted(self._library_settings)
+        libraries = sorted(set(self._library_settings.sent.values()))
         settings = context, limits, self._filters, libraries, logs and export_logging()
         return digest_of(
             self.variables.fingerprint(settings).digest, job.module_sources(), self._files_digest()
         )
+
+    def changed_settings(self) -> list[str]:
+        """Names those that the script has changed since they were sent."""
+        sent = _settings_by_name(self._interpreter, self._filters)
+        now = _settings_by_name(interpreter_settings(), export_filters())
+        libraries = [f"The setting of {target}" for target in self._library_settings.changed()]
+        return [name for name in now if now[name] != sent[name]] + libraries
 
     def _files_digest(self) -> str:
         files = self.job.requirements.files
@@ -128,9 +136,8 @@ class Bundle:
         job.finish([items, args])
 
     def _add_library_settings(self, job: JobPickler) -> None:
-        if steps := library_settings(job):
+        if steps := self._library_settings.steps():
             job.dump(steps)
-            self._library_settings.update(repr(step.call) for step in steps)
             self._revision_check = revision_check(5)
 
     def _module(self, job: JobPickler, function: Any) -> str:
@@ -203,3 +210,16 @@ def _required_parameters(function: Callable[..., Any], follow_wrapped: bool) -> 
 def interpreter_settings() -> Step:
     digits = getattr(sys, "get_int_max_str_digits", int)()
     return Step("interpreter", decimal.getcontext().copy(), sys.getrecursionlimit(), digits)
+
+
+def _settings_by_name(interpreter: Step, filters: list[tuple[Any, ...]]) -> dict[str, object]:
+    _, context, recursion_limit, digits = interpreter.call
+    (context := context.copy()).clear_flags()
+    return {
+        "The decimal context": repr(context),
+        "The recursion limit": recursion_limit,
+        "The limit on an integer's digits": digits,
+        "A warning filter": [one for one in filters if one[0] == "error"],
+        # Imports add other filters all the time, which is not worth a warning.
+        "": filters,
+    }

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import threading
 import types
 from collections.abc import Collection, Sequence
 from typing import Any, Callable, NamedTuple
@@ -10,7 +11,7 @@ from typing import Any, Callable, NamedTuple
 from lull._base.errors import LullError
 from lull._base.function_names import function_name
 from lull._protocol.revision import revision_check, worker_call
-from lull._shipping.bundle import Bundle, encode_input, interpreter_settings
+from lull._shipping.bundle import Bundle, encode_input
 from lull._shipping.captures import Capture, Captured
 from lull._shipping.fingerprint import Fingerprint
 from lull._shipping.inheritance import Inheritance
@@ -46,6 +47,7 @@ class Moment:
         self.expected_calls = expected_calls
         self.fingerprints: dict[int, Fingerprint] = {}
         self.captures: dict[object, Capture] = {}
+        self.changed_settings: dict[CallBundle, list[str]] = {}
         self.pinned: tuple[CallBundle, Capture] | None = None
         """What a function had, for calls whose arguments come later."""
         self.mapped_generators: dict[int, Any] | None = None if is_map else {}
@@ -130,6 +132,10 @@ class CallBundle(Bundle):
             # Each of several may belong to one item.
             moment.mapped_generators = {id(rng): rng for rng, _ in found if len(found) == 1}
         is_first, job, uncopied = bool(self.items), self.job, moment.mapped_generators
+        if self not in moment.changed_settings:
+            # Lull's threads act for the script, but have decimal contexts of their own.
+            is_current = is_first or threading.current_thread().name.startswith("lull-")
+            moment.changed_settings[self] = [] if is_current else self.changed_settings()
         item = self.items[0] if is_first and not uncopied else self._encode(call, uncopied)
         self.items = []
         size, sources = job.output.tell(), len(job.sources)
@@ -197,7 +203,12 @@ class CallBundle(Bundle):
                     return found
 
         kept = inheritance and inheritance.capture((key, base), roots, lambda: capture(True))
-        return moment.captures.setdefault(key, base.joined(kept or capture(False)))
+        joined = base.joined(kept or capture(False))
+        for name in moment.changed_settings[self]:
+            joined.is_outdated |= not kept
+            if inheritance and kept and name:
+                inheritance.report(name, "changed", "Set it in the function")
+        return moment.captures.setdefault(key, joined)
 
     def _pickle_changes(self, changed: list[Captured], caches: list[Any]) -> bytes:
         unchanged = {key for one in changed for key in self.variables.unchanged_arrays(one.now)}
@@ -211,7 +222,7 @@ class CallBundle(Bundle):
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
         self._modules_seen = -1
         # Each call brings its own seeds.
-        job.dump([interpreter_settings(), Step("randomness", {}, None)])
+        job.dump([self._interpreter, Step("randomness", {}, None)])
         self.initializer_number = None
         if (start := self._initializer) is not None:
             self.initializer_number = job.number(functools.partial(start.function, *start.args))
@@ -238,7 +249,7 @@ class CallBundle(Bundle):
             list(job.first_lines),
             job.requirements.declaration(),
             job.requirements.imports,
-            frozenset(self._library_settings),
+            frozenset(self._library_settings.sent.values()),
             self.initializer_number is not None,
             epilogue,
         )

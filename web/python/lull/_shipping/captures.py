@@ -76,7 +76,7 @@ class Capture:
     visited: set[object] = dataclasses.field(default_factory=set)
     """The ids of the definitions, and the places of the variables."""
     is_outdated: bool = False
-    """Code was replaced or a variable deleted, which only a new bundle can follow."""
+    """Code or a setting was replaced, or a variable deleted, which only a new bundle can follow."""
     links: list[tuple[object, object]] = dataclasses.field(default_factory=list)
     """Pairs from `visited`, of which the first refers to the second."""
 

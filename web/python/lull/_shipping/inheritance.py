@@ -42,19 +42,22 @@ class Inheritance:
         self._next_look_at += (time.monotonic() - began) / _LOOK_TIME_SHARE
         return capture if self._survives(capture) else None
 
+    def report(self, name: str, verb: str, advice: str, version: str = "") -> None:
+        if self._reported.get(name) != version:
+            self._reported[name] = version
+            warn(
+                f"{name} was {verb}, but donors keep the value that it had at the first call, "
+                f"as a process pool does. {advice}, or use a new pool."
+            )
+
     def _survives(self, capture: Capture) -> bool:
         """Warns of the changes that donors miss. Redefined code, as in a notebook, ends it."""
         compared = [(slot, now, sent) for slot, now, sent, _ in capture.variables if sent]
         stale = [(slot, now, sent) for slot, now, sent in compared if _is_stale(now, sent)]
         self._has_ended = any(_redefines(now.value, sent.value) for _, now, sent in stale)
         for slot, now, sent in () if self._has_ended else stale:
-            if self._reported.get(slot.name) != now.digest:
-                self._reported[slot.name] = now.digest
-                warn(
-                    f"{slot.name} was {'changed' if now.value is sent.value else 'reassigned'}, "
-                    "but donors keep the value that it had at the first call, as a process pool "
-                    "does. Pass it as an argument, or use a new pool."
-                )
+            verb = "changed" if now.value is sent.value else "reassigned"
+            self.report(slot.name, verb, "Pass it as an argument", now.digest)
         return not self._has_ended
 
     def _has_name(self, definition: Any) -> bool:

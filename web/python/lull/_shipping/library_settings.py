@@ -54,49 +54,84 @@ class _Change(NamedTuple):
     line: str
 
 
-def library_settings(job: JobPickler) -> list[Step]:
-    """The steps that repeat changes to the libraries that the job uses. It warns of the others."""
-    steps: dict[str, Step] = {}
-    losses: dict[str, dict[str, None]] = collections.defaultdict(dict)
-    try:
-        for target, setting in _settings_of(job):
-            if isinstance(setting, Step):
-                steps[target] = setting
-            else:
-                losses[target.partition(".")[0]][setting] = None
-    except Exception as error:
-        losses["libraries"][f"any changes that Lull failed to find ({error!r:.200})"] = None
-    for library, lost in losses.items():
-        _warn_of_losses(library, list(lost))
-    return list(steps.values())
+class LibrarySettings:
+    """Those of the libraries that a job uses, by target."""
 
+    def __init__(self, job: JobPickler) -> None:
+        self._job, self._cells = job, 0
+        self._used: set[str] = set()
+        self._assigned: set[str] = set()
+        self._reported: set[str] = set()
+        self.sent: dict[str, str] = {}
 
-def _settings_of(job: JobPickler) -> Iterator[tuple[str, Step | str]]:
-    """Each with the step that repeats it, or else a description."""
-    sources = list(script_sources(job.file_aliases, job.namespaces.is_own))
-    for source in sources:
-        job.requirements.variables |= words_in(source).intersection(os.environ)
-    used = _used_libraries(job, sources)
-    reachable = functools.cache(lambda: _reachable_from(used))
-    inspected, reported = used - {"builtins"}, set()
-    for target, kind, line in (change for source in sources for change in _changes_in(source)):
-        is_used = (library := target.partition(".")[0]) in used | _ALWAYS_USED
-        if kind == "mention" and not (is_used and changes_its_library(target)):
-            continue
-        if any(line in sent for sent in job.sources):
-            reported.add(target)
-        elif is_used and kind == "assignment" and (step := _assignment_step(target)):
-            yield target, step
-        elif is_used or (is_standard_module(library) and library in reachable()):
-            if is_used or _SETTER.fullmatch(target.rpartition(".")[2]):
+    def steps(self) -> list[Step]:
+        """Omits those that have changed, because they would reach the job's earlier calls too."""
+        changed = self.changed() if self._used else []
+        steps = {target: step for target, step in self._search().items() if target not in changed}
+        self.sent.update((target, repr(step.call)) for target, step in steps.items())
+        return list(steps.values())
+
+    def changed(self) -> list[str]:
+        """Reads only the settings that a search has found, so that each call can afford it."""
+        if self._cells != _notebook_cells():
+            self._search()
+        steps = {target: _assignment_step(target) for target in self._assigned}
+        # The search has warned of such a failure.
+        with contextlib.suppress(Exception):
+            steps.update(_known_settings(self._job, self._used))
+        now = {target: repr(step.call) for target, step in steps.items() if step}
+        return sorted({target for target, _ in now.items() ^ self.sent.items()})
+
+    def _search(self) -> dict[str, Step]:
+        """Warns of the changes that no step repeats."""
+        self._cells = _notebook_cells()
+        steps: dict[str, Step] = {}
+        losses: dict[str, list[str]] = collections.defaultdict(list)
+        try:
+            for target, setting in self._settings():
+                if isinstance(setting, Step):
+                    steps[target] = setting
+                elif setting not in self._reported:
+                    self._reported.add(setting)
+                    losses[target.partition(".")[0]].append(setting)
+        except Exception as error:
+            losses["libraries"].append(f"any changes that Lull failed to find ({error!r:.200})")
+        for library, lost in losses.items():
+            _warn_of_losses(library, lost)
+        return steps
+
+    def _settings(self) -> Iterator[tuple[str, Step | str]]:
+        """Each with the step that repeats it, or else a description."""
+        job = self._job
+        sources = list(script_sources(job.file_aliases, job.namespaces.is_own))
+        for source in sources:
+            job.requirements.variables |= words_in(source).intersection(os.environ)
+        used = self._used = _used_libraries(job, sources)
+        reachable = functools.cache(lambda: _reachable_from(used))
+        inspected, reported = used - {"builtins"}, set()
+        for target, kind, line in (change for source in sources for change in _changes_in(source)):
+            is_used = (library := target.partition(".")[0]) in used | _ALWAYS_USED
+            if kind == "mention" and not (is_used and changes_its_library(target)):
+                continue
+            if any(line in sent for sent in job.sources):
                 reported.add(target)
-                yield target, f"the effect of `{line:.80}{'...' * (len(line) > 80)}`"
-            else:
-                inspected.add(library)
-    yield from _known_settings(job, used)
-    for target in patched_names(inspected):
-        if target not in reported and not _IGNORED_SETTINGS.match(target):
-            yield target, f"the change to {target}"
+            elif is_used and kind == "assignment" and (step := _assignment_step(target)):
+                self._assigned.add(target)
+                yield target, step
+            elif is_used or (is_standard_module(library) and library in reachable()):
+                if is_used or _SETTER.fullmatch(target.rpartition(".")[2]):
+                    reported.add(target)
+                    yield target, f"the effect of `{line:.80}{'...' * (len(line) > 80)}`"
+                else:
+                    inspected.add(library)
+        yield from _known_settings(job, used)
+        for target in patched_names(inspected):
+            if target not in reported and not _IGNORED_SETTINGS.match(target):
+                yield target, f"the change to {target}"
+
+
+def _notebook_cells() -> int:
+    return len(vars(sys.modules["__main__"]).get("_ih", ()))
 
 
 def _known_settings(job: JobPickler, used: set[str]) -> Iterator[tuple[str, Step]]:
@@ -126,6 +161,7 @@ def _plot_style() -> dict[str, Any]:
     return {
         name: value
         for name, value in current.items()
+        if value is not defaults.get(name)
         if not _LOCAL_PLOT_SETTINGS.match(name) and repr(value) != repr(defaults.get(name))
     }
 
