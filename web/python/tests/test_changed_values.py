@@ -100,6 +100,9 @@ def test_only_what_has_changed_is_sent(pool, scientific_gateway):
     assert len(scientific_gateway.jobs[0].items[1]["lull:python"]) < 2000
     model["data"][5000] = 7
     assert pool.apply(lambda: model["data"].max()) == 7
+    memo = numpy.zeros(3000)
+    for model["beta"] in (3, 2):
+        assert pool.apply(lambda: memo.fill(memo[0] or model["beta"]) or memo[0]) == model["beta"]
     rules = numpy.array([lambda: 1] * 3000)
     for rules[:] in (lambda: 2, lambda: 3):
         assert pool.apply(lambda: rules[0]()) == rules[0]()
@@ -278,3 +281,26 @@ def test_a_forked_pools_function_keeps_its_settings(open_gateway, script):
         first, context.prec = pool.apply(main.third), 5
         with pytest.warns(lull.LullWarning, match="decimal context was changed"):
             assert pool.apply(main.third) == first
+
+
+@pytest.mark.parametrize(
+    "memo, body",
+    [
+        ("memo = {0: 1}", "return memo.setdefault(1, rate)"),
+        ("memo = [[1, 0]]", "row = memo[0]; row[1] = row[1] or rate; return row[1]"),
+        ("memo = [1]\ndef put(to, x): to.append(x)", "put(memo, rate); return memo[1]"),
+        ("memo = 0", "global memo; memo = memo or rate; return memo"),
+        ("def put(x, memo={0: 1}): return memo.setdefault(1, x)", "return put(rate)"),
+        ("class Box: memo = {0: 1}", "return Box.memo.setdefault(1, rate)"),
+        (
+            "class Box:\n def put(self, x): return self.memo.setdefault(1, x)\n"
+            "boxes = [Box()]; boxes[0].memo = {0: 1}",
+            "return boxes[0].put(rate)",
+        ),
+    ],
+)
+def test_a_change_resets_a_filled_memo_but_no_table(pool, open_gateway, script, memo, body):
+    main = script(f"{memo}\nbig = [*range(3000)]\ndef seen(): global big; assert big[1]; {body}")
+    for main.rate in (1, 2, 3):
+        assert pool.apply(main.seen) == main.rate
+    assert len(open_gateway.jobs[0].items[1]["lull:python"]) < 2000

@@ -197,7 +197,7 @@ class CallBundle(Bundle):
                 count = len(self.job.objects)
                 changed, caches = found.changed()
                 if changed:
-                    found.changes = [self._pickle_changes(changed, caches)]
+                    found.changes = [self._pickle_changes(changed, caches, found.memo_names)]
                 # A changed value may lead to new code, with variables of its own.
                 if len(self.job.objects) == count:
                     return found
@@ -210,8 +210,11 @@ class CallBundle(Bundle):
                 inheritance.report(name, "changed", "Set it in the function")
         return moment.captures.setdefault(key, joined)
 
-    def _pickle_changes(self, changed: list[Captured], caches: list[Any]) -> bytes:
+    def _pickle_changes(
+        self, changed: list[Captured], caches: list[Any], memo_names: frozenset[str]
+    ) -> bytes:
         unchanged = {key for one in changed for key in self.variables.unchanged_arrays(one.now)}
+        unchanged -= {id(part) for one in changed for part in one.written_parts(memo_names)}
         encoder = _CallEncoder(self.job, self._session, unchanged)
         values = [variable.now.value for variable in changed]
         slots = [tuple(variable.slot) for variable in changed]

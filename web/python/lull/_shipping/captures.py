@@ -13,7 +13,7 @@ import enum
 import functools
 import types
 from collections.abc import Iterable, Iterator
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple
 
 from lull._base.generators import generator_digest
 from lull._base.modules import is_own_module
@@ -29,6 +29,7 @@ from lull._shipping.classes import (
 from lull._shipping.fingerprint import Fingerprint, StableFingerprint
 from lull._shipping.ordering import DEFINITION_TYPES, CachedFunction
 from lull._shipping.pickler import JobPickler
+from lull._shipping.written_names import written_names
 from lull._values.instances import attributes_of
 
 _Place = tuple[int, str]
@@ -64,6 +65,20 @@ class Captured(NamedTuple):
             for part in (value, *attributes.values())
         )
 
+    def written_parts(self, names: frozenset[str]) -> list[Any]:
+        """Its value, and the attributes and entries in it, that have one of these names."""
+        value, parts = self.now.value, self.now.parts.values()
+        if not names or issubclass(type(value), DEFINITION_TYPES):
+            return []
+        own = {kind for kind in {type(one) for one in parts} if is_own_module(str(kind.__module__))}
+        scopes = [
+            {self.slot.name: value},
+            *(attributes_of(one) for one in parts if type(one) in own),
+        ]
+        if self.slot.name in names:
+            scopes.append(value if type(value) is dict else attributes_of(value))
+        return [scope[name] for scope in scopes for name in names if name in scope]
+
 
 @dataclasses.dataclass(eq=False)
 class Capture:
@@ -79,6 +94,9 @@ class Capture:
     """Code or a setting was replaced, or a variable deleted, which only a new bundle can follow."""
     links: list[tuple[object, object]] = dataclasses.field(default_factory=list)
     """Pairs from `visited`, of which the first refers to the second."""
+    source_of: Callable[[Any], str] = dataclasses.field(default=lambda _: "")
+    initialized: frozenset[str] = frozenset()
+    """The names that the initializer writes to."""
 
     @functools.cached_property
     def positions(self) -> dict[int, int]:
@@ -88,18 +106,37 @@ class Capture:
         lists = self.definitions + other.definitions, self.variables + other.variables
         return Capture(*lists, self.changes + other.changes, other.visited, other.is_outdated)
 
+    @functools.cached_property
+    def affected(self) -> set[object]:
+        """Those of `visited` that lead to a changed variable."""
+        affected: set[object] = {one.slot.key() for one in self.variables if one.differs}
+        while readers := {source for source, target in self.links if target in affected} - affected:
+            affected |= readers
+        return affected
+
+    @functools.cached_property
+    def memo_names(self) -> frozenset[str]:
+        """Where code may store a changed value, which it has read or got as an argument."""
+        names = self.written_by(lambda f: id(f) in self.affected or f.__code__.co_argcount > 0)
+        return names - self.initialized
+
+    def written_by(self, counts: Callable[[Any], bool]) -> frozenset[str]:
+        functions = [one for one in self.definitions if type(one) is types.FunctionType]
+        return written_names(*((f.__code__, self.source_of(f), counts(f)) for f in functions))
+
     def changed(self) -> tuple[list[Captured], list[Any]]:
         """The variables to send, and the cached functions that depend on them."""
         changed = [variable for variable in self.variables if variable.differs]
         if not changed:
             return [], []
-        affected: set[object] = {variable.slot.key() for variable in changed}
-        while readers := {source for source, target in self.links if target in affected} - affected:
-            affected |= readers
+        affected = self.affected
         read = {target for source, target in self.links if source in affected}
         others = {v.slot.key(): v for v in self.variables if not (v.differs or v.is_kept)}
         stale = [
-            key for key in others if key in read and others[key].may_hold_cache(key in affected)
+            key
+            for key, one in others.items()
+            if (key in read and one.may_hold_cache(key in affected))
+            or one.written_parts(self.memo_names)
         ]
         changed += [others.pop(key) for key in stale]
         # An object that two variables share must stay shared.
@@ -122,6 +159,7 @@ class SentVariables:
         self._attributes: dict[int, list[str]] = {}
         self._outlines: dict[tuple[int, bool], Fingerprint] = {}
         self._recorded = 0
+        self._initialized: frozenset[str] = frozenset()
         self._arrays: dict[int, Fingerprint] = {}
         self.generator_states: dict[int, str] = {}
         """The digests that the job's generators had when they were sent, by id."""
@@ -148,6 +186,7 @@ class SentVariables:
         self._is_as_sent(first)
         capture = self.capture(first.references, {}, keeps_values=True)
         capture.variables.append(Captured(Slot(None, "cell", "initargs"), first, first, True))
+        self._initialized = capture.written_by(lambda _: True)
         steps = dis.get_instructions(function) if type(function) is types.FunctionType else ()
         names = [step.argval for step in steps if step.opname == "STORE_GLOBAL"]
         capture.visited = {(id(function.__globals__), name) for name in names}
@@ -161,7 +200,10 @@ class SentVariables:
         skipped: Iterable[object] = (),
     ) -> Capture:
         """`known` has the fingerprints of this moment, by the ids of their values."""
-        job, capture = self._job, Capture(visited=set(skipped))
+        job = self._job
+        capture = Capture(
+            visited=set(skipped), source_of=job.text_of, initialized=self._initialized
+        )
         if not keeps_values:
             job.namespaces.note_new_variables()
         # Such code may find a class that nothing names.
