@@ -633,7 +633,8 @@ def test_built_in_classes_in_arguments_are_told_apart(donor, rerun):
 
 
 @pytest.mark.parametrize("run", [with_executor, with_map])
-def test_replicates_of_one_seed_cannot_be_skipped(donor, run):
+@pytest.mark.parametrize("begun", [[0], [0, 1]])
+def test_replicates_of_one_seed_cannot_be_skipped(donor, run, begun):
     def replicates(numbers):
         restart()
         random.seed(1)
@@ -641,6 +642,16 @@ def test_replicates_of_one_seed_cannot_be_skipped(donor, run):
             yield run(abs, [0])
 
     donor.effects = {"drawn": ["random"]}
-    assert list(replicates([0, 1])) == list(replicates([0, 1]))
+    assert list(replicates(begun)) == list(replicates(begun))
     with pytest.raises(lull.LullError, match="give each its own seed"):
         list(replicates([2]))
+
+
+def test_seeded_calls_may_move_to_the_turns_of_others(donor):
+    def run(items):
+        restart()
+        random.seed(1)
+        return [with_executor(abs, [items[at]]) for at in range(len(items))]
+
+    donor.effects = {"drawn": ["random"]}
+    assert run([5, 6])[1:] == run([6])

@@ -5,6 +5,7 @@ from __future__ import annotations
 import atexit
 import collections
 import functools
+import re
 import sys
 from typing import NamedTuple
 
@@ -18,6 +19,7 @@ from lull._resume.numbering import round_key
 from lull._resume.records import ResultKey, ResultRecord
 
 _CHANGES_NAMED_MAX = 4
+_LOOP_VARIABLE = re.compile(r"\w+=")
 
 
 class StageRecord(NamedTuple):
@@ -41,6 +43,7 @@ class RunHistory:
         self._has_lasting_write: set[str] = set()
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
+        self._drawing_turns: dict[str, set[str]] = {}
         self._is_first_stage = bool(journal.keys(""))
         """In a folder that has been used before."""
         atexit.register(self.finish)
@@ -89,15 +92,15 @@ class RunHistory:
         journal.put(place, now)
         journal.put(context, True)
 
-    def announce_replay(self, call: CallIdentity, record: ResultRecord) -> None:
+    def announce_replay(self, key: ResultKey, record: ResultRecord) -> None:
+        call = key.call
         self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
         if call.turn == call.loops and record.drawn_in not in (None, call.loops):
             message = (
                 f"{call.name}() repeats random numbers from another turn of your loop. "
                 "If the script skips finished turns, give each its own seed, or skip none."
             )
-            # Only an equal call in several turns shows that they are replicates.
-            if round_key(call, str(record.drawn_in)) in self._journal:
+            if self._may_be_replicate(key, record):
                 raise LullError(f"resume= cannot continue: {message}", "refused")
             self._notify_once(f"warning: {message}")
 
@@ -143,6 +146,18 @@ class RunHistory:
     def finish(self) -> None:
         if not (self._is_interrupted or hasattr(sys, "last_value")) and self._journal.exists():
             self._journal.put(f"finished:{self._journal.writer}", True)
+
+    def _may_be_replicate(self, key: ResultKey, record: ResultRecord) -> bool:
+        """Unlike a retry, a call in an edited loop, or one that has moved to another's turn."""
+        journal, turn, former = self._journal, key.call.turn, str(record.drawn_in)
+        if round_key(key.call, former) in journal:
+            return True
+        if turn == record.turn or _LOOP_VARIABLE.findall(turn) != _LOOP_VARIABLE.findall(former):
+            return False
+        if key.context not in self._drawing_turns:
+            saved = (journal.get(text) for text in journal.keys(key.context) if text != key.context)
+            self._drawing_turns[key.context] = {fields["drawn_in"] for fields in saved if fields}
+        return turn not in self._drawing_turns[key.context]
 
     def _has_former_results(self, key: ResultKey) -> bool:
         return bool(key.call.former and self._journal.keys(key.call.former.context(key.files)))

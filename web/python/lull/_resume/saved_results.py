@@ -134,7 +134,7 @@ class SavedResults:
                 history.explain(call.name, [change])
             elif record:
                 key.context, key.listing = context, record.listing
-                history.announce_replay(call, record)
+                history.announce_replay(key, record)
             folder.uses.begin(key.context + key.listing)
         return bool(record and not change)
 
