@@ -655,3 +655,17 @@ def test_seeded_calls_may_move_to_the_turns_of_others(donor):
 
     donor.effects = {"drawn": ["random"]}
     assert run([5, 6])[1:] == run([6])
+
+
+def test_each_command_line_has_its_own_unseeded_draws(donor, rerun, monkeypatch, capsys):
+    def run(command, **options):
+        monkeypatch.setattr(sys, "argv", ["sim.py", *command.split()])
+        return rerun(**options)[0]
+
+    assert run("1", function=str) == run("2", function=str)
+    donor.effects = {"drawn": ["random"]}
+    assert (run("1"), run("2")) == (2, 3)
+    assert "the command line has changed" in capsys.readouterr().err
+    assert run("1") == run("1 --seconds 900", limits={"itemMs": 900_000}) == 2
+    assert "saved random draws" in capsys.readouterr().err
+    assert run("3 --seconds 900", limits={"itemMs": 900_000}) == 4

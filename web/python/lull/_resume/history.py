@@ -36,15 +36,17 @@ class StageRecord(NamedTuple):
 class RunHistory:
     """A stage is a function's calls in one context. The nth is compared with the last run's nth."""
 
-    def __init__(self, journal: Journal, uses: FileUses) -> None:
-        self._journal, self._uses = journal, uses
+    def __init__(self, journal: Journal, uses: FileUses, command: str) -> None:
+        self._journal, self._uses, self._command = journal, uses, command
         self._contexts: dict[str, dict[str, CallIdentity]] = collections.defaultdict(dict)
         """By function, each with its first call."""
         self._has_lasting_write: set[str] = set()
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
         self._drawing_turns: dict[str, set[str]] = {}
-        self._is_first_stage = bool(journal.keys(""))
+        self._is_first_stage = any(
+            not journal.position(key)[0].startswith(journal.writer) for key in journal.keys("")
+        )
         """In a folder that has been used before."""
         atexit.register(self.finish)
 
@@ -82,7 +84,7 @@ class RunHistory:
                 and is_restart
                 and (is_edited or (last.code == now.code and context not in journal))
             ):
-                self._refuse_repetition(key, last, changes)
+                self._refuse_repetition(key, last.context, last.run, changes)
             if changes:
                 self.explain(call.name, changes)
         elif self._is_first_stage and not is_saved and not self._has_former_results(key):
@@ -92,9 +94,20 @@ class RunHistory:
         journal.put(place, now)
         journal.put(context, True)
 
+    def compare_commands(self, key: ResultKey) -> None:
+        """For an unsaved call. After an interruption, another command may be meant to continue."""
+        if (last := self._journal.get(key.command_key)) not in (None, self._command):
+            self._refuse_repetition(key, key.context, last, ["the command line"])
+            self.explain(key.call.name, ["the command line"])
+
     def announce_replay(self, key: ResultKey, record: ResultRecord) -> None:
         call = key.call
         self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
+        if key.is_unseeded and record.drawn_in is not None:
+            self._notify_once(
+                f"the saved random draws of {call.name}() are reused. For new ones, give each run "
+                "its own seed, command-line argument or resume= folder."
+            )
         if call.turn == call.loops and record.drawn_in not in (None, call.loops):
             message = (
                 f"{call.name}() repeats random numbers from another turn of your loop. "
@@ -145,7 +158,8 @@ class RunHistory:
 
     def finish(self) -> None:
         if not (self._is_interrupted or hasattr(sys, "last_value")) and self._journal.exists():
-            self._journal.put(f"finished:{self._journal.writer}", True)
+            for run in (self._journal.writer, self._command):
+                self._journal.put(f"finished:{run}", True)
 
     def _may_be_replicate(self, key: ResultKey, record: ResultRecord) -> bool:
         """Unlike a retry, a call in an edited loop, or one that has moved to another's turn."""
@@ -162,11 +176,14 @@ class RunHistory:
     def _has_former_results(self, key: ResultKey) -> bool:
         return bool(key.call.former and self._journal.keys(key.call.former.context(key.files)))
 
-    def _refuse_repetition(self, key: ResultKey, last: StageRecord, changes: list[str]) -> None:
-        path, is_appended = self._journal.get(f"lasting:{last.context}") or ("", False)
+    def _refuse_repetition(
+        self, key: ResultKey, context: str, run: str, changes: list[str]
+    ) -> None:
+        """`run` is the writer or the command that has made calls in that context."""
+        path, is_appended = self._journal.get(f"lasting:{context}") or ("", False)
         # A script that handles an error may go on with other values, and log those calls too.
-        is_own_log = is_appended and last.run == self._journal.writer
-        is_finished = f"finished:{last.run}" in self._journal
+        is_own_log = is_appended and run == self._journal.writer
+        is_finished = f"finished:{run}" in self._journal
         is_at_risk = path and not (is_finished or is_own_log)
         if is_at_risk and self._uses.last_write(path, key.files.workspace.cwd):
             raise self.refusal(key.call.name, path, _as_clause(changes))

@@ -12,7 +12,8 @@ from lull._resume.journal import Journal
 
 
 class CallNumbers:
-    def __init__(self, journal: Journal) -> None:
+    def __init__(self, journal: Journal, command: str) -> None:
+        self._command = command
         self._journal, self._occurrences = journal, Occurrences()
         self._first_turns: dict[str, str] = {}
         self._retried: dict[str, list[str]] = collections.defaultdict(list)
@@ -22,7 +23,7 @@ class CallNumbers:
         text, take = call.text, self._occurrences.take
         call.turn = self._retried[text].pop() if self._retried.get(text) else call.loops
         call.undo.append(lambda: self._retried[text].append(call.turn))
-        unseeded = {name: call.turn for name in RANDOM_SOURCES if name != CAPTURED}
+        unseeded = {name: self._command + call.turn for name in RANDOM_SOURCES if name != CAPTURED}
         for source, seed in {"": self._round_of(call), **unseeded, **call.seeds}.items():
             call.occurrences[source] = seed, take((text, source, seed), call.undo)
         if former := call.former:

@@ -24,11 +24,21 @@ class ResultKey:
     """That of its record. Only a result shows which seeds belong in it."""
     epoch: str = ""
     """With new input a call appends anew, even the same text."""
+    is_unseeded: bool = False
+    """Whether it has drawn from a source without a seed."""
 
-    def text_for(self, drawn: Collection[str]) -> str:
+    def set_drawn(self, drawn: Collection[str]) -> None:
+        self.is_unseeded = bool(set(drawn) - {CAPTURED, *self.call.seeds})
         numbers = self.call.occurrences
         sources = [name for name in numbers if name in drawn or name == CAPTURED] or [""]
-        return self.context + digest_of(self.call.arguments, [(s, numbers[s]) for s in sources])
+        self.text = self.context + digest_of(
+            self.call.arguments, [(s, numbers[s]) for s in sources]
+        )
+
+    @property
+    def command_key(self) -> str:
+        """That of the last command for which the call drew unseeded numbers."""
+        return f"unseeded:{digest_of(self.context, self.call.arguments, self.call.turn)}"
 
     @property
     def update_key(self) -> str:

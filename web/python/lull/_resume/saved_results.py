@@ -15,6 +15,7 @@ from lull._files.workspace import Workspace
 from lull._protocol.call_context import CAPTURED, ENTROPY, RANDOM_SOURCES
 from lull._protocol.effects import Effects
 from lull._protocol.use_chain import link_digest
+from lull._resume.command_line import command_label
 from lull._resume.file_state import FileState
 from lull._resume.file_uses import FileUses
 from lull._resume.former_keys import FORMER_KEY, FormerKeys
@@ -33,13 +34,14 @@ _DRAWN_PREFIX = "drawn:"
 class _ResumeFolder:
     """Shared by the pools and maps of a process, whose equal calls must stay distinct too."""
 
-    def __init__(self, path: str) -> None:
+    def __init__(self, path: str, session: Session) -> None:
         self.journal = journal = Journal(path)
         self.uses = FileUses(journal)
-        self.history = RunHistory(journal, self.uses)
+        self.command = command_label(journal, session.options.limits)
+        self.history = RunHistory(journal, self.uses, self.command)
         self.appends = OutputJournal(journal.folder / "appends", os.path.realpath("."))
         self.lock = threading.RLock()
-        self.numbers = CallNumbers(journal)
+        self.numbers = CallNumbers(journal, self.command)
         self.drawn = {key: journal.get(key) or [] for key in journal.keys(_DRAWN_PREFIX)}
         """The sets of sources that saved calls have drawn from."""
         self.has_former_keys = any(FORMER_KEY.fullmatch(one) for one in journal.keys(""))
@@ -58,7 +60,7 @@ class SavedResults:
         key = os.getpid(), os.path.realpath(path)
         with _opening_folder:
             if key not in _resume_folders or not _resume_folders[key].journal.exists():
-                _resume_folders[key] = _ResumeFolder(key[1])
+                _resume_folders[key] = _ResumeFolder(key[1], session)
             self._folder = folder = _resume_folders[key]
         self.journal, self._session = folder.journal, session
         self.former = FormerKeys(session) if folder.has_former_keys else None
@@ -127,6 +129,8 @@ class SavedResults:
         with folder.lock:
             record, context = self._record_of(key)
             change = self._change_since(key, record, context) if record else None
+            if not record:
+                history.compare_commands(key)
             history.refuse_second_update(key, bool(record and not change), change)
             drawn = {CAPTURED}.union(*folder.drawn.values())
             history.begin_stage(key, ingredients, bool(record), drawn)
@@ -155,7 +159,8 @@ class SavedResults:
         reported = {ENTROPY, *call.code.generators} if is_checked else effects.drawn
         drawn = [source for source in RANDOM_SOURCES if source in reported]
         key.context = self.key_for(call, key.files.workspace).context
-        key.listing, key.text = key.files.listing_key, key.text_for(drawn)
+        key.listing = key.files.listing_key
+        key.set_drawn(drawn)
         # Applying malformed effects fails too, and reports why.
         with folder.lock, contextlib.suppress(ValueError, LookupError):
             folder.drawn[self.journal.intern(_DRAWN_PREFIX, drawn)] = drawn
@@ -178,6 +183,8 @@ class SavedResults:
             return False
         if files.listing_key not in journal:
             journal.put(files.listing_key, files.listing)
+        if key.is_unseeded:
+            journal.put(key.command_key, self._folder.command)
         value, folder = line.get("value"), files.workspace.cwd
         data = value.get(ENCODED_VALUE) if isinstance(value, dict) else None
         data = data if isinstance(data, bytes) else ascii(value).encode()
@@ -233,7 +240,7 @@ class SavedResults:
     def _record_of(self, key: ResultKey) -> tuple[ResultRecord | None, str]:
         """With the context in which it was saved."""
         for drawn in self._folder.drawn.values():
-            key.text = key.text_for(drawn)
+            key.set_drawn(drawn)
             if (record := self._record(key)) and record.numbers in self.journal:
                 return record, key.context
         if former := key.call.former:

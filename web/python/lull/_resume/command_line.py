@@ -1,0 +1,45 @@
+"""Tells runs apart by their arguments, since a script may compute one replicate in each."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Mapping
+from typing import Any
+
+from lull._base.digests import digest_of, without_working_folder
+from lull._resume.history import StageRecord
+from lull._resume.journal import Journal
+
+# A limit is in milliseconds or bytes. An argument may give it in a larger unit.
+_LIMIT_UNITS = (1, 1000, 60_000, 3_600_000, 2**20, 2**30)
+
+
+def command_label(journal: Journal, limits: Mapping[str, Any]) -> str:
+    """Runs with the same label share their unseeded draws."""
+    # A notebook's arguments are those of its kernel, and differ after each restart.
+    is_script = hasattr(sys.modules["__main__"], "__file__")
+    words = [without_working_folder(str(word), os.getcwd()) for word in sys.argv[1:] if is_script]
+    if (label := journal.get(key := f"command:{digest_of(words)}")) is not None:
+        return str(label)
+    similar_key = f"limited:{digest_of(_without_limits(words, limits))}"
+    label, former_limits = journal.get(similar_key) or ("", digest_of(limits))
+    if former_limits == digest_of(limits):
+        # Earlier releases saved draws without a label.
+        stages = filter(None, (journal.get(place) for place in journal.keys("stage:")))
+        has_run = any(StageRecord(*fields).argv == digest_of(sys.argv) for fields in stages)
+        label = digest_of(words) if words and not has_run else ""
+    journal.put(key, label)
+    journal.put(similar_key, [label, digest_of(limits)])
+    return str(label)
+
+
+def _without_limits(words: list[str], limits: Mapping[str, Any]) -> list[str]:
+    """Drops the last argument that states each limit, with its flag."""
+    words = [part for word in words for part in word.split("=")]
+    for limit in (one for one in limits.values() if isinstance(one, (int, float))):
+        spellings = {f"{limit / unit:.15g}" for unit in _LIMIT_UNITS}
+        for at in [at for at, word in enumerate(words) if word in spellings][-1:]:
+            has_flag = at > 0 and words[at - 1].startswith("-")
+            del words[at - has_flag : at + 1]
+    return words
