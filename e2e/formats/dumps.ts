@@ -24,6 +24,7 @@ export const formats = new Map([
   [14, '1ee41972'],
   [15, '3052a4c3'],
   [16, 'd3c086ac'],
+  [17, 'ddbe54d9'],
 ]);
 
 /** The first format that has each of these. */
@@ -44,6 +45,7 @@ export const since = {
   raisedCalls: 13,
   reruns: 13,
   itemPieces: 14,
+  withdrawals: 17,
 } as const;
 
 /** Longer than one segment. */

@@ -184,6 +184,7 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
     code: 'export default (item) => { if (item === 3) throw new Error("Not three."); return [item, new Uint8Array([7])]; };',
     inputs: { items: [1, 'zwei', 3, { vier: [4.5] }] },
   });
+  if (has('withdrawals')) await read(await withdrawItems(page));
   if (has('reruns'))
     await run({
       name: 'Rerun',
@@ -229,6 +230,20 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
     await donate(page);
   }
   return finished;
+}
+
+function withdrawItems(page: Page): Promise<string> {
+  return page.evaluate(async () => {
+    const job = await globalThis.lull.submit({
+      name: 'Partly withdrawn',
+      code: 'export default (n) => n;',
+      inputs: { range: [0, 6] },
+      open: true,
+    });
+    await job.withdraw({ ranges: [[2, 5]], computedLocally: 10 });
+    await job.close();
+    return job.id;
+  });
 }
 
 /** Returns the id of the job that holds the calls. It has the browser's identity. */
