@@ -135,6 +135,8 @@ async function dispatch(command: Command, context: CommandContext): Promise<numb
         context.env,
         console.error,
       );
+    case 'rows':
+      return (await import('./gateway/print-rows.ts')).printRows(context);
     case 'host':
     case 'call':
     case 'apps':

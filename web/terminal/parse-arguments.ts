@@ -11,6 +11,7 @@ import { isListSeparator } from './commands/input-flags.ts';
 import { jobCommands } from './commands/jobs.ts';
 import { parallelFlags } from './commands/parallel-flags.ts';
 import { prepare } from './commands/prepare.ts';
+import { rows } from './commands/rows.ts';
 import { operator, start } from './commands/site.ts';
 import { storageCommands } from './commands/storage.ts';
 import { backup, newLink } from './commands/store-maintenance.ts';
@@ -24,7 +25,7 @@ import { variableNames } from '../client/node/variable-names.ts';
 import { noticeUnknown } from '../client/sdk/option-names.ts';
 
 const sections = {
-  Jobs: [map, run, ...jobCommands, open, ...storageCommands, usage, prepare],
+  Jobs: [map, run, ...jobCommands, open, ...storageCommands, usage, prepare, rows],
   Apps: appCommands,
   Services: [start, doctor, store, backup, newLink, donors, gateway, operator, checkPackages],
 };

@@ -12,6 +12,7 @@ import type {
   SandboxSpan,
 } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 import { decodeForPython } from '../../data/values/decode-value.ts';
+import { decodeItemForPython } from '../../data/values/python/decode-item.ts';
 
 export interface ItemOutcome {
   readonly index: number;
@@ -98,5 +99,5 @@ export class DelegatingSandbox {
 const itemsOf = (span: SandboxSpan) =>
   Array.from({ length: span.end - span.first }, (_, at) => [
     span.first + at,
-    inputOf(span, span.first + at, decodeForPython),
+    inputOf(span, span.first + at, decodeItemForPython),
   ]);

@@ -48,11 +48,7 @@ def start_gateway(site: str, is_named: bool, is_local: bool) -> str:
             [*command, "gateway", "--attached", "--identity", identity, *flags],
             # An invite link is a secret, and other users can read command lines.
             env={
-                **os.environ,
-                **settings,
-                # The command is a script, which searches for Node in turn.
-                "PATH": os.pathsep.join(_program_folders()),
-                "NoDefaultCurrentDirectoryInExePath": "1",
+                **command_environment(settings),
                 "XDG_CONFIG_HOME": str(folder),
                 "LULL_URL": site if is_named else "",
             },
@@ -76,6 +72,12 @@ def start_gateway(site: str, is_named: bool, is_local: bool) -> str:
     if not messages and (settings or not _find_program("node")):
         raise _start_failure(_missing_software(site), site)
     raise _start_failure((messages or output or ["it exited"])[-1].rstrip("."), site)
+
+
+def command_environment(settings: dict[str, str]) -> dict[str, str]:
+    """The command is a script, which searches for Node in turn."""
+    path = os.pathsep.join(_program_folders())
+    return {**os.environ, **settings, "PATH": path, "NoDefaultCurrentDirectoryInExePath": "1"}
 
 
 def _shielded_from_ctrl_c() -> dict[str, Any]:

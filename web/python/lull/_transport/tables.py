@@ -1,0 +1,37 @@
+"""Reads a table with the gateway's own reader, but without a gateway or a site."""
+
+from __future__ import annotations
+
+import subprocess
+from typing import Any
+
+from lull._base.errors import LullError, warn
+from lull._transport.gateway_process import _lull_command, command_environment
+from lull._transport.typed_json import dump_fields, load_typed
+from lull._values.decoder import Decoder
+
+_NO_TABLE_READER = (
+    "table= needs Node and a current version of Lull's npm package. Install them as your site's "
+    "/examples page shows, or read the table yourself and pass its rows."
+)
+
+
+def read_table(description: dict[str, Any]) -> list[Any]:
+    """The rows of `Inputs.description`, as a donor's function gets them."""
+    request = dump_fields(description)
+    command, settings = _lull_command()
+    if not command:
+        raise LullError(_NO_TABLE_READER, "unreachable")
+    environment = command_environment(settings)
+    ran = subprocess.run([*command, "rows"], input=request, capture_output=True, env=environment)
+    if ran.returncode != 0:
+        output = "\n" + ran.stderr.decode(errors="replace").strip()
+        message = output.rpartition("\nlull: ")[2]
+        if ran.returncode == 2 and not message.startswith("Unknown command"):
+            raise LullError(message)
+        raise LullError(_NO_TABLE_READER + output, "unreachable")
+    notes, *rows = ran.stdout.splitlines()
+    for note in load_typed(notes):
+        warn(note)
+    decoder = Decoder({})
+    return [decoder.unwrap(load_typed(row)) for row in rows]
