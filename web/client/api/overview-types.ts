@@ -4,7 +4,7 @@ import type { IdentityId } from '../../kernel/lib/ids.ts';
 /** Items [first, end) of the job that are all in the same state. */
 export interface Span {
   readonly range: readonly [first: number, end: number];
-  readonly state: 'committed' | 'failed' | 'claimed' | 'waiting';
+  readonly state: 'committed' | 'failed' | 'withdrawn' | 'claimed' | 'waiting';
   /** The identity that computed or claimed the items; '' if unknown. */
   readonly by: string;
 }

@@ -5,13 +5,21 @@ import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { toneOfState, type DisplayState } from './widgets.tsx';
 import { count, plural } from '../../data/text/format.ts';
+import {
+  doneCount,
+  totalCount,
+  undecidedCount,
+  type ItemCounts,
+} from '../../kernel/lib/jobs/item-counts.ts';
 
 /** `hasWorkers`: whether a donor holds a part right now; null if unknown. */
 export function displayStateOf(
-  { state, items, committed, failed }: Pick<JobSummary, 'state' | 'items' | 'committed' | 'failed'>,
+  job: Pick<JobSummary, 'state'> & ItemCounts,
   hasWorkers: boolean | null,
   isEvicted = false,
 ): DisplayState {
+  const { state, failed } = job;
+  const items = totalCount(job);
   const plain = (shown: DisplayState['state']): DisplayState => ({
     state: shown,
     tone: toneOfState[shown],
@@ -19,14 +27,15 @@ export function displayStateOf(
   });
   if (isEvicted) return { state, tone: 'mute', beside: 'results removed or offline' };
   if (state === 'done' && failed > 0)
-    return committed === 0
+    return doneCount(job) === 0 && !job.withdrawn
       ? {
           state,
           tone: 'coral',
           beside: items === 1 ? 'its only item failed' : `all ${count(items)} items failed`,
         }
       : { state, tone: 'dusk', beside: `${count(failed)} of ${plural(items, 'item')} failed` };
-  const isUnderWay = (state === 'queued' || state === 'running') && committed + failed < items;
+  if ((state === 'queued' || state === 'running') && job.computedLocally) return plain('running');
+  const isUnderWay = (state === 'queued' || state === 'running') && undecidedCount(job) > 0;
   return plain(isUnderWay && hasWorkers !== null ? (hasWorkers ? 'running' : 'queued') : state);
 }
 

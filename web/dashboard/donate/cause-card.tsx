@@ -5,13 +5,13 @@ import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { CauseClaim } from '../components/cause-claim.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
-import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { usePolled } from '../shell/use-polled.ts';
 import { joinedMembers } from '../snapshot-store.ts';
 import type { DonorSource, RecentJob } from '../sources/donor-source.ts';
 import { progressMessage, shareMessage } from './cause-progress.ts';
+import { JobBar } from '../components/job-bar.tsx';
 
 const jobsShown = 3;
 
@@ -70,7 +70,6 @@ function JobProgress({
   cause: Cause;
 }) {
   const counts = summary?.partial ? undefined : summary;
-  const fraction = (items: number) => items / Math.max(1, counts?.items ?? 0);
   return (
     <div className="cause-job">
       <div className="between">
@@ -85,17 +84,7 @@ function JobProgress({
       {summary?.manifest.purpose?.text === cause.purpose ? null : (
         <Purpose manifest={summary?.manifest} />
       )}
-      {counts && (
-        <SegmentedBar
-          label={name}
-          value={fraction(counts.committed + counts.failed)}
-          shares={[
-            { tone: 'tide', share: fraction(counts.committed) },
-            { tone: 'coral', share: fraction(counts.failed) },
-          ]}
-          thick
-        />
-      )}
+      {counts && <JobBar thick label={name} counts={counts} />}
       {share && <p className="sm mute">{shareMessage(share, counts)}</p>}
     </div>
   );

@@ -2,11 +2,13 @@
 import { count, duration, percent, plural } from '../../data/text/format.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Receipt } from '../sources/donor-source.ts';
+import { doneCount, totalCount, type ItemCounts } from '../../kernel/lib/jobs/item-counts.ts';
 
-type Counts = Pick<JobSummary, 'state' | 'items' | 'committed' | 'failed' | 'open'>;
+type Counts = Pick<JobSummary, 'state' | 'open'> & ItemCounts;
 
-export function progressMessage({ state, items, committed, failed, open }: Counts): string {
-  const done = `${count(committed)} of ${plural(items, 'item')} done${failed > 0 ? `, ${count(failed)} failed` : ''}`;
+export function progressMessage(job: Counts): string {
+  const { state, failed, open } = job;
+  const done = `${count(doneCount(job))} of ${plural(totalCount(job), 'item')} done${failed > 0 ? `, ${count(failed)} failed` : ''}`;
   switch (state) {
     case 'done':
       return `Finished: ${done}`;
@@ -26,7 +28,7 @@ export function shareMessage(
   job: Counts | undefined,
 ): string {
   if (items === 0) return `You have given ${duration(cpuMs)}.`;
-  const share = job === undefined ? '' : ` (${percent(items / job.items)})`;
+  const share = job === undefined ? '' : ` (${percent(items / totalCount(job))})`;
   const thanks = job === undefined || job.state === 'done' ? ' Thank you!' : '';
   return `You computed ${plural(items, 'item')}${share} in ${duration(cpuMs)}.${thanks}`;
 }

@@ -53,3 +53,22 @@ test("a pool's table has no rows for results that were released before the page 
   const card = openPage(net, net.tabs[0]!, `/jobs/${job.id}`).part('region', 'Results');
   await card.shows(/Took1analyse\(7\)six squared.*removed once their script has them/);
 });
+
+test("a job's page and the list count what the submitter has computed", async () => {
+  const script = (index: number) => (index < 2 ? { ms: 100, value: 0 } : 'hang');
+  const net = await TestNetwork.open('both sides', { groups: 1, size: 2, script });
+  const job = await net.map(6, { open: true, transient: true });
+  await net.settle(job.withdraw({ ranges: [[2, 6]], computedLocally: 1 }));
+  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  const card = page.part('region', 'Progress');
+  await card.shows(/3 of 6 items so far done.*2 by donors1 by the submitter/);
+  await net.settle(job.withdraw({ ranges: [], computedLocally: 18 }));
+  await net.settle(job.close());
+  await card.shows(/20 of 20 items done.*2 by donors18 by the submitter/);
+  expect((await net.settle(job.overview())).spans.at(-1)).toMatchObject({
+    range: [2, 6],
+    state: 'withdrawn',
+  });
+  await page.shows('the speed-up is unknown');
+  await openPage(net, net.tabs[0]!, '/jobs').shows('2 by donors');
+});

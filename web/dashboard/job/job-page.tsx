@@ -42,6 +42,7 @@ import { TimelineCard } from '../timeline/timeline-card.tsx';
 import { AnomaliesCard } from '../usage/anomalies-card.tsx';
 import { StatementCard } from '../usage/statement-card.tsx';
 import { ExpiryNotice } from './status/expiry-notice.tsx';
+import { hasLocalWork } from '../../kernel/lib/jobs/item-counts.ts';
 
 export function JobPage({ id }: { id: string }) {
   const found = useJob(id);
@@ -146,12 +147,18 @@ function FoundJob({ job }: { job: Job }) {
       ? manifest?.nonce
       : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
   const hasOutcomes = ended || job.progress.committed + job.progress.failed > 0;
-  const progressCard = isDone ? null : (
-    <ProgressCard job={job} overview={overview} mine={mine && !isJobOfCalls(summary)} idle={idle} />
-  );
+  const progressCard =
+    isDone && !hasLocalWork(job.progress) ? null : (
+      <ProgressCard
+        job={job}
+        overview={overview}
+        mine={mine && !isJobOfCalls(summary)}
+        idle={idle}
+      />
+    );
   const itemsCard = (
     <section className="card stack" aria-label="Items in order">
-      <h2>Items, in order</h2>
+      <h2>{hasLocalWork(job.progress) ? 'Items offered to donors' : 'Items, in order'}</h2>
       {overview === null ? (
         <Skeleton lines={5} />
       ) : (

@@ -53,8 +53,8 @@ const refetchMsMax = 4_000;
  */
 export function useOverview(job: Job): Overview | null {
   const [overview, setOverview] = useState<Overview | null>(null);
-  const { items, committed, failed, running } = job.progress;
-  const stamp = `${job.state}/${items}/${committed}/${failed}/${running}/${job.reason}`;
+  const { items, committed, failed, withdrawn, running } = job.progress;
+  const stamp = `${job.state}/${items}/${committed}/${failed}/${withdrawn}/${running}/${job.reason}`;
   const lastRequest = useRef({
     stamp: '',
     atMs: Number.NEGATIVE_INFINITY,

@@ -12,7 +12,7 @@ import {
 } from '../components/deletion.tsx';
 import { FilterField } from '../components/filter-field.tsx';
 import { RerunWarning } from '../components/rerun-warning.tsx';
-import { SegmentedBar, JobStateBadge, PeerName, Pill } from '../components/widgets.tsx';
+import { JobStateBadge, PeerName, Pill } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { Link } from '../shell/router.tsx';
 import { bytes, count, duration, rate, formatTimeLeft } from '../../data/text/format.ts';
@@ -31,6 +31,8 @@ import {
   type JobSorting,
   type StateFilter,
 } from './sort-and-filter.ts';
+import { JobBar } from '../components/job-bar.tsx';
+import { doneCount, hasLocalWork, totalCount } from '../../kernel/lib/jobs/item-counts.ts';
 
 const pageRows = 25;
 /** A shorter list is taken in at a glance. */
@@ -199,9 +201,9 @@ const Row = memo(function Row({
 }) {
   const stored = storedBytes === undefined ? '' : bytes(storedBytes);
   const submitted = formatDateTime(job.manifest.createdAt, Math.max(now, job.manifest.createdAt));
-  const done = job.committed + job.failed;
-  const share = job.items === 0 ? 0 : done / job.items;
-  const left = job.items - done;
+  const done = doneCount(job) + job.failed;
+  const items = totalCount(job);
+  const left = items - done;
   const hasWorkers = useSnapshot((snapshot) =>
     hasWorkersOf(job, joinedMembers(snapshot), snapshot.groups?.value),
   );
@@ -238,25 +240,19 @@ const Row = memo(function Row({
       <td className="bar-cell">
         {/* A job that succeeded needs no progress bar. */}
         {shown.state === 'done' && job.failed === 0 ? null : (
-          <SegmentedBar
-            label={`${job.manifest.name}, progress`}
-            value={share}
-            shares={[
-              { tone: 'tide', share: job.items === 0 ? 0 : job.committed / job.items },
-              { tone: 'coral', share: job.items === 0 ? 0 : job.failed / job.items },
-            ]}
-          />
+          <JobBar label={`${job.manifest.name}, progress`} counts={job} />
         )}
       </td>
       <td className="num wide">
         {job.failed > 0 && shown.beside === '' ? (
           <span className="wrong">{count(job.failed)} failed · </span>
         ) : null}
-        {done === job.items ? null : <>{count(done)} of </>}
-        {count(job.items)}
+        {done === items ? null : <>{count(done)} of </>}
+        {count(items)}
+        {hasLocalWork(job) && <div className="sm mute">{count(job.committed)} by donors</div>}
       </td>
       <td className="mute wide nowrap">
-        {shown.state === 'running'
+        {shown.state === 'running' && !hasLocalWork(job)
           ? `${formatTimeLeft(job.ratePerSecond > 0 ? left / job.ratePerSecond : null)}${job.ratePerSecond > 0 ? `, ${rate(job.ratePerSecond)} per second` : ''}`
           : job.endedAt === null || job.endedAt < job.manifest.createdAt
             ? ''

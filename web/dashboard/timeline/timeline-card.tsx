@@ -8,6 +8,7 @@ import { count, duration, formatSignificant, plural } from '../../data/text/form
 import type { Timeline, TimelineView } from '../sources/timeline-reader.ts';
 import { TaskStream } from './task-stream.tsx';
 import { TimeBreakdown } from './time-breakdown.tsx';
+import { hasLocalWork } from '../../kernel/lib/jobs/item-counts.ts';
 
 const refreshMs = 1_500;
 /** With more groups, donors are shown one group at a time. */
@@ -17,7 +18,13 @@ const viewOf = (choice: string): TimelineView =>
   choice === 'group' || choice === 'donor' ? { by: choice } : { by: 'donor', group: choice };
 
 /** A job's speed-up, where its time went, and who worked on it when. Use the job's id as the React key. */
-export function TimelineCard({ job, ended }: { job: Pick<Job, 'id' | 'timing'>; ended: boolean }) {
+export function TimelineCard({
+  job,
+  ended,
+}: {
+  job: Pick<Job, 'id' | 'progress' | 'timing'>;
+  ended: boolean;
+}) {
   const { timelines, snapshots } = useDeps();
   const [read] = useState(timelines);
   const [choice, choose] = useState('group');
@@ -53,8 +60,16 @@ export function TimelineCard({ job, ended }: { job: Pick<Job, 'id' | 'timing'>; 
         <Skeleton lines={4} />
       ) : (
         <>
-          <SpeedUp timeline={timeline} ended={ended} />
-          <TimeBreakdown job={job} />
+          {hasLocalWork(job.progress) ? (
+            <p className="mute sm">
+              Only the donors’ work is on record, so the speed-up is unknown.
+            </p>
+          ) : (
+            <>
+              <SpeedUp timeline={timeline} ended={ended} />
+              <TimeBreakdown job={job} />
+            </>
+          )}
           {timeline.tasks.length > 0 ? <TaskStream timeline={timeline} openGroup={choose} /> : null}
           <Caveats timeline={timeline} ended={ended} />
         </>

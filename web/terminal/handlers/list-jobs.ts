@@ -5,6 +5,7 @@ import type { ListCommand } from '../commands/jobs.ts';
 import { localTime, statusLine } from '../output/job-status.ts';
 import { exitCodes, stderrReporter, withNet, type CommandContext } from '../command-context.ts';
 import { formatColumns } from '../output/text-table.ts';
+import { doneCount, totalCount } from '../../kernel/lib/jobs/item-counts.ts';
 
 export function listJobs(command: ListCommand, context: CommandContext): Promise<number> {
   return withNet(command, context, async (net) => {
@@ -23,16 +24,14 @@ export function listJobs(command: ListCommand, context: CommandContext): Promise
 
 function tableOf(jobs: readonly Job[], stored: StorageUse): string {
   if (jobs.length === 0) return 'No jobs of this identity were found on any online peer.\n';
-  const rows = jobs.map(
-    ({ id, name, state, createdAt, expiresAt, progress: { committed, failed, items } }) => [
-      id,
-      name,
-      state,
-      localTime(createdAt),
-      ...[committed, failed, items].map((amount) => count(amount)),
-      localTime(expiresAt),
-      stored.jobs[id] ? bytes(stored.jobs[id]) : 'nothing online',
-    ],
-  );
+  const rows = jobs.map(({ id, name, state, createdAt, expiresAt, progress }) => [
+    id,
+    name,
+    state,
+    localTime(createdAt),
+    ...[doneCount(progress), progress.failed, totalCount(progress)].map((amount) => count(amount)),
+    localTime(expiresAt),
+    stored.jobs[id] ? bytes(stored.jobs[id]) : 'nothing online',
+  ]);
   return `${formatColumns([['ID', 'Name', 'State', 'Submitted', 'Done', 'Failed', 'Items', 'Expires', 'Stored'], ...rows], 4)}\n`;
 }

@@ -1,5 +1,6 @@
 // A single-line progress bar for a terminal.
 import type { JobStatusReport } from './job-status.ts';
+import { doneCount, totalCount } from '../../kernel/lib/jobs/item-counts.ts';
 
 const barWidth = 24;
 const integerFormat = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
@@ -9,12 +10,14 @@ export function progressLine(status: JobStatusReport, columns: number): string {
   const { state, activity, reason, progress } = status;
   const fit = (line: string) => line.slice(0, Math.max(0, columns - 1));
   if ((state === 'uploading' || activity.kind === 'uploading') && reason !== '') return fit(reason);
-  const { items, committed, failed, ratePerSecond, etaSeconds } = progress;
-  const count = `${integerFormat.format(committed)} of ${integerFormat.format(items)}`;
+  const { failed, computedLocally, ratePerSecond, etaSeconds } = progress;
+  const [done, items] = [doneCount(progress), totalCount(progress)];
+  const count = `${integerFormat.format(done)} of ${integerFormat.format(items)}`;
   if (activity.kind === 'downloading') return fit(`${count}  ${reason}`);
-  const share = items === 0 ? 0 : (committed + failed) / items;
+  const share = items === 0 ? 0 : (done + failed) / items;
   const parts = [
     `${'#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth, '.')} ${count}`,
+    ...(computedLocally ? [`${integerFormat.format(computedLocally)} by the submitter`] : []),
     ...(failed > 0 ? [`${integerFormat.format(failed)} failed`] : []),
     ...(ratePerSecond > 0
       ? [`${ratePerSecond < 10 ? ratePerSecond.toFixed(1) : integerFormat.format(ratePerSecond)}/s`]

@@ -40,6 +40,13 @@ const toSpan = ({
   by: shard ? '' : by,
 });
 
+async function withdrawnSpans(bus: Bus, { id: job, withdrawn }: JobSummary): Promise<Span[]> {
+  if (withdrawn === undefined) return [];
+  const reply = await ledgerClient.listWithdrawn(bus, { job });
+  const { ranges } = valueOf(reply, 'The ledger did not respond').body;
+  return ranges.map((range) => ({ range, state: 'withdrawn', by: '' }));
+}
+
 export async function overviewOf(
   bus: Bus,
   summary: JobSummary,
@@ -54,9 +61,12 @@ export async function overviewOf(
     'The ledger did not respond',
   ).body;
   const inRoot = await reader.spans(0, items);
-  // Only the root ledger knows which calls have raised.
+  // Only the root ledger knows which calls have raised or were withdrawn.
   const decided = overlaySpans(
-    inRoot.filter(({ raised }) => raised).map(toSpan),
+    overlaySpans(
+      await withdrawnSpans(bus, summary),
+      inRoot.filter(({ raised }) => raised).map(toSpan),
+    ),
     overlaySpans(authors.map(toSpan), inRoot.map(toSpan)),
   );
   const records = valueOf(await queueClient.listRecords(bus, { job }), 'The queue did not respond')

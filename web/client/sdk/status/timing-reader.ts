@@ -15,6 +15,7 @@ import type { LeaseChange } from '../../../kernel/protocol/contracts/ledger-shar
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, messageOf } from '../errors.ts';
+import { hasLocalWork } from '../../../kernel/lib/jobs/item-counts.ts';
 
 /** Progress bars poll a job's status, and the account of a running job changes slowly. */
 const refreshMs = 5_000;
@@ -62,7 +63,8 @@ export class TimingReader {
     const job = { isAtRest: isAtRest(summary), isPool: open === true && transient === true };
     return {
       ms: account.totals,
-      advice: hasRecords ? adviceOf(account, job) : '',
+      // Time on withdrawn items is not on record, and the submitter holds items back on purpose.
+      advice: hasRecords && !hasLocalWork(summary) ? adviceOf(account, job) : '',
       complete: hasRecords && job.isAtRest,
     };
   }

@@ -3,7 +3,7 @@ import type { Span } from '../../../client/api/types.ts';
 
 export const cellsMax = 432;
 
-export type CellState = 'waiting' | 'claimed' | 'partly' | 'committed' | 'failed';
+export type CellState = 'waiting' | 'claimed' | 'partly' | 'committed' | 'withdrawn' | 'failed';
 
 export interface GridCell {
   /** [first, end) of the job's items. */
@@ -15,6 +15,7 @@ export interface GridCell {
 
 interface Tally {
   committed: number;
+  withdrawn: number;
   failed: number;
   claimed: number;
   by: string;
@@ -30,6 +31,7 @@ export function gridCellsOf(items: number, spans: readonly Span[], max = cellsMa
   const startOf = (cell: number) => Math.floor((cell * items) / cells);
   const tallies = Array.from({ length: cells }, (): Tally => ({
     committed: 0,
+    withdrawn: 0,
     failed: 0,
     claimed: 0,
     by: '',
@@ -59,11 +61,11 @@ export function gridCellsOf(items: number, spans: readonly Span[], max = cellsMa
   });
 }
 
-function stateOf({ committed, failed, claimed }: Tally, size: number): CellState {
+function stateOf({ committed, withdrawn, failed, claimed }: Tally, size: number): CellState {
   if (failed > 0) return 'failed';
-  if (committed >= size) return 'committed';
+  if (committed + withdrawn >= size) return withdrawn > committed ? 'withdrawn' : 'committed';
   if (claimed > 0) return 'claimed';
-  return committed > 0 ? 'partly' : 'waiting';
+  return committed + withdrawn > 0 ? 'partly' : 'waiting';
 }
 
 /** Counts the cells in each state, for the grid's accessible label. */
@@ -73,6 +75,7 @@ export function tallyCells(cells: readonly GridCell[]): Record<CellState, number
     claimed: 0,
     partly: 0,
     committed: 0,
+    withdrawn: 0,
     failed: 0,
   };
   for (const cell of cells) tally[cell.state]++;

@@ -17,6 +17,7 @@ const stateLabels: Record<CellState, string> = {
   claimed: 'handed out',
   partly: 'partly done',
   committed: 'done',
+  withdrawn: 'withdrawn by the submitter',
   failed: 'failed',
 };
 
@@ -201,6 +202,7 @@ function paint(
     claimed: dusk,
     partly: half,
     committed: tide,
+    withdrawn: colour('--violet'),
     failed: coral,
   };
   context.setTransform(ratio, 0, 0, ratio, 0, 0);
@@ -215,11 +217,15 @@ function paint(
       context.roundRect(x, y, cell, cell, round);
       context.fill();
     } else context.fillRect(x, y, cell, cell);
-    // States also differ without colour: a running cell has a bright centre, a failed one a slash.
+    // States also differ without colour: a running cell has a bright centre, a withdrawn one a
+    // dash, a failed one a slash.
     if (state === 'claimed') {
       context.fillStyle = panel;
       const core = Math.max(2, cell / 4);
       context.fillRect(x + (cell - core) / 2, y + (cell - core) / 2, core, core);
+    } else if (state === 'withdrawn') {
+      context.fillStyle = panel;
+      context.fillRect(x + cell / 4, y + cell / 2 - 0.5, cell / 2, 1);
     } else if (state === 'failed') {
       context.strokeStyle = panel;
       context.lineWidth = Math.max(1, cell / 7);

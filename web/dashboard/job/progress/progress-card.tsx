@@ -1,8 +1,14 @@
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview } from '../../../client/api/types.ts';
-import { SegmentedBar } from '../../components/widgets.tsx';
 import { count, percent, plural, formatTimeLeft } from '../../../data/text/format.ts';
 import { useJobSummary, useSnapshot } from '../../shell/deps.ts';
+import { JobBar } from '../../components/job-bar.tsx';
+import {
+  doneCount,
+  hasLocalWork,
+  totalCount,
+  undecidedCount,
+} from '../../../kernel/lib/jobs/item-counts.ts';
 
 /** `idle`: no donor is working on the job, whatever claims are on record. */
 export function ProgressCard({
@@ -16,7 +22,9 @@ export function ProgressCard({
   mine: boolean;
   idle: boolean;
 }) {
-  const { items, committed, failed, etaSeconds } = job.progress;
+  const { committed, failed, computedLocally = 0, etaSeconds } = job.progress;
+  const [done, items] = [doneCount(job.progress), totalCount(job.progress)];
+  const isShared = hasLocalWork(job.progress);
   // A donor that still holds a part of an ended job is stopping.
   const claimed = hasEnded(job) || idle ? 0 : job.progress.running;
   const of = (n: number) => (items === 0 ? 0 : n / items);
@@ -28,7 +36,7 @@ export function ProgressCard({
   const isAudited = useJobSummary(job.id)?.audit !== undefined;
   const isForced = useSnapshot(({ resources }) => resources?.value.anyway?.job === job.id);
   const isActive = job.state === 'running' || job.state === 'queued';
-  const waits = isActive && job.open && committed + failed >= items;
+  const waits = isActive && job.open && undecidedCount(job.progress) <= 0;
   const isStalled = job.activity.kind === 'waiting';
   const left = waits
     ? 'waiting for more input'
@@ -39,33 +47,31 @@ export function ProgressCard({
     <section className="card stack" aria-label="Progress">
       <div className="between">
         <span>
-          <b>{percent(of(committed + failed))}</b>{' '}
+          <b>{percent(of(done + failed))}</b>{' '}
           <span className="mute">
-            · {count(committed)} of {plural(items, 'item')}
+            · {count(done)} of {plural(items, 'item')}
             {job.open ? ' so far' : ''} done{failed > 0 ? `, ${count(failed)} failed` : ''}
             {claimed > 0
               ? ` · ${count(claimed)} handed out${runners > 0 ? ` to ${plural(runners, 'donor')}` : ''}`
               : ''}
           </span>
         </span>
-        <span className="mute">{left}</span>
+        {/* Only the submitter knows how much work it has kept. */}
+        <span className="mute">{isShared ? '' : left}</span>
       </div>
-      <SegmentedBar
-        thick
-        label="Items done"
-        value={of(committed + failed)}
-        shares={[
-          { tone: 'tide', share: of(committed) },
-          { tone: 'coral', share: of(failed) },
-          { tone: 'dusk', share: of(claimed) },
-        ]}
-      />
+      <JobBar thick label="Items done" counts={job.progress} claimed={claimed} />
       <div className="between">
         <div className="legend sm mute">
           <span>
             <i className="tide" />
-            done
+            {isShared ? `${count(committed)} by donors` : 'done'}
           </span>
+          {isShared && (
+            <span>
+              <i className="violet" />
+              {count(computedLocally)} by the submitter
+            </span>
+          )}
           <span>
             <i className="dusk" />
             handed out

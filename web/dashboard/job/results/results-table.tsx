@@ -93,9 +93,11 @@ export function ResultsTable({
     return (
       <EmptyState title={hasEnded(job) ? 'There are no results.' : 'No results yet.'}>
         <p className="mute sm">
-          {hasEnded(job)
-            ? 'The job ended before any part was done.'
-            : 'Results appear here as soon as the first part is done.'}
+          {job.progress.withdrawn
+            ? 'The results of withdrawn items stay with the submitter.'
+            : hasEnded(job)
+              ? 'The job ended before any part was done.'
+              : 'Results appear here as soon as the first part is done.'}
         </p>
       </EmptyState>
     );

@@ -5,6 +5,7 @@ import { Link } from '../../shell/router.tsx';
 import { PeerName } from '../../components/widgets.tsx';
 import { count, duration, plural } from '../../../data/text/format.ts';
 import { formatDateTime } from '../../formatting/date-time.ts';
+import { totalCount } from '../../../kernel/lib/jobs/item-counts.ts';
 
 /** Submission time, duration and size, which distinguish jobs of the same name. */
 export function JobFacts({
@@ -26,7 +27,7 @@ export function JobFacts({
       {endedAt === null || endedAt < job.createdAt ? null : (
         <span>took {duration(endedAt - job.createdAt)}</span>
       )}
-      {job.progress.items === 0 ? null : <span>{plural(job.progress.items, 'item')}</span>}
+      {job.progress.items === 0 ? null : <span>{plural(totalCount(job.progress), 'item')}</span>}
       {summary?.manifest.rerun === undefined ? null : (
         <span>
           {count(summary.items)} rerun from{' '}

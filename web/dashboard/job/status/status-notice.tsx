@@ -10,6 +10,7 @@ import { ComputeAnywayButton, ComputingHereNotice } from '../actions/compute-any
 import { EditAndRerun } from '../actions/edit-and-rerun.tsx';
 import { isJobOfCalls } from '../calls.ts';
 import { donorsAmong, waitingReasonOf } from './waiting-reason.ts';
+import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 
 /** Browsers' error messages have no final full stop. */
 const withFullStop = (text: string) => (/[.!?]$/.test(text) ? text : `${text}.`);
@@ -48,8 +49,7 @@ export function StatusNotice({
     (snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0,
   );
   const isCalls = isJobOfCalls(useJobSummary(job.id));
-  const { items, committed, failed } = job.progress;
-  const left = items - committed - failed;
+  const left = undecidedCount(job.progress);
   if (job.state === 'failed')
     return (
       <Notice tone="coral">

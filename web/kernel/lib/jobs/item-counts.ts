@@ -10,3 +10,15 @@ export interface ItemCounts {
 /** The items that are left for donors. */
 export const undecidedCount = ({ items, committed, failed, withdrawn = 0 }: ItemCounts): number =>
   items - committed - failed - withdrawn;
+
+/** Whether the submitter computes beside the donors. */
+export const hasLocalWork = ({ withdrawn = 0, computedLocally = 0 }: ItemCounts): boolean =>
+  withdrawn + computedLocally > 0;
+
+/** The items with a result, on either side. */
+export const doneCount = ({ committed, computedLocally = 0 }: ItemCounts): number =>
+  committed + computedLocally;
+
+/** The items of both sides. Those that were never sent are known only once they are computed. */
+export const totalCount = ({ items, withdrawn = 0, computedLocally = 0 }: ItemCounts): number =>
+  items + Math.max(0, computedLocally - withdrawn);
