@@ -4,6 +4,7 @@ import { jobId } from '../../../kernel/lib/ids.ts';
 import type { Result } from '../../api/types.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripleIn } from '../testing/test-network.ts';
+import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 
 const open = { open: true, transient: true };
 const upTo = (end: number) => Array.from({ length: end }, (_, index) => index);
@@ -38,6 +39,53 @@ test.each([1, 2, 'adaptive', 'audited'] as const)(
     expect((await net.settle(job.overview())).caught).toBeUndefined();
   },
 );
+
+test.each([
+  { when: 'it loads', afterMs: 1_000, itemMs: 60_000, started: [1], loads: 1 },
+  { when: 'a short item runs', afterMs: 5_000, itemMs: 3_500, started: [0, 1], loads: 1 },
+  { when: 'a long item runs', afterMs: 5_000, itemMs: 60_000, started: [0, 1], loads: 2 },
+])(
+  'after a withdrawal while $when, an interpreter has $loads start(s)',
+  async ({ afterMs, itemMs, started, loads }) => {
+    const net = await TestNetwork.open('interpreter', { groups: 0 });
+    const seen = { started: [] as number[], loads: 0 };
+    const script = (index: number) => {
+      seen.started.push(index);
+      return { ms: index === 0 ? itemMs : 10, value: 0 };
+    };
+    const sandbox = scriptedSandbox(net.clock, script, {
+      loadMs: 4_000,
+      load() {
+        seen.loads++;
+        return 'ready';
+      },
+    });
+    await net.join('donor', true, { sandbox });
+    await net.clock.advance(10_000);
+    const job = await net.map(1, open);
+    await net.clock.advance(afterMs);
+    await net.settle(job.withdraw({ ranges: [[0, 1]] }));
+    await net.clock.advance(6_000);
+    await net.settle(job.append([1]));
+    await net.eventually(() => job.progress.committed === 1, 6_000);
+    expect(seen).toEqual({ started, loads });
+  },
+);
+
+test('an audit blames nobody for a sampled item that is withdrawn and released', async () => {
+  const net = await TestNetwork.open('audit', { groups: 1, script: tripleIn(1_000) });
+  const job = await net.map(4, { ...open, redundancy: 'audited' });
+  await net.settle(job.release([]));
+  await net.settle(job.append(upTo(20)));
+  await net.eventually(() => job.progress.committed === 24);
+  await net.donate(net.tabs[0]!);
+  await net.eventually(() => net.tabs[0]!.started.length > 0);
+  await net.settle(job.withdraw({ ranges: [[4, 24]] }));
+  await net.settle(job.release([[4, 24]]));
+  await net.settle(job.close());
+  expect(await net.settle(job.done, 60_000)).toBe('done');
+  expect((await net.settle(job.overview())).checks?.audit).toMatchObject({ mismatches: 0 });
+});
 
 test('finished items lose their credit and their failure', async () => {
   const script = (index: number) =>
@@ -81,6 +129,30 @@ test('other groups give up the withdrawn items of their shards, also under a new
   await net.settle(job.append([1]));
   await net.settle(job.close());
   expect(await net.settle(indicesOf(job), 60_000)).toEqual([...upTo(4), 2_000]);
+});
+
+test('a caller that restarts in another group goes on withdrawing', async () => {
+  const net = await TestNetwork.open('restart', { groups: 1, script: () => 'hang' });
+  const job = await net.map(8, open);
+  await net.settle(job.withdraw({ ranges: [[4, 8]] }));
+  await net.settle(job.close());
+  const { lull } = await net.join('again', false, { identityOf: 'tab 0' });
+  const again = await net.settle(lull.find(job.id));
+  await net.kill([net.tabs[0]!]);
+  await net.settle(again.withdraw({ ranges: [[0, 4]] }), 1_000);
+  expect(await net.settle(indicesOf(again.asCompleted()), 5_000)).toEqual([]);
+  await net.eventually(() => net.tabs[0]!.lull.job(job.id)?.state === 'done', 10_000);
+});
+
+test('a caller that holds items back is not advised to submit them sooner', async () => {
+  const net = await TestNetwork.open('advice', { groups: 1, size: 2, script: tripleIn(100) });
+  const job = await net.map(1, open);
+  await net.clock.advance(10_000);
+  await net.settle(job.append([1]));
+  await net.eventually(() => job.progress.committed === 2);
+  expect((await net.settle(job.timing())).advice).toContain('sooner');
+  await net.settle(job.withdraw({ ranges: [], computedLocally: 5 }));
+  expect((await net.settle(job.timing())).advice).toBe('');
 });
 
 test('repeated calls add ever fewer events, and the last count arrives', async () => {

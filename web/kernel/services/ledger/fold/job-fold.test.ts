@@ -495,3 +495,20 @@ it('names the time limit after the first attempt that reaches it, until the item
   });
   expect(reasons).toEqual(['', expect.stringMatching(/^Item 3 .* time limit .*limits=/), '']);
 });
+
+it('lets a withdrawal override all other events, whenever it arrives', () => {
+  fc.assert(
+    fc.property(events, rangeIn, fc.nat(36), (list, range, at) => {
+      const withdrawal: Named = [
+        someEvent(99),
+        eventOf({ kind: 'withdrawn', ranges: [range], computedLocally: 0 }, someIdentity(0), 99),
+      ];
+      const fold = foldOf(list.toSpliced(at, 0, withdrawal));
+      expect(pictureOf(fold)).toEqual(pictureOf(foldOf([withdrawal, ...list])));
+      expect([...fold.undecided(...range, 1), ...fold.decidedSpans(range[0], 1, range[1])]).toEqual(
+        [],
+      );
+      expect(fold.withdrawn).toBe(range[1] - range[0]);
+    }),
+  );
+});
