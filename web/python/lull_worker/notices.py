@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from types import FrameType
+from types import CodeType, FrameType
 
 _logged_notices: set[str] = set()
 
@@ -23,4 +23,8 @@ def is_called_by_user(through: str = "") -> bool:
 
 
 def is_user_frame(frame: FrameType) -> bool:
-    return not frame.f_code.co_filename.startswith(("/lib/", "<frozen", "lull_"))
+    return is_user_code(frame.f_code)
+
+
+def is_user_code(code: CodeType) -> bool:
+    return not code.co_filename.startswith(("/lib/", "<frozen", "lull_"))

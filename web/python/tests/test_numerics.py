@@ -204,14 +204,52 @@ return x[:1] & 255
 y = x[[1]]; return y & 255
 return (lambda v: v & 255)(x[0])
 box = {0: x}; return box[0][1] & 255
+x += 1; np.bitwise_and(x, 255, out=x); return x
+x = (lambda v: v & 255)(x); return x
+x[0] &= 255; t = int(x[0]); x[1] &= 255; return t, x
+for i in range(len(x)): x[i] += 1; for i in range(x.size): x[i] &= 255; return x
+if x is None: print(x); t = np.int64(10**6); low = x[0] & 255; return t, low
+o = lambda: 0; o.x = x; o.x = o.x + 1; o.x &= 255; return o.x
+return [i + (v & 255) for i, v in enumerate(x)]
+return (lambda *a, **k: (lambda m, v: v & m)(*a, **k))(255, v=x)
+y = np.array([7, 8]); y *= 1103515245; return (x ^ y) & 255
 """
 UNMASKED_PARTS = """
 return x[0] % 1000
+low = x[0] & 255; try: 1 / 0; except Exception: return int(x[1])
+x &= 255; t = int(np.multiply(x, 1103515245, out=x)[1]); x &= 255; return t
+x ^= x >> 16; x &= 0x7FFFFFFF; return x
+low = x[0] & 255; return (x[1] // 7) & 255
+total = lambda: x.sum(); low = x[0] & 255; return total()
+for i in range(2): t = int(x[1]) if i else x[0] & 255; return t
 return x[0] & 255, x[1]
 total = x.sum(); return total, np.arange(4) % 2
 total = x.sum(); low = x[0] & 255; return total
 box = {0: x}; low = x[0] & 255; return box
 low = (lambda v: v & 255)(x[0]); return x
+"""
+USES_BEFORE_A_MASK = """
+t = int(x.sum())
+t = float(x[1])
+t = x[1].item()
+t = x.tolist()
+t = x > 0
+t = print(x)
+t = f"{x[1]}"
+t = x[1]
+t = x + 1
+t = x[1] % 1000
+t = np.array(x)
+t = [v for v in x]
+t = 1 if x[1] > 0 else 0
+_, v = x; t = int(v)
+t = (lambda: int(x[1]))()
+t = (lambda v: v // 7)(x[1])
+box = {0: x}; t = box[0].max()
+t = np.zeros(2); t[0] = x[1]
+t = np.zeros(2); t += x
+t = np.arange(2); np.add(x, 1, out=t)
+t = (x[1] >> 16) & 0xFFFFFF
 """
 
 
@@ -222,8 +260,13 @@ def test_a_masked_part_is_enough_if_the_rest_is_not_read(donor):
         return scope["f"]()
 
     assert_like_here(run, MASKED_PARTS)
-    errors = lull.map(run, UNMASKED_PARTS.strip().splitlines(), return_exceptions=True)
-    assert [error for error in errors if "a value does not fit" not in str(error)] == []
+    wrong = UNMASKED_PARTS.strip().splitlines() + [
+        f"{use}; {mask}; return t"
+        for use in USES_BEFORE_A_MASK.strip().splitlines()
+        for mask in ("low = x[0] & 255", "x &= 255", "x = x % 256")
+    ]
+    errors = zip(wrong, lull.map(run, wrong, return_exceptions=True))
+    assert [case for case in errors if "a value does not fit" not in str(case[1])] == []
 
 
 REPORTED = {

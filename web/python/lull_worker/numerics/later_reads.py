@@ -1,66 +1,87 @@
-"""Estimates from bytecode which variables a function still reads, other than under a mask."""
+"""Estimates from bytecode which values the user's running functions may still read."""
 
 from __future__ import annotations
 
 import dis
 import functools
+import gc
 import re
-from types import CodeType, FrameType
+from collections.abc import Iterator
+from types import CodeType, FrameType, FunctionType, ModuleType
 from typing import Any
 
-_LAYOUT_ATTRIBUTES = ("dtype", "ndim", "shape", "size")
+from lull_worker.notices import is_user_code, is_user_frame
+
+# How many references away from a variable a value is still found.
+_REACH = 4
+_NO_FALL_THROUGH = ("RETURN_VALUE", "RERAISE", "RAISE_VARARGS", "JUMP_FORWARD", "JUMP_BACKWARD")
 
 
-def values_read_later(frame: FrameType) -> list[Any]:
-    names = _names_read_later(frame.f_code, frame.f_lasti)
-    return [frame.f_locals.get(name, frame.f_globals.get(name)) for name in names]
+def values_read_later(frame: FrameType | None) -> Iterator[Any]:
+    while frame is not None:
+        if is_user_frame(frame):
+            names = _live_variables(frame.f_code, frame.f_lasti)
+            yield from (variable_in(frame, name) for name in names)
+        frame = frame.f_back
+
+
+def within_reach(values: list[Any]) -> Iterator[Any]:
+    """With their elements and attributes, and the variables that functions among them read."""
+    for _ in range(_REACH):
+        yield from values
+        values = list({id(part): part for one in values for part in _referents_of(one)}.values())
+    yield from values
+
+
+def _referents_of(value: Any) -> list[Any]:
+    if type(value) is FunctionType and is_user_code(value.__code__):
+        named = map(value.__globals__.get, value.__code__.co_names)
+        return [*named, *gc.get_referents(*value.__closure__ or ())]
+    if issubclass(type(value), type):
+        return [one for one in vars(value).values() if type(one) is FunctionType]
+    is_shared = issubclass(type(value), (FunctionType, ModuleType))
+    return [] if is_shared else gc.get_referents(value)
+
+
+def variable_in(frame: FrameType, name: str) -> Any:
+    return frame.f_locals.get(name, frame.f_globals.get(name, frame.f_builtins.get(name)))
 
 
 @functools.cache
-def _names_read_later(code: CodeType, offset: int) -> set[str]:
-    """From that instruction's line on, until they are assigned or the function returns."""
-    steps: list[Any] = list(dis.get_instructions(code))
-    steps = [step for step in steps if None not in step.positions]
-    current = [step for step in steps if step.offset <= offset][-1]
-    masks = [s for s in steps if s.argrepr == "&" or (s.argrepr == "%" and s.offset < offset)]
+def steps_by_offset(code: CodeType) -> dict[int, tuple[Any, list[tuple[str, str]]]]:
+    """Each instruction, with its accesses of variables: "LOAD" or "STORE", and a name."""
 
-    def is_masked(step: Any) -> bool:
-        return any(_encloses(mask.positions, step.positions) for mask in (current, *masks))
+    def accesses(step: Any) -> list[tuple[str, str]]:
+        kinds = re.findall("(LOAD|STORE)_(?:FAST|DEREF|GLOBAL|NAME)", step.opname)
+        return list(zip(kinds, step.argval if type(step.argval) is tuple else [step.argval]))
 
-    read: set[str] = set()
-    assigned: set[str] | None = set()
-    # The target of each jump so far, and what has been assigned on that way there.
-    jumps: list[tuple[int, set[str]]] = []
-    for before, step, after in zip(steps, steps[1:], steps[2:]):
-        for target, on_the_way in jumps:
-            if before.offset < target <= step.offset:
-                assigned = on_the_way if assigned is None else assigned & on_the_way
-        if assigned is None or step.positions.lineno < current.positions.lineno:
+    return {step.offset: (step, accesses(step)) for step in dis.get_instructions(code)}
+
+
+@functools.cache
+def _live_variables(code: CodeType, offset: int) -> set[str]:
+    """Those that some path from that instruction reads before it assigns them."""
+    steps = steps_by_offset(code)
+    following = dict(zip(steps, list(steps)[1:]))
+    handlers = vars(dis.Bytecode(code))["exception_entries"]
+    live: set[str] = set()
+    # By offset, what every path so far has assigned on its way there.
+    seen: dict[int, set[str]] = {}
+    paths: list[tuple[int, set[str]]] = [(max(at for at in steps if at <= offset), set())]
+    while paths:
+        at, assigned = paths.pop()
+        if at in seen and seen[at] <= assigned:
             continue
-        is_past = step.offset <= offset
-        if step.opcode in dis.hasjrel and not is_past:
-            jumps.append((step.argval, set(assigned)))
-        if step.opname in ("RETURN_VALUE", "JUMP_FORWARD") and not is_past:
-            assigned = None
-            continue
-        is_harmless = (
-            (after.opname in ("GET_ITER", "FOR_ITER") and is_past)
-            or (after.opname == "LOAD_ATTR" and after.argval in _LAYOUT_ATTRIBUTES)
-            or (after.opname == "CALL" and before.argval == "len")
-        )
-        # Some instructions access two variables, and have the position of the first.
-        names = step.argval if type(step.argval) is tuple else (step.argval,)
-        accesses = re.findall("(LOAD|STORE)_(?:FAST|DEREF|GLOBAL|NAME)", step.opname)
-        for access, name, place in zip(accesses, names, (step, after)):
-            if access == "STORE" and is_past:
-                read.discard(name)
-            elif access == "STORE":
-                assigned.add(name)
-            elif name not in assigned and not is_harmless and not is_masked(place):
-                read.add(name)
-    return read
-
-
-def _encloses(outer: Any, inner: Any) -> bool:
-    start, end = (outer.lineno, outer.col_offset), (outer.end_lineno, outer.end_col_offset)
-    return bool(start <= (inner.lineno, inner.col_offset) < end)
+        assigned = seen[at] = seen.get(at, assigned) & assigned
+        paths += [(one.target, assigned) for one in handlers if one.start <= at < one.end]
+        step, accesses = steps[at]
+        for access, name in accesses:
+            if access == "STORE":
+                assigned = assigned | {name}
+            elif name not in assigned:
+                live.add(name)
+        if step.opcode in dis.hasjrel:
+            paths.append((step.argval, assigned))
+        if not step.opname.startswith(_NO_FALL_THROUGH):
+            paths.append((following[at], assigned))
+    return live

@@ -41,8 +41,8 @@ class OverflowReports:
         if _is_called_by_numpy():
             self.refuse()
         message = _located(_user_frame(), _REFUSAL)
-        self._wrapped.add(array, key, message)
-        # Nothing proves that the array is not used before its mask.
+        self._wrapped.add(array, key, message, _user_frame())
+        # A library that holds the array could read it unnoticed.
         log_once(f"Lull: {message}")
 
     def note_operation(self, name: str, a: Any, b: Any, result: Any) -> None:
@@ -53,14 +53,13 @@ class OverflowReports:
 
     @property
     def awaits_mask(self) -> bool:
-        return bool(self._wrapped.messages())
+        return self._wrapped.message is not None
 
     def end_call(self) -> None:
         """Raises if the call's result may hold a wrapped value."""
         self._log_caught_refusal()
-        if messages := self._wrapped.messages():
-            self.abandon_call()
-            raise OverflowError(messages[0])
+        if error := self._wrapped.take_error():
+            raise OverflowError(error)
 
     def abandon_call(self) -> None:
         self._wrapped.clear()

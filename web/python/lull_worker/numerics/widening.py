@@ -231,7 +231,7 @@ class Widening:
                     raise
                 return original(array, self._wider(dtype), *args, **kwargs)
             if self._awaits_mask.value and result.dtype.char in _TRUNCATING_TYPES:
-                self.reports.note_operation("bitwise_and", array, 2**32 - 1, result)
+                self.reports.note_operation("bitwise_and", array, 256**result.itemsize - 1, result)
             # With `copy=False`, NumPy sees no difference between int32 and the default.
             if result is array and array.dtype.char in "il":
                 return self._numpy.asanyarray(array, dtype)

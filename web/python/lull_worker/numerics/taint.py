@@ -1,0 +1,302 @@
+"""Follows wrapped values through the user's code until their mask, and notices any other use.
+
+NumPy has no hook for reading an array, and Python does not show a frame's operands. So each
+instruction is mirrored on a shadow stack before it runs. The opcodes are those of CPython 3.14.
+"""
+
+from __future__ import annotations
+
+import dis
+import gc
+import inspect
+import re
+import sys
+from types import (
+    BuiltinMethodType,
+    CodeType,
+    FrameType,
+    FunctionType,
+    MemberDescriptorType,
+    MethodType,
+)
+from typing import Any, Callable, NamedTuple
+
+from lull_worker.notices import is_user_code, is_user_frame
+from lull_worker.numerics.later_reads import (
+    steps_by_offset,
+    values_read_later,
+    variable_in,
+    within_reach,
+)
+
+# What may come between a wrap and its mask, because low bits stay right.
+_TAINTING_OPERATORS = ("+", "-", "*", "**", "^", "|", "<<", ">>", "&", "%")
+_TAINTING_UFUNCS = re.compile("add|subtract|multiply|bitwise_(and|x?or)|.*_shift|remainder")
+_TAINTING_NAMES = (
+    *("asarray", "astype", "copy", "flat", "flatten", "ravel", "reshape", "sum", "T"),
+    *("enumerate", "reversed", "zip"),
+)
+# These do not look at the elements. No checkpoint is saved while a mask is due.
+_BLIND_NAMES = (
+    *("dtype", "ndim", "shape", "size", "len", "isinstance", "type", "checkpoint"),
+    *("empty_like", "ones_like", "zeros_like", "itemsize", "nbytes"),
+)
+_TAINTING_OPCODES = ("GET_ITER", "UNARY_INVERT", "UNARY_NEGATIVE", "UNPACK_SEQUENCE")
+_BLIND_OPCODES = re.compile("POP_TOP|IS_OP|POP_JUMP_IF.*NONE")
+_RESULTLESS_OPCODES = re.compile("STORE|POP|DELETE|JUMP|NOP|NOT_|EXTENDED|LIST|DICT|MAP|SET_[AU]")
+_CONTAINERS = (tuple, list, dict)
+# One that CPython does not reserve.
+_MONITORING_TOOL = 4
+# A shadow stack holds real values where they can be had without effects, else this or a `Tainted`.
+_CLEAN = object()
+
+
+class Tainted(NamedTuple):
+    bits: int
+    """How many low bits are right."""
+    sources: frozenset[int]
+    """The ids of the wrapped arrays that it comes from."""
+
+
+class TaintTracker:
+    def __init__(
+        self, numpy: Any, wrap_in: Callable[[Any, Any], Tainted | None], on_use: Callable[[], None]
+    ) -> None:
+        """`wrap_in(value, key)` is None unless `value[key]` has wrapped elements."""
+        self._numpy, self._wrap_in, self._on_use = numpy, wrap_in, on_use
+        self._monitoring = vars(sys)["monitoring"]
+        self._event = self._monitoring.events.INSTRUCTION
+        self._monitoring.use_tool_id(_MONITORING_TOOL, "lull")
+        self._monitoring.register_callback(_MONITORING_TOOL, self._event, self._on_instruction)
+        self.stop()
+
+    def start(self, frame: FrameType | None, array: Any) -> None:
+        # As in `np.add(x, y, out=x)`, a call may return the array that it has made wrap.
+        if frame and dis.opname[frame.f_code.co_code[frame.f_lasti]].startswith("CALL"):
+            self._stacks.setdefault(frame, [])[-1:] = [array]
+        self._monitoring.set_events(_MONITORING_TOOL, self._event)
+
+    def stop(self) -> None:
+        self._monitoring.set_events(_MONITORING_TOOL, 0)
+        self._stacks: dict[FrameType, list[Any]] = {}
+        # By id: values that were computed from wrapped ones, which masking those does not change.
+        self._copies: dict[int, tuple[Any, Tainted]] = {}
+        # Shadows of the variables whose values appear at the next instruction of that code.
+        self._assigned: dict[CodeType, dict[str, Any]] = {}
+        # The same for an attribute or an element: how to get it, its owner, its key and its shadow.
+        self._stored: list[tuple[Any, ...]] = []
+
+    def of_operation(self, frame: Any, *operands: Any) -> Tainted | None:
+        """The taint of what the frame's running instruction computes."""
+        return self._taint_of(self._derive(*self._stacks.get(frame, [])[-1:], *operands))
+
+    def clean_result(self, frame: Any, result: Any) -> None:
+        self._stacks.get(frame, [])[-1:] = [_CLEAN]
+        self._copies.pop(id(result), None)
+
+    def is_live(self, frame: FrameType | None, has_wraps: bool) -> bool:
+        """Whether the code may still read a tainted value."""
+        values = [value for stack in self._stacks.values() for value in stack]
+        if has_wraps or self._copies:
+            return self._reaches_taint([*values, *values_read_later(frame)])
+        return any(map(self._taint_of, values))
+
+    def _reaches_taint(self, values: list[Any]) -> bool:
+        return any(map(self._taint_of, within_reach(values)))
+
+    def _taint_of(self, value: Any) -> Tainted | None:
+        if type(value) is Tainted:
+            return value
+        if id(value) in self._copies:
+            return self._copies[id(value)][1]
+        return self._wrap_in(value, ...)
+
+    def _derive(self, *operands: Any) -> Any:
+        values = parts = list(operands)
+        for _ in range(2):
+            parts = gc.get_referents(*[one for one in parts if issubclass(type(one), _CONTAINERS)])
+            values += parts
+        taints = list(filter(None, map(self._taint_of, values)))
+        if len(taints) < 2:
+            return taints[0] if taints else _CLEAN
+        bits, sources = zip(*taints)
+        return Tainted(min(bits), frozenset().union(*sources))
+
+    def _use(self, *operands: Any) -> Any:
+        if self._derive(*operands) is not _CLEAN:
+            self._on_use()
+        return _CLEAN
+
+    def _keep(self, *shadows: Any) -> None:
+        """A real value is recognised wherever it is kept, but the trail of a shadow would end."""
+        self._use(*(one for one in shadows if type(one) is Tainted))
+
+    def _mark(self, value: Any, shadow: Any) -> None:
+        # Such as the index from `enumerate(x)`. Converting a tainted value would have been a use.
+        if type(value) is int:
+            return
+        if type(shadow) is Tainted and shadow != self._wrap_in(value, ...):
+            # Those that only this table and `getrefcount` refer to have been dropped by the code.
+            kept = self._copies.items()
+            self._copies = {key: copy for key, copy in kept if sys.getrefcount(copy[0]) > 2}
+            self._copies[id(value)] = value, shadow
+
+    def _on_instruction(self, code: CodeType, offset: int) -> Any:
+        frame = sys._getframe(1)
+        if not is_user_frame(frame):
+            return self._monitoring.DISABLE
+        for name, shadow in self._assigned.pop(code, {}).items():
+            self._mark(variable_in(frame, name), shadow)
+        if self._stored:
+            get, owner, key, shadow = self._stored.pop()
+            value = get(owner, key)
+            if isinstance(value, (self._numpy.ndarray, self._numpy.generic)):
+                self._mark(value, shadow)
+            else:
+                self._on_use()
+        step, accesses = steps_by_offset(code)[offset]
+        stack = self._stacks.setdefault(frame, [])
+        stored = self._assigned[code] = {}
+        for access, name in accesses:
+            if access == "LOAD":
+                stack.append(stored[name] if name in stored else variable_in(frame, name))
+            else:
+                [stored[name]] = _pop_operands(stack, 1)
+        if not accesses:
+            self._mirror(step, stack, frame)
+        elif step.opname == "LOAD_GLOBAL" and step.arg & 1:
+            stack.append(None)
+        return None
+
+    def _mirror(self, step: Any, stack: list[Any], frame: FrameType) -> None:
+        name, effect = step.opname, dis.stack_effect(step.opcode, step.arg)
+        if name in ("LOAD_CONST", "LOAD_SMALL_INT", "PUSH_NULL"):
+            stack.append(step.argval)
+        elif name in ("COPY", "SWAP"):
+            first, *rest = _pop_operands(stack, step.arg)
+            stack += [first, *rest, first] if name == "COPY" else [rest[-1], *rest[:-1], first]
+        elif name == "DICT_MERGE":
+            stack.append(tuple(_pop_operands(stack, 2)))
+        elif name == "FOR_ITER":
+            stack.append(self._derive(*stack[-1:]))
+        elif name == "POP_ITER":
+            # With the element that the last FOR_ITER did not produce.
+            del stack[-2:]
+        elif name == "LOAD_ATTR":
+            [owner] = _pop_operands(stack, 1)
+            stack += [self._attribute(owner, step.argval), *[None] * effect]
+        elif name in _TAINTING_OPCODES:
+            stack += [self._derive(*_pop_operands(stack, 1))] * (1 + effect)
+        elif name == "RETURN_VALUE":
+            self._return(_pop_operands(self._stacks.pop(frame), 1)[0], frame.f_back)
+        elif name != "END_FOR":
+            results = 0 if _RESULTLESS_OPCODES.match(name) else max(1, effect)
+            stack += [self._result(step, _pop_operands(stack, results - effect))] * results
+
+    def _result(self, step: Any, operands: list[Any]) -> Any:
+        name = step.opname
+        if name == "CALL":
+            return self._call((), *operands)
+        if name == "CALL_KW":
+            return self._call(operands.pop(), *operands)
+        if name == "CALL_FUNCTION_EX" and type(operands[0]) in (FunctionType, MethodType, CodeType):
+            return self._call((), *operands)
+        if name in ("MAKE_FUNCTION", "SET_FUNCTION_ATTRIBUTE"):
+            return operands[-1]
+        if name == "BINARY_SLICE":
+            return self._element(operands[0], self._use(*operands[1:]))
+        if name == "BINARY_OP" and step.argrepr == "[]":
+            return self._element(*operands)
+        if name == "BINARY_OP" and step.argrepr.rstrip("=") in _TAINTING_OPERATORS:
+            out = operands[0] if step.argrepr.endswith("=") else None
+            return self._operate(">>" in step.argrepr, operands[0], operands[1], out)
+        if name in ("STORE_SUBSCR", "STORE_SLICE") and type(operands[1]) not in (list, dict):
+            value, array, key = operands[:3]
+            target = self._element(array, key if name == "STORE_SUBSCR" else _CLEAN)
+            # An assigned array takes its flags along, and `x[0] += 1` leaves them as they are.
+            is_flagged = self._wrap_in(value, ...) or self._derive(value) == self._derive(target)
+            return _CLEAN if is_flagged else self._use(value)
+        if name in ("STORE_ATTR", "STORE_SUBSCR") and type(operands[0]) is Tainted:
+            shadow, owner, key = [*operands, step.argval][:3]
+            get = self._attribute if name == "STORE_ATTR" else self._element
+            self._stored.append((get, owner, key, shadow))
+            return _CLEAN
+        if name.startswith(("BUILD", "STORE")):
+            self._keep(*operands)
+            return tuple(operands)
+        return _CLEAN if _BLIND_OPCODES.match(name) else self._use(*operands)
+
+    def _operate(self, shifts_right: bool, a: Any, b: Any, out: Any = None) -> Any:
+        taint = self._derive(a, b)
+        if shifts_right and taint is not _CLEAN:
+            is_known = isinstance(b, (int, self._numpy.integer))
+            taint = taint._replace(bits=taint.bits - int(b) if is_known else 0)
+        if not isinstance(out, self._numpy.ndarray):
+            return taint
+        self._mark(out, taint)
+        return out
+
+    def _attribute(self, owner: Any, name: str) -> Any:
+        if (taint := self._taint_of(owner)) and name not in _BLIND_NAMES:
+            return taint if name in _TAINTING_NAMES else self._use(owner)
+        is_access = name in ("get", "items", "pop", "values") or isinstance(owner, tuple)
+        if is_access and isinstance(owner, _CONTAINERS):
+            return self._derive(owner)
+        value = inspect.getattr_static(owner, name, _CLEAN)
+        is_of_class = value is inspect.getattr_static(type(owner), name, None)
+        if is_of_class and isinstance(value, (FunctionType, MemberDescriptorType)):
+            return getattr(owner, name, _CLEAN)
+        return value
+
+    def _element(self, owner: Any, key: Any) -> Any:
+        self._use(key)
+        indexes = key if type(key) is tuple else (key,)
+        if all(isinstance(one, (int, str, slice, self._numpy.integer)) for one in indexes):
+            try:
+                if self._wrap_in(owner, ...) and id(owner) not in self._copies:
+                    return self._wrap_in(owner, key) or _CLEAN
+                if type(owner) in _CONTAINERS:
+                    return owner[key]
+            except (LookupError, TypeError):
+                pass
+        return self._derive(owner)
+
+    def _call(self, keywords: tuple[str, ...], function: Any, receiver: Any, *args: Any) -> Any:
+        if type(function) is MethodType:
+            function, receiver = function.__func__, function.__self__
+        args = args if receiver is None else (receiver, *args)
+        code = function.__code__ if type(function) is FunctionType else function
+        if type(code) is CodeType and is_user_code(code):
+            positional = code.co_varnames[: code.co_argcount][: len(args) - len(keywords)]
+            self._assigned[code] = dict([*zip(positional, args), *zip(keywords[::-1], args[::-1])])
+            self._keep(*args[len(positional) : len(args) - len(keywords)])
+            return _CLEAN
+        if function is list.append:
+            self._keep(*args)
+            return _CLEAN
+        # A library may also read the attributes of its arguments, and what a method is bound to.
+        held = gc.get_referents(function) if type(function) is BuiltinMethodType else []
+        held += gc.get_referents(
+            *(one for one in args if not (callable(one) or inspect.isgenerator(one)))
+        )
+        if (taint := self._derive(function, *args, *held)) is _CLEAN:
+            return _CLEAN
+        name = getattr(function, "__name__", "")
+        if type(function) is self._numpy.ufunc and _TAINTING_UFUNCS.fullmatch(name):
+            return self._operate(name == "right_shift", *args[:3])
+        if type(function) is Tainted or name in _TAINTING_NAMES:
+            return taint
+        if name == "at" and _TAINTING_UFUNCS.fullmatch(getattr(receiver, "__name__", "")):
+            return self._use(*args[2:])
+        return _CLEAN if name in _BLIND_NAMES else self._use(taint)
+
+    def _return(self, value: Any, caller: FrameType | None) -> None:
+        if caller is not None and is_user_frame(caller):
+            self._stacks.setdefault(caller, [])[-1:] = [value]
+        elif self._reaches_taint([value]):
+            self._on_use()
+
+
+def _pop_operands(stack: list[Any], count: int) -> list[Any]:
+    """A shadow stack lacks what was pushed before the wrap."""
+    return [stack.pop() if stack else _CLEAN for _ in range(count)][::-1]
