@@ -29,6 +29,11 @@ def product() -> Task:
     return lambda: matrix @ matrix
 
 
+def complex_product() -> Task:
+    matrix = floats(400, 800).view(complex)
+    return lambda: matrix @ matrix
+
+
 def group_by() -> Task:
     import pandas as pd
 
@@ -70,6 +75,7 @@ def blur() -> Task:
 WORK = [
     ("numpy", "arithmetic and exp", arithmetic),
     ("numpy", "a matrix product", product),
+    ("numpy", "a complex matrix product", complex_product),
     ("pandas", "read_csv and a group-by", group_by),
     ("scipy", "solve_ivp", integration),
     ("scikit-learn", "fitting a random forest", forest),

@@ -366,6 +366,35 @@ def test_matrix_products_in_all_layouts(donor):
     assert lull.map(products, ["f4", "f8"]) == [([], 2**24 + 768, 2**24 + 768)] * 2
 
 
+def complex_products(dtype):
+    """`inner` still has NumPy's own loop, with which stored jobs have computed."""
+    draw = np.random.default_rng(1).normal
+    wrong = []
+    layouts = [np.asarray, np.asfortranarray, lambda x: np.repeat(x[::-1], 2, 1)[::-1, ::2]]
+    for rows, depth, columns in [(5, 0, 5), (1, 40, 1), (3, 7, 35), (4, 4, 4), (9, 300, 21)]:
+        a, b = (draw(size=(n, depth, 2)).dot([1, 1j]).astype(dtype) for n in (rows, columns))
+        a[2:3, :1], b[2:3, :1], b[3:4, -1:] = np.inf, 1j, complex(1, np.nan)
+        expected = np.inner(a, b)
+        for left, right in ((left, right) for left in layouts for right in layouts):
+            x, y = left(a), right(b.T)
+            results = {
+                "@": (x @ y, expected),
+                "out": (np.matmul(x, y, left(np.ones_like(expected))), expected),
+                "stack": ((np.stack([-x, x]) @ y)[1], expected),
+                "dot into": (x.dot(y, np.ones_like(expected)), expected),
+                "real": (np.dot(x.real, y), np.inner(a.real, b)),
+                "column": (x @ y[:, 0], expected[:, 0]),
+            }
+            for name, pair in results.items():
+                if not np.array_equal(*([z.real, z.imag] for z in pair), equal_nan=True):
+                    wrong.append((name, x.shape, x.strides, y.shape, y.strides))
+    return wrong
+
+
+def test_complex_products_round_as_numpy_does(donor):
+    assert lull.map(complex_products, ["c8", "c16"]) == [[], []]
+
+
 IN_LIBRARIES = """
 pd.Series([1.7e12]).astype(int)
 (far := np.iinfo(int).max), pd.DataFrame({"d": np.array([far, 5])})

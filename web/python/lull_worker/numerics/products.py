@@ -1,4 +1,4 @@
-"""Makes float matrix products use SIMD. Pyodide's NumPy has no BLAS."""
+"""Makes real and complex matrix products use SIMD. Pyodide's NumPy has no BLAS."""
 
 from __future__ import annotations
 
@@ -15,6 +15,8 @@ def speed_up_products(native: Native) -> None:
     for code, name in (("f", "Float32"), ("d", "Float64")):
         native.replace_loop(numpy.matmul, code, f"matmul{name}")
         native.replace_dot(code, f"dot{name}")
+    for code, name in (("F", "Complex64"), ("D", "Complex128")):
+        native.replace_loop(numpy.matmul, code, f"matmul{name}")
 
     def is_matrix_product(a: Any, b: Any, out: Any) -> bool:
         """Whether `matmul` accepts and returns just what `dot` does."""
@@ -26,7 +28,7 @@ def speed_up_products(native: Native) -> None:
         if (a.ndim, b.ndim) not in ((2, 2), (2, 1), (1, 2)) or a.shape[-1] != b.shape[0]:
             return False
         dtype = a.dtype if a.dtype is b.dtype else numpy.result_type(a, b)
-        if dtype.char not in "fd":
+        if dtype.char not in "fdFD":
             return False
         shape = a.shape[:-1] + b.shape[1:]
         return out is None or (

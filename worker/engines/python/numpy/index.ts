@@ -2,6 +2,7 @@
 // Written in AssemblyScript, and loaded as a shared library (web/dev/build/numpy-library.ts). It
 // runs in the interpreter's memory, so it must have no strings, arrays or objects of its own.
 export * from './casts';
+export * from './complex-products';
 export * from './dtype-arguments';
 export * from './integer-loops';
 export * from './products';
