@@ -36,6 +36,22 @@ async function valuesOf(expressions: readonly string[], before = ''): Promise<un
   return values;
 }
 
+test('one operation on large integers polls for a pause, but not at every digit', async () => {
+  const before = `import pyodide_js
+from pyodide.ffi import create_proxy, to_js
+def polls(x):
+    seen = []
+    counter = to_js([])
+    counter.__defineGetter__(0, create_proxy(lambda: seen.append(1)))
+    pyodide_js.setInterruptBuffer(counter)
+    x % (2**90 - 1)
+    pyodide_js.setInterruptBuffer(None)
+    return len(seen)`;
+  const [polls] = await valuesOf(['polls(1 << 30 * 5000)'], before);
+  expect(polls).toBeGreaterThan(50);
+  expect(polls).toBeLessThan(200);
+});
+
 describe('values', () => {
   test('JavaScript values survive a round trip', async () => {
     await open('def run(item, task):\n    return item');

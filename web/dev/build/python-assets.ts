@@ -14,6 +14,7 @@ import type { PyBuffer } from 'pyodide/ffi';
 import { formerPackagesUrl, type LockFile } from '../../data/values/python/pyodide-lock-file.ts';
 import { amalgamate } from './amalgamate.ts';
 import { compileNumpyLibrary, numpyLibrarySources } from './numpy-library.ts';
+import { countDownPolls } from '../../../worker/engines/python/count-down-polls.ts';
 import { toSparse } from '../../../worker/engines/python/sparse-snapshot.ts';
 import { pythonOptions } from '../../../worker/engines/python/pyodide-options.ts';
 
@@ -35,7 +36,7 @@ export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
   });
   const compiler = await sourceOf('python/compile_library.py');
   const [wasm, library] = await Promise.all([
-    cachedFile([], async () => compressed(await readFile(resolve('pyodide/pyodide.asm.wasm')))),
+    cachedFile([await sourceOf('python/count-down-polls.ts')], patchedInterpreter),
     cachedFile([compiler], () => compiledLibrary(compiler)),
   ]);
   const libraryBytes = await readFile(library);
@@ -90,6 +91,11 @@ async function cachedFile(
   await writeFile(temporary, await make());
   await rename(temporary, path);
   return path;
+}
+
+async function patchedInterpreter(): Promise<Uint8Array> {
+  const wasm = await readFile(resolve('pyodide/pyodide.asm.wasm'));
+  return compressed(countDownPolls(wasm, createHash('sha256').update(wasm).digest('hex')));
 }
 
 async function compiledLibrary(compiler: string): Promise<Uint8Array> {

@@ -66,7 +66,7 @@ export const siteNotices = (): Notice[] => [
   ),
   {
     title: 'Python and its standard library, in Pyodide (Python-2.0)',
-    text: read(standardText('Python-2.0')),
+    text: `Changed by Lull to poll for signals less often.\n\n${read(standardText('Python-2.0'))}`,
   },
   {
     title: 'Other software compiled into Pyodide, SQLite and Binaryen',

@@ -15,7 +15,7 @@ interface EmscriptenModule {
   readonly __PyRuntime: number;
   readonly __PyEM_EMSCRIPTEN_TRAMPOLINE_OFFSET: number;
   readonly _Py_EMSCRIPTEN_SIGNAL_HANDLING: number;
-  /** The address of the number of calls and loop iterations until the next poll. */
+  /** The address of the number of calls, loop iterations and checks by C code until the next poll. */
   readonly __Py_emscripten_signal_clock: number;
   readonly __pyproxy_apply: Apply<unknown>;
   /** What that returns if Python has raised an exception. */
@@ -127,12 +127,6 @@ export class StackSwitcher {
   #isDue(): boolean {
     // Growing the memory detaches its views.
     if (this.#heap.length === 0) this.#heap = this.#module.HEAP32;
-    const left = this.#heap[this.#countdown]!;
-    // C code polls too, for large integers at every digit. That counts as one step.
-    if (left > 0 && left < defaultSteps) {
-      this.#heap[this.#countdown] = left - 1;
-      return false;
-    }
     const now = wallMs();
     // Slow steps, such as calls to NumPy, are each followed by a poll.
     this.#steps = now - this.#polledAt > 1 ? 0 : Math.min(this.#steps + 1, defaultSteps - 1);
