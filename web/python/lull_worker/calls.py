@@ -14,6 +14,7 @@ from typing import Any, Callable
 from lull._base.generators import default_generators, generator_state
 from lull._protocol.call_context import lacks_task
 from lull._protocol.report import RAISED, Report
+from lull._random.streams import same_state
 from lull._shipping.loader import Loader
 from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue
@@ -23,7 +24,6 @@ from lull_worker.effect_recorder import EffectRecorder
 from lull_worker.notices import log_once
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.out_of_memory import is_out_of_memory
-from lull_worker.streams import same_state
 from lull_worker.tracebacks import format_traceback
 
 _TRACEBACK_FRAMES_MAX = 50

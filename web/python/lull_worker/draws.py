@@ -7,8 +7,8 @@ from typing import Any
 
 from lull._base.generators import generator_state
 from lull._protocol.call_context import ENTROPY
-from lull_worker.entropy import Entropy
-from lull_worker.streams import same_state
+from lull._random.entropy import Entropy
+from lull._random.streams import same_state
 
 
 class Draws:

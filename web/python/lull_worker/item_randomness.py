@@ -7,15 +7,15 @@ from typing import Any
 
 from lull._base.generators import default_generators, generator_digest
 from lull._protocol.call_context import CallContext
+from lull._random.call_streams import CallStreams
+from lull._random.entropy import Entropy
+from lull._random.streams import Streams
 from lull._shipping.loader import Loader
-from lull_worker.call_streams import CallStreams
 from lull_worker.diagnostics.kept_generators import KeptGenerators
 from lull_worker.diagnostics.one_time_seeds import OneTimeSeeds
 from lull_worker.draws import Draws
-from lull_worker.entropy import Entropy
 from lull_worker.notices import log_once
 from lull_worker.seedings import Seedings
-from lull_worker.streams import Streams
 
 _STREAMS_NOTICE = (
     "Lull: a random generator created outside the function has a separate stream for each item, "

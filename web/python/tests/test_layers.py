@@ -4,8 +4,8 @@ import pathlib
 import re
 
 STAGES = [
-    *("_base", "_values", "_protocol", "_transport", "_progress", "_options", "_files"),
-    *("_shipping", "_checking", "_resume", "_receiving", "_jobs", "_front_ends"),
+    *("_base", "_values", "_protocol", "_random", "_transport", "_progress", "_options"),
+    *("_files", "_shipping", "_checking", "_resume", "_receiving", "_jobs", "_front_ends"),
 ]
 
 

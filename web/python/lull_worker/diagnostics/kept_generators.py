@@ -10,10 +10,10 @@ import time
 from typing import Any
 
 from lull._base.generators import generator_state
-from lull_worker.discovery import find_generators
+from lull._random.discovery import find_generators
+from lull._random.streams import same_state
 from lull_worker.notices import log_once
 from lull_worker.seedings import Seedings
-from lull_worker.streams import same_state
 
 _SEARCHED_OBJECTS = 5_000
 # Short items run for this many times the duration of a search before the next one.

@@ -13,8 +13,8 @@ from typing import Any
 
 from lull._base.generators import generator_state
 from lull._base.modules import is_own_module
+from lull._random.discovery import generators_in
 from lull._values.encoder import Encoder
-from lull_worker.discovery import generators_in
 
 
 class LocalGenerators:

@@ -12,9 +12,9 @@ from typing import Any
 
 from lull._base.generators import generator_state
 from lull._base.modules import is_own_module
-from lull_worker.discovery import Snapshot
+from lull._random.discovery import Snapshot
+from lull._random.streams import same_state
 from lull_worker.notices import log_once
-from lull_worker.streams import same_state
 
 _JUMPS = frozenset((*dis.hasjrel, *dis.hasjabs))
 _SEED_REMEDY = "Seed it outside the function, or in every item."

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Mapping
 from typing import Any
 
 from lull._base.generators import default_generators, generator_digest, seed_generator
@@ -13,7 +14,7 @@ from lull._protocol.call_context import (
     STREAM_KEY_BYTES,
     CallContext,
 )
-from lull_worker.entropy import Entropy
+from lull._random.entropy import Entropy
 
 
 class CallStreams:
@@ -24,11 +25,11 @@ class CallStreams:
         self.generators: list[tuple[str, int, Any]] = []
         """Each after its source and position, in an order that depends only on the call."""
 
-    def note_loaded(self, generators: list[Any]) -> None:
-        """Before anything seeds them."""
+    def note_loaded(self, generators: list[Any], digests: Mapping[int, str] | None = None) -> None:
+        """Before anything seeds them. `digests`, by id, are those that the script knows them by."""
         for generator in generators:
-            if id(generator) not in self._loaded:
-                self._loaded[id(generator)] = generator, generator_digest(generator)
+            if (digest := (digests or {}).get(id(generator))) or id(generator) not in self._loaded:
+                self._loaded[id(generator)] = generator, digest or generator_digest(generator)
 
     def begin_item(self, context: CallContext, shared: list[Any]) -> None:
         defaults, captured, others = default_generators(), [], list[tuple[str, int, Any]]()
@@ -40,7 +41,7 @@ class CallStreams:
         captured.sort(key=lambda entry: entry[1])
         self.generators = [*((name, 0, one) for name, one in defaults.items()), *captured, *others]
         self._keys = {name: keys for name, keys in zip(RANDOM_SOURCES, context.keys) if keys}
-        self.rows = max(map(len, context.keys)) // STREAM_KEY_BYTES
+        self.rows = max(len(keys) for keys in context.keys) // STREAM_KEY_BYTES
         """Unseeded calls of a chunk need no keys of their own, and continue the first's streams."""
 
     def begin_row(self, row: int) -> None:

@@ -16,8 +16,8 @@ from lull._base.generators import (
     seed_generator,
     set_generator_state,
 )
+from lull._random.discovery import find_generators
 from lull._values.encoder import Encoder
-from lull_worker.discovery import find_generators
 
 # Comparing states after every item is slow, so only this many indexed generators are watched.
 _WATCHED = 32

@@ -9,6 +9,7 @@ import types
 from collections.abc import Container, Iterable, Iterator
 from typing import Any, Callable
 
+from lull._base.errors import is_lull_module
 from lull._base.generators import is_generator
 from lull._base.modules import is_own_module
 from lull._values.instances import attributes_of
@@ -66,7 +67,7 @@ class Snapshot:
     def has_changed(self) -> bool:
         for value, (size, children) in self._parts:
             new_size, new_children = _parts(value)
-            if new_size != size or [*map(id, new_children)] != [*map(id, children)]:
+            if new_size != size or [id(c) for c in new_children] != [id(c) for c in children]:
                 return True
         return False
 
@@ -81,7 +82,7 @@ def _parts(value: Any) -> tuple[int, list[Any]]:
 def _job_variables(value: Any) -> list[Any]:
     """A pool's code leads into the worker's own bookkeeping, which every call changes."""
     owner = value if type(value) is types.FunctionType else type(value)
-    if str(owner.__module__).partition(".")[0] == "lull_worker":
+    if is_lull_module(str(owner.__module__)):
         return []
     return [*_state(value), *_scope(value), *_sample(value)]
 
@@ -113,7 +114,7 @@ def _state(value: Any) -> Iterable[Any]:
     if kind in _COLLECTIONS or issubclass(kind, (type, types.ModuleType)):
         return ()
     # The worker's own bookkeeping would pass for a collection of all generators.
-    if str(kind.__module__).partition(".")[0] == "lull_worker":
+    if is_lull_module(str(kind.__module__)):
         return ()
     if kind is types.FunctionType:
         defaults = [*(value.__defaults__ or ()), *(value.__kwdefaults__ or {}).values()]

@@ -13,18 +13,17 @@ class Entropy:
 
     def __init__(self) -> None:
         self.key: bytes | None = None
-        """Without one, the sandbox's own source serves."""
+        """Without one, the system's own source serves."""
         self.draws = 0
-        system = os.urandom
+        self._system = os.urandom
+        vars(os)["urandom"] = vars(sys.modules[os.name])["urandom"] = self.urandom
+        vars(random)["_urandom"] = self.urandom
 
-        def urandom(size: int, /) -> bytes:
-            self.draws += 1
-            if self.key is None or size < 0:
-                return system(size)
-            return hashlib.shake_256(b"%s %d" % (self.key, self.draws)).digest(size)
-
-        vars(os)["urandom"] = vars(sys.modules[os.name])["urandom"] = staticmethod(urandom)
-        vars(random)["_urandom"] = urandom
+    def urandom(self, size: int, /) -> bytes:
+        self.draws += 1
+        if self.key is None or size < 0:
+            return self._system(size)
+        return hashlib.shake_256(b"%s %d" % (self.key, self.draws)).digest(size)
 
     def begin(self, key: bytes | None) -> None:
         self.key, self.draws = key, 0
