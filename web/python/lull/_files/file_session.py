@@ -23,6 +23,8 @@ class FileSession:
         self.workspace = Workspace(rules.shared, rules.outputs, rules)
         self.effects = FileEffects()
         self._needs_scan = False
+
+    def announce(self) -> None:
         if self.is_strict and self.workspace.files:
             print(f"lull: {self.workspace.describe()}", file=sys.stderr)
 

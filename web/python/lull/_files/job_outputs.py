@@ -16,6 +16,7 @@ from lull._protocol.revision import revision_check
 
 class JobOutputs:
     def __init__(self, session: FileSession) -> None:
+        session.announce()
         self.session = session
         has_other_names = session.workspace.layout.keys() & {"aliases", "ignores", "links"}
         self.code = f"\n{revision_check(10 if has_other_names else 5)}"

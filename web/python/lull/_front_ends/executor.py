@@ -9,6 +9,7 @@ import threading
 from collections.abc import Iterable, Iterator
 from typing import Any, Callable, TypeVar
 
+from lull._jobs.base_dispatcher import WorkerSetup
 from lull._jobs.dispatcher import Dispatcher
 from lull._jobs.request import Request
 from lull._options.front_ends import EXECUTOR
@@ -41,16 +42,15 @@ class Executor(concurrent.futures.Executor):
             raise ValueError("max_tasks_per_child must be >= 1")
         # Scripts read this to decide how to split their data.
         self._max_workers = max_workers or os.cpu_count() or 1
-        self._dispatcher = Dispatcher(
-            Options(EXECUTOR, options, Executor), initializer, initargs, max_tasks_per_child
-        )
+        setup = WorkerSetup(initializer, initargs, max_tasks_per_child, max_workers, mp_context)
+        self._dispatcher = Dispatcher(Options(EXECUTOR, options, Executor), setup)
         # By thread, because the inherited `map` calls `submit`.
         self._maps: dict[int, Request] = {}
 
     def submit(
         self, fn: Callable[..., _Value], /, *args: Any, **kwargs: Any
     ) -> concurrent.futures.Future[_Value]:
-        request = self._maps.get(threading.get_ident()) or Request(self._dispatcher)
+        request = self._maps.get(threading.get_ident()) or self._dispatcher.request()
         return request.submit(Invocation(fn, args, kwargs))
 
     def map(
@@ -59,7 +59,7 @@ class Executor(concurrent.futures.Executor):
         """`chunksize` has no effect, because donors size their parts themselves."""
         if options.get("chunksize", 1) < 1:
             raise ValueError("chunksize must be >= 1.")
-        request = self._maps[threading.get_ident()] = Request(self._dispatcher, *iterables)
+        request = self._maps[threading.get_ident()] = self._dispatcher.request(*iterables)
         try:
             with self._dispatcher.batching(), request.calls.blocking():
                 return super().map(fn, *iterables, **options)

@@ -9,6 +9,7 @@ from typing import Any, Callable
 
 from lull._base.unknown_names import notice_near_misses
 from lull._front_ends.local_fallback import LocalFallback
+from lull._jobs.base_dispatcher import WorkerSetup
 from lull._jobs.dispatcher import Dispatcher
 from lull._options.front_ends import JOBLIB
 from lull._options.options import POOL_OPTIONS, Options
@@ -69,7 +70,7 @@ class _JoblibBackend:
             else:
                 options = dict(self._settings)
                 start = options.pop("initializer", None), options.pop("initargs", ())
-                dispatcher = Dispatcher(parsed := Options(JOBLIB, options), *start)
+                dispatcher = Dispatcher(parsed := Options(JOBLIB, options), WorkerSetup(*start))
                 # Like the maps of a pool, the loops of one configuration have different numbers.
                 dispatcher.seed = self._seeds.setdefault(parsed.seed, dispatcher.seed)
                 self._calls: LocalFallback = LocalFallback(

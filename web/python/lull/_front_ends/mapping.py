@@ -18,7 +18,7 @@ from lull._receiving.receiver import Receiver
 from lull._resume.map_identities import MapIdentities
 from lull._resume.saved_results import SavedResults
 from lull._shipping.bundle import Bundle
-from lull._shipping.session import Session
+from lull._shipping.session import JobNeeds, Session
 from lull._transport.gateway import current_gateway
 from lull._values.decoder import ENCODED_VALUE
 
@@ -43,7 +43,9 @@ def submit_function(function: Any, inputs: Inputs, options: Options, is_detached
         shared = (
             session.files.workspace.files if options.resume else files_by_name(options.files.shared)
         )
-    spec = session.spec(function_name(function, "map").strip("<>"), bundle, code, shared)
+    spec = session.spec(
+        function_name(function, "map").strip("<>"), JobNeeds.of(bundle), code, shared
+    )
     spec["inputs"] = inputs.description or [{ENCODED_VALUE: item} for item in bundle.items]
     if options.args is not None:
         spec["args"] = {ENCODED_VALUE: bundle.args}

@@ -13,6 +13,7 @@ from typing import Any, Callable
 from lull._base.errors import LullError
 from lull._checking.sample_check import function_key
 from lull._front_ends.pool_results import AnyFuture, AsyncResult, Callback, ResultIterator
+from lull._jobs.base_dispatcher import WorkerSetup
 from lull._jobs.dispatcher import Dispatcher
 from lull._jobs.request import Request
 from lull._options.front_ends import POOL
@@ -55,9 +56,8 @@ class Pool:
         # Scripts read these two to decide how to split their data.
         self._processes = processes or os.cpu_count() or 1
         self._pool = [None] * self._processes
-        self._dispatcher = Dispatcher(
-            Options(POOL, options, Pool), initializer, initargs, maxtasksperchild
-        )
+        setup = WorkerSetup(initializer, initargs, maxtasksperchild, self._processes, context)
+        self._dispatcher = Dispatcher(Options(POOL, options, Pool), setup)
         self._dispatcher.inherit()
         self._callback_lock = threading.RLock()
         self._iterators: list[ResultIterator] = []
@@ -168,7 +168,7 @@ class Pool:
 
     def _request(self, *inputs: Iterable[Any]) -> Request:
         self._require_running()
-        return Request(self._dispatcher, *inputs)
+        return self._dispatcher.request(*inputs)
 
     def _iterate(
         self, function: _Function, items: Iterable[Any], size: int, is_ordered: bool

@@ -37,8 +37,7 @@ class CallGroup:
 
     def interrupt(self) -> None:
         self.is_interrupted = True
-        for future in self.unfinished.copy():
-            future.cancel()
+        cancel_futures(list(self.unfinished))
         self._abandon(self.identities)
 
     def on_raise(self) -> None:
@@ -89,6 +88,13 @@ class CallFuture(concurrent.futures.Future[Any]):
         finally:
             # After its callbacks, because shutdown waits for them too.
             self._on_settled(self)
+
+
+def cancel_futures(futures: list[CallFuture], spares_running: bool = False) -> None:
+    """Those that run in a local process come last, or the next would start in their place."""
+    running = [future for future in futures if not future.cancel()]
+    for future in () if spares_running else running:
+        concurrent.futures.Future.cancel(future)
 
 
 def fail_all(futures: Iterable[CallFuture], error: BaseException) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import collections
-import contextlib
 import functools
 import sys
 import threading
@@ -12,97 +11,52 @@ from collections.abc import Iterable, Iterator
 from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, notify
-from lull._base.interruptible import wait_interruptibly
 from lull._checking.recomputation import CheckRequest
 from lull._checking.sample_check import CrossCheck
 from lull._jobs.activity import Activity
+from lull._jobs.base_dispatcher import (
+    NO_SETUP,
+    BaseDispatcher,
+    WorkerSetup,
+    is_exiting_after_interrupt,
+)
 from lull._jobs.call import Call, CallFuture, CallGroup, CallThread, fail_all
-from lull._jobs.job_code import JobKey, is_load_failure
+from lull._jobs.job_code import is_load_failure
 from lull._jobs.open_job import CALLS_PER_JOB_MAX, OpenJob, job_registry
-from lull._jobs.pieces import ItemSplitter, joined_parts
+from lull._jobs.pieces import joined_parts
+from lull._jobs.request import Request
 from lull._options.options import Options
 from lull._progress.advice import show_advice
-from lull._progress.job_links import show_link
-from lull._progress.resume_suggestion import resume_suggestion
-from lull._receiving.receiver import Receiver
 from lull._receiving.result_decoder import Outcome
-from lull._shipping.call_bundle import CallBundle, Invocation, Moment
-from lull._shipping.call_seeds import Seed
-from lull._shipping.captures import Capture
-from lull._shipping.inheritance import Inheritance
-from lull._shipping.session import Session
-from lull._transport.gateway import current_gateway
 
 # A batch leaves when no call has come for this long, or when it has waited for the maximum.
 _LINGER_SECONDS = 0.002
 _LINGER_SECONDS_MAX = 0.5
 # Every job accepts an item of this size. A larger call travels alone, so only it can be refused.
-_BATCH_BYTES_MAX = 16 * 2**20 - 1024
+BATCH_BYTES_MAX = 16 * 2**20 - 1024
 # Input that donors have no room for stays with the gateway, so further calls wait.
 _BYTES_IN_FLIGHT_MAX = 256 * 2**20
 _RUNS_MAX = 5
 _INTERRUPT_POLL_SECONDS = 0.5
 
 
-class Dispatcher:
-    """Its thread lives only while calls are unsettled, and may keep the script from exiting.
+class Dispatcher(BaseDispatcher):
+    """Its thread lives only while calls are unsettled, and may keep the script from exiting."""
 
-    An interpreter is replaced after `calls_max` calls or chunks.
-    """
-
-    def __init__(
-        self,
-        options: Options,
-        initializer: Callable[..., Any] | None = None,
-        initargs: Iterable[Any] = (),
-        calls_max: int | None = None,
-    ) -> None:
-        if initializer is not None and not callable(initializer):
-            raise TypeError("initializer must be a callable")
-        self._initializer = (
-            None if initializer is None else Invocation(initializer, tuple(initargs), {})
-        )
-        self._options, self._calls_max, self._gateway = options, calls_max, current_gateway()
-        self._session = Session(options, self._gateway)
-        self.receiver = Receiver(self._session)
-        self._files = self._session.files
-        self.seed = None if options.seed is None else Seed(options.seed)
-        self._has_failure = self._has_reported_failure = False
+    def __init__(self, options: Options, setup: WorkerSetup = NO_SETUP) -> None:
+        super().__init__(options, setup)
+        self._files.announce()
+        self._queue: collections.deque[Call] = collections.deque()
+        self._queued_bytes = 0
+        self._has_cancelled = self._has_reported_failure = False
         # Makes checking a call's files and writing its outputs one step.
         self._applying = threading.Lock()
-        self._owner = None if options.front_end.shares_jobs else object()
-
-        self.encoding = threading.RLock()
-        """Guards the bundles."""
-        self._bundle: CallBundle | None = None
-        self._inheritance: Inheritance | None = None
-        self.splitter = ItemSplitter(lambda: self._gateway.has("itemPieces"))
-
-        # Guards the rest.
-        self._changed = threading.Condition()
-        self._queue: collections.deque[Call] = collections.deque()
-        self._unsettled: set[CallFuture] = set()
-        self._holds = self._queued_bytes = 0
-        self._last_call_at = 0.0
-        self._has_cancelled = self._is_closed = False
-        # Not Thread.join, after whose interruption Python before 3.13 exits without the thread.
-        self._finished: threading.Event | None = None
         self._activity: Activity | None = None
         self._began_at = time.monotonic()
         self._last_job: OpenJob | None = None
 
-    def inherit(self) -> Inheritance | None:
-        """First called when a process pool would fork."""
-        if self._inheritance is None and self._options.front_end.inherits_globals:
-            self._inheritance = Inheritance()
-        return self._inheritance
-
-    def encode(self, invocation: Invocation, moment: Moment) -> tuple[CallBundle, bytes, Capture]:
-        bundle = moment.pinned[0] if moment.pinned else self._bundle
-        while bundle is None or (added := bundle.add(invocation, moment, self.inherit())) is None:
-            bundle = self._bundle = CallBundle(invocation, self._session, self._initializer)
-            moment.pinned = None
-        return bundle, *added
+    def request(self, *inputs: Iterable[Any]) -> Request:
+        return Request(self, *inputs)
 
     def create_future(self, group: CallGroup) -> CallFuture:
         if not self._gateway.has("encodedValues"):
@@ -122,74 +76,19 @@ class Dispatcher:
                 call.on_result = functools.partial(self._on_result, activity)
                 self._enqueue(call)
 
-    def refresh_files(self) -> None:
-        """If no call is unfinished, later ones see the files as they are now."""
-        with self._changed:
-            if all(future.done() for future in self._unsettled):
-                self._files.begin_stage()
-
     def wait_for_room(self) -> None:
         """Bounds the memory that calls take before they are sent."""
         with self._changed:
-            self._changed.wait_for(lambda: self._queued_bytes < 2 * _BATCH_BYTES_MAX)
-
-    def renew(self) -> None:
-        """Later calls get the current values of globals."""
-        with self.encoding:
-            self._bundle = None
-
-    @contextlib.contextmanager
-    def batching(self) -> Iterator[None]:
-        """The calls made inside travel together, unless that takes long."""
-        with self._changed:
-            self._holds += 1
-        try:
-            yield
-        finally:
-            with self._changed:
-                self._holds -= 1
-                self._last_call_at = time.monotonic()
-                if not self._holds:
-                    self._changed.notify_all()
-
-    def cancel_all(self) -> None:
-        with self._changed:
-            futures = list(self._unsettled)
-        for future in futures:
-            future.cancel()
-        self.leave()
-
-    def leave(self) -> None:
-        """The script may be leaving the pool by an exception, and may then try again."""
-        error = sys.exc_info()[1]
-        is_interrupted = isinstance(error, KeyboardInterrupt) or _is_exiting_after_interrupt()
-        if is_interrupted or isinstance(error, Exception):
-            resume_suggestion.on_interruption()
-            if is_interrupted or self._has_failure:
-                self.receiver.abandon()
-
-    @contextlib.contextmanager
-    def blocking(self) -> Iterator[None]:
-        """For a wait for all calls, which Ctrl-C cancels."""
-        try:
-            yield
-        except KeyboardInterrupt:
-            self.cancel_all()
-            raise
-
-    def wait(self) -> None:
-        finished = self._finished
-        if finished is not None and not isinstance(threading.current_thread(), CallThread):
-            with self.blocking():
-                wait_interruptibly(finished.wait)
-            job, self._last_job = self._last_job, None
-            if job is not None and self._options.shows_links and sys.exc_info()[1] is None:
-                show_advice(job.status, self._began_at)
+            self._changed.wait_for(lambda: self._queued_bytes < 2 * BATCH_BYTES_MAX)
 
     def close(self) -> None:
-        with self._changed:
-            self._is_closed = True
+        super().close()
         self._close_idle_jobs()
+
+    def _after_wait(self) -> None:
+        job, self._last_job = self._last_job, None
+        if job is not None and self.options.shows_links and sys.exc_info()[1] is None:
+            show_advice(job.status, self._began_at)
 
     def _enqueue(self, call: Call) -> None:
         with self._changed:
@@ -258,13 +157,13 @@ class Dispatcher:
                 self._changed.notify_all()
 
     def _start(self) -> Activity:
-        activity = Activity(self._unsettled, self._options.has_bar, self._gateway)
+        activity = Activity(self._unsettled, self.options.has_bar, self._gateway)
         arguments = activity, self._finished
         CallThread(
             target=self._run,
             args=arguments,
             name="lull-calls",
-            daemon=self._options.front_end.is_daemon,
+            daemon=self.options.front_end.is_daemon,
         ).start()
         self._activity, self._finished = activity, activity.finished
         return activity
@@ -316,13 +215,13 @@ class Dispatcher:
                 if not self._unsettled:
                     self._activity, self._has_cancelled = None, False
                     return None
-                if _is_exiting_after_interrupt():
+                if is_exiting_after_interrupt():
                     return self.cancel_all
                 self._changed.wait(_INTERRUPT_POLL_SECONDS)
 
     def _linger(self) -> None:
         deadline = time.monotonic() + _LINGER_SECONDS_MAX
-        while self._queued_bytes < _BATCH_BYTES_MAX:
+        while self._queued_bytes < BATCH_BYTES_MAX:
             until = deadline if self._holds else min(deadline, self._last_call_at + _LINGER_SECONDS)
             if (seconds := until - time.monotonic()) <= 0:
                 return
@@ -332,7 +231,7 @@ class Dispatcher:
         batch: list[Call] = []
         bundle, size = self._queue[0].bundle, 0
         while self._queue and self._queue[0].bundle is bundle:
-            fits = size + _weight(self._queue[0]) <= _BATCH_BYTES_MAX
+            fits = size + _weight(self._queue[0]) <= BATCH_BYTES_MAX
             if (batch and not fits) or len(batch) == CALLS_PER_JOB_MAX:
                 break
             call = self._queue.popleft()
@@ -353,18 +252,11 @@ class Dispatcher:
                 self._sample(self.receiver.check, batch)
             if not (batch := list(self._replay(activity, batch))):
                 return
-            key = self._key(batch[0].bundle)
-            job, activity.current = activity.current or job_registry.take(key, len(batch)), None
+            job = activity.current
             # They must not queue behind an interrupted map.
-            is_clogged = job and self._has_cancelled and job.cancelled_share > 0.5
-            if job is None or is_clogged or not job.append(key, batch):
-                if job is not None:
-                    job.close()
-                job = OpenJob(key, batch)
-                if self._options.shows_links:
-                    show_link(self._gateway, job.id, activity.display.notify)
-                if self.receiver.saved:
-                    self.receiver.saved.verify(workspace)
+            if job and self._has_cancelled and job.cancelled_share > 0.5:
+                job.close()
+            job = self.send_batch(batch, job, activity.display.notify)
             activity.current = self._last_job = job
             activity.jobs = [*(other for other in activity.jobs if other is not job), job]
         except Exception as error:
@@ -386,25 +278,7 @@ class Dispatcher:
             for at, call in enumerate(calls):
                 call.compare = checks.get(at)
 
-    def _key(self, bundle: CallBundle) -> JobKey:
-        with self.encoding:
-            bundle.update_code()
-            workspace, prelude = self._files.workspace, bundle.prelude(self._calls_max)
-            spec = self._session.spec(bundle.name, bundle, prelude + bundle.code, workspace.files)
-            # A function that joins a job later could not turn them on.
-            if any(".checkpoint" in source for source in bundle.snapshot.sources):
-                spec["checkpoints"] = True
-            # Otherwise the contents are in the spec.
-            versions = workspace.versions if self._files.is_strict else None
-            context = prelude, self._options.forwarded.get("name"), versions
-            return JobKey(self._gateway, self._owner, spec, bundle.snapshot, context)
-
 
 def _weight(call: Call) -> int:
     """Of a call that waits to be sent. One that may be refused counts in full."""
-    return call.item.size if call.item.size > _BATCH_BYTES_MAX else call.item.weight
-
-
-def _is_exiting_after_interrupt() -> bool:
-    is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
-    return is_interrupted and not threading.main_thread().is_alive()
+    return call.item.size if call.item.size > BATCH_BYTES_MAX else call.item.weight

@@ -7,17 +7,18 @@ import functools
 import hashlib
 import operator
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of
 from lull._base.errors import LullError
 from lull._base.occurrences import Undo
+from lull._jobs.base_dispatcher import BaseDispatcher
 from lull._jobs.call import Call, CallFuture, CallGroup
-from lull._jobs.dispatcher import Dispatcher
 from lull._jobs.pieces import ItemPart
 from lull._protocol.call_context import CAPTURED, ENTROPY, RANDOM_SOURCES, STREAM_KEY_BYTES
 from lull._receiving.outcomes import OutcomeDecoder
+from lull._receiving.receiver import Expected
 from lull._resume.identity import (
     CallIdentity,
     CodeVersion,
@@ -40,13 +41,13 @@ _SHARED_BYTES_MIN = 256
 class Request:
     """Its calls see the script's variables and seeds as they are now. A map has `inputs`."""
 
-    def __init__(self, dispatcher: Dispatcher, *inputs: Iterable[Any]) -> None:
+    def __init__(self, dispatcher: BaseDispatcher, *inputs: Iterable[Any]) -> None:
         self._dispatcher, self._receiver = dispatcher, dispatcher.receiver
         calls = operator.length_hint(inputs[0], _CALLS_GUESSED) if inputs else 1
         self._moment = Moment(max(calls, 1), is_map=bool(inputs))
         self._seeds = {ENTROPY: dispatcher.seed} if dispatcher.seed else script_seeds()
         self._loops = enclosing_loops() if self._receiver.saved else ""
-        self._prepared: dict[Capture, _Prepared] = {}
+        self._prepared: dict[Capture, Prepared] = {}
         self.calls = CallGroup(self._receiver.abandon)
         dispatcher.refresh_files()
 
@@ -74,42 +75,56 @@ class Request:
                 dispatcher.submit(call)
         return future
 
-    def _encode(self, invocation: Invocation, position: int, future: CallFuture) -> Call:
+    def _encode(self, invocation: Invocation, position: int, future: CallFuture) -> Expected:
         bundle, item, capture = self._dispatcher.encode(invocation, self._moment)
-        prepared, saved = self._prepare(bundle, capture), self._receiver.saved
-        undo: Undo = []
-        keys = _stream_keys(invocation, position, prepared.seeds, undo if saved else None)
+        prepared = self._prepare(bundle, capture)
+        streams = self._streams(invocation, position, prepared.seeds, prepared)
+        split = self._dispatcher.splitter.split(item, prepared.changes, prepared.pack(streams))
+        call = Call(invocation, future, bundle, split, prepared.decoder)
+        call.on_draws = streams.on_draws
+        call.identity = self._identify(invocation, item, prepared, streams)
+        return call
+
+    def _streams(
+        self, call: Invocation, position: int, seeds: dict[str, Seed], prepared: Prepared | None
+    ) -> StreamKeys:
+        undo: Undo | None = [] if self._receiver.saved else None
+        keys, on_draws = _stream_keys(call, position, seeds, undo), None
         # Even an unseeded call draws the same numbers wherever it runs again.
         all_keys = {ENTROPY: os.urandom(STREAM_KEY_BYTES), **keys}
-        repetition = self._repetition(invocation, bundle, capture, undo if saved else None)
-        key_list = [all_keys.get(source, b"") for source in RANDOM_SOURCES]
-        streams = pack(prepared.generators) + pack([key_list, repetition])
-        split = self._dispatcher.splitter.split(item, prepared.changes, streams)
-        call = Call(invocation, future, bundle, split, prepared.decoder)
         if (source := CAPTURED if CAPTURED in keys else ENTROPY) in keys:
-            call.on_draws = functools.partial(prepared.seeds[source].note_draws, keys[source])
-        if saved and prepared.version:
-            session, former = self._receiver.session, None
-            found = StableFingerprint(
-                tuple(invocation), bundle.variables.scratch, sends_file=session.may_send_file
+            on_draws = functools.partial(seeds[source].note_draws, keys[source])
+        repetition = (
+            self._repetition(call, prepared.bundle, prepared.capture, undo) if prepared else 0
+        )
+        key_list = [all_keys.get(source, b"") for source in RANDOM_SOURCES]
+        return StreamKeys((key_list, repetition), keys, undo or [], on_draws)
+
+    def _identify(
+        self, call: Invocation, item: bytes, prepared: Prepared, streams: StreamKeys
+    ) -> CallIdentity | None:
+        if not (saved := self._receiver.saved) or not prepared.version:
+            return None
+        bundle, capture, keys = prepared.bundle, prepared.capture, streams.seeded
+        session, former = self._receiver.session, None
+        found = StableFingerprint(
+            tuple(call), bundle.variables.scratch, sends_file=session.may_send_file
+        )
+        if saved.former:
+            is_seeded = not keys.keys().isdisjoint((ENTROPY, *prepared.version.generators))
+            former = saved.former.of_call(
+                bundle, call.function, item, not (is_seeded or capture.changes)
             )
-            if saved.former:
-                is_seeded = not keys.keys().isdisjoint((ENTROPY, *prepared.version.generators))
-                former = saved.former.of_call(
-                    bundle, invocation.function, item, not (is_seeded or capture.changes)
-                )
-            if ENTROPY in keys:
-                keys = {
-                    s: keys[ENTROPY] for s in RANDOM_SOURCES if s != CAPTURED or prepared.generators
-                }
-            arguments = arguments_digest(found, capture)
-            call.identity = saved.number(
-                CallIdentity(
-                    call.name, prepared.version, arguments, keys, self._loops, undo, former
-                )
-            )
-            self.calls.identities.append(call.identity)
-        return call
+        if ENTROPY in keys:
+            keys = {
+                s: keys[ENTROPY] for s in RANDOM_SOURCES if s != CAPTURED or prepared.generators
+            }
+        arguments = arguments_digest(found, capture)
+        identity = CallIdentity(
+            call.name, prepared.version, arguments, keys, self._loops, streams.undo, former
+        )
+        self.calls.identities.append(saved.number(identity))
+        return identity
 
     def _repetition(
         self, call: Invocation, bundle: CallBundle, capture: Capture, undo: Undo | None
@@ -124,7 +139,7 @@ class Request:
         seed = self._seeds.get(ENTROPY) or captured_seed(firsts)
         return seed.repetition(digest_of([value.digest for value in values]), undo)
 
-    def _prepare(self, bundle: CallBundle, capture: Capture) -> _Prepared:
+    def _prepare(self, bundle: CallBundle, capture: Capture) -> Prepared:
         if capture not in self._prepared:
             seeds, variables, session = self._seeds, capture.variables, self._receiver.session
             mapped = self._moment.mapped_generators or {}
@@ -135,7 +150,9 @@ class Request:
             groups = sorted((variable.seen.generators for variable in variables), key=len)
             states = [bundle.variables.generator_states.get(key, "") for key in mapped]
             states += [state for group in groups for _, state in group]
-            self._prepared[capture] = _Prepared(
+            self._prepared[capture] = Prepared(
+                bundle,
+                capture,
                 seeds,
                 states[:_GENERATORS_NAMED_MAX],
                 self._dispatcher.splitter.cut(pack(capture.changes), _SHARED_BYTES_MIN),
@@ -145,14 +162,27 @@ class Request:
         return self._prepared[capture]
 
 
-class _Prepared(NamedTuple):
+class Prepared(NamedTuple):
     """What the calls of one capture have in common."""
 
+    bundle: CallBundle
+    capture: Capture
     seeds: dict[str, Seed]
     generators: list[str]
     changes: list[ItemPart]
     decoder: OutcomeDecoder
     version: CodeVersion | None
+
+    def pack(self, streams: StreamKeys) -> bytes:
+        """The last two fields of a `CallContext`."""
+        return pack(self.generators) + pack(list(streams.for_context))
+
+
+class StreamKeys(NamedTuple):
+    for_context: tuple[list[bytes], int]
+    seeded: dict[str, bytes]
+    undo: Undo
+    on_draws: Callable[[Sequence[str]], None] | None
 
 
 def _stream_keys(

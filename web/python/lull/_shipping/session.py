@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import os
 import pathlib
-from typing import Any
+from typing import Any, NamedTuple
 
 from lull._base.errors import LullError, warn
 from lull._files.file_session import FileSession
@@ -18,6 +18,21 @@ from lull._shipping.requirements import without_libraries
 from lull._transport.gateway import Gateway
 
 PICKLING_CODE = f"{revision_check(5)}{worker_call('pickle_results')}"
+
+
+class JobNeeds(NamedTuple):
+    """Those of a bundle at one moment."""
+
+    libraries: tuple[str, ...]
+    uncertain: set[str]
+    """Libraries that its code requires, but may never use."""
+    files: dict[str, Any]
+
+    @staticmethod
+    def of(bundle: Bundle) -> JobNeeds:
+        found = bundle.job.requirements
+        required = {library for library, is_optional in found.imports if not is_optional}
+        return JobNeeds(tuple(bundle.libraries), required - found.certain, dict(bundle.files))
 
 
 class Session:
@@ -77,12 +92,9 @@ class Session:
                 code += worker_call("track_draws")
         return code
 
-    def spec(self, name: str, bundle: Bundle, code: str, shared: dict[str, Any]) -> dict[str, Any]:
+    def spec(self, name: str, needs: JobNeeds, code: str, shared: dict[str, Any]) -> dict[str, Any]:
         """All of a job but its input."""
-        libraries, requirements = tuple(bundle.libraries), bundle.job.requirements
-        wheels = self.wheels_for(libraries)
-        required = {library for library, is_optional in requirements.imports if not is_optional}
-        uncertain = required - requirements.certain
+        wheels, uncertain = self.wheels_for(needs.libraries), needs.uncertain
         for library in uncertain - self._is_unavailable.keys():
             self._is_unavailable[library] = is_unavailable(library, wheels, self._site_has)
             if self._is_unavailable[library]:
@@ -92,7 +104,7 @@ class Session:
         spec["code"] = without_libraries(code, missing)
         if wheels:
             spec["packages"] = wheels
-        return {**spec, "shared": {**bundle.files, **shared}}
+        return {**spec, "shared": {**needs.files, **shared}}
 
     def _site_has(self, package: str) -> bool:
         try:
