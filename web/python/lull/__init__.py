@@ -30,11 +30,13 @@ from lull._front_ends.dask_scheduler import register_with_dask
 from lull._front_ends.executor import Executor
 from lull._front_ends.import_hooks import when_imported
 from lull._front_ends.joblib_backend import register_with_joblib
+from lull._front_ends.launcher import launch  # noqa: F401
+from lull._front_ends.local_map import map_locally
 from lull._front_ends.mapping import submit_command, submit_function
 from lull._front_ends.pool import Pool
 from lull._jobs.job import Job
 from lull._jobs.results import Results
-from lull._options.front_ends import MAP
+from lull._options.front_ends import LOCAL_MAP, MAP
 from lull._options.inputs import Inputs
 from lull._options.options import Options
 from lull._progress.display import show_expiry, showing_uploads
@@ -74,6 +76,7 @@ def map(
 
     rows       any iterable or a DataFrame; a path is sent with its file
     table      instead of rows: a CSV, TSV or .xlsx file, whose rows arrive as dicts
+    local      True makes `processes` compute on this machine, and asks donors where that pays
     args       becomes task.args
     shared     files or folders that the function opens by name: paths, or {name: path}
     outputs    folders or files that the function writes, which come back with its results
@@ -90,6 +93,9 @@ def map(
     raises ItemError at the end, unless `return_exceptions` is set. Ctrl-C cancels the job, which
     keeps its finished results.
     """
+    if options.get("local"):
+        parsed = Options(LOCAL_MAP, {**options, "progress": progress})
+        return map_locally(fn, Inputs(rows, parsed.table), parsed, return_exceptions)
     parsed = Options(MAP, options)
     if (inputs := Inputs(rows, parsed.table)).items == []:
         return Results()
@@ -200,3 +206,8 @@ def app(id: str, credential: str | None = None) -> App:
 def apps() -> list[dict[str, Any]]:
     """Lists the apps of this group."""
     return list(current_gateway().request("GET", "/apps"))
+
+
+if __name__ == "__main__":
+    # As a single file. The program's own `import lull` must get the module that runs its pools.
+    __import__("lull").launch()

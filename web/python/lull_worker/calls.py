@@ -12,7 +12,7 @@ import types
 from typing import Any, Callable
 
 from lull._base.generators import default_generators, generator_state
-from lull._protocol.call_context import lacks_task
+from lull._protocol.call_context import lacks_task, with_item_task
 from lull._protocol.report import RAISED, Report
 from lull._random.streams import same_state
 from lull._shipping.loader import Loader
@@ -47,6 +47,10 @@ class CallTask:
     def __getattr__(self, name: str) -> Any:
         return self._restore() if name == "restored" else getattr(self._task, name)
 
+    def for_item(self, index: int, args: Any) -> CallTask:
+        self.index, self.args = index, args
+        return self
+
     def random(self) -> float:
         return random.SystemRandom().random()
 
@@ -78,6 +82,7 @@ class CallRunner:
         first_args = args[0] if kwargs is None and args else args
         if lacks_task(function, first_args, kwargs or ()):
             function = functools.partial(function, task=task)
+        function = with_item_task(function, first_args, task.for_item)
         self._recorder.begin()
         try:
             value = self._call(function, args, kwargs)

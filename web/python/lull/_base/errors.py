@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import re
 import sys
 import warnings
+from collections.abc import Iterator
 from typing import Any
 
 from lull._base.secrets import redact
@@ -62,6 +64,9 @@ class LullWarning(UserWarning):
 
 PACKAGE = __name__.removesuffix("._base.errors")
 _thread_warnings: dict[Any, Any] = {}
+_held_warnings: contextvars.ContextVar[list[str] | None] = contextvars.ContextVar(
+    "held", default=None
+)
 
 
 def is_lull_module(name: str) -> bool:
@@ -73,8 +78,20 @@ def _is_internal(name: str) -> bool:
     return is_lull_module(name) or name == "concurrent.futures._base"
 
 
+@contextlib.contextmanager
+def held_warnings(held: list[str] | None) -> Iterator[Any]:
+    """Collects this thread's warnings, which matter only once donors are asked. None ends that."""
+    token = _held_warnings.set(held)
+    try:
+        yield held
+    finally:
+        _held_warnings.reset(token)
+
+
 def warn(message: str) -> None:
     """Attributes the warning to the first caller outside this package."""
+    if (held := _held_warnings.get()) is not None:
+        return held.append(message)
     frame, level = sys._getframe(), 1
     while frame.f_back is not None and _is_internal(frame.f_globals.get("__name__", "")):
         frame, level = frame.f_back, level + 1

@@ -26,11 +26,14 @@ class Tolerance(NamedTuple):
     absolute: float
     is_lenient: bool
     """Whether it omits what is large or often differs harmlessly, such as the order of a list."""
+    excuses_order: bool = True
 
 
 # Both are wide enough for float32, and the second for solvers that stop one step sooner.
 THOROUGH = Tolerance(1e-5, 1e-12, is_lenient=False)
 LENIENT = Tolerance(1e-4, 1e-7, is_lenient=True)
+# Where a false alarm costs only the help of donors.
+ORDERED = Tolerance(1e-5, 1e-12, is_lenient=True, excuses_order=False)
 
 
 class Comparison:
@@ -68,7 +71,8 @@ class Comparison:
             return _sentence(f"len({path})", len(remote), len(local))
         else:
             difference = None if self._agree(remote, local) else _sentence(path, remote, local)
-        if difference and self._tolerance.is_lenient and (excuse := self._excuse(remote, local)):
+        may_excuse = self._tolerance.is_lenient and self._tolerance.excuses_order
+        if difference and may_excuse and (excuse := self._excuse(remote, local)):
             self.omissions.setdefault(excuse, path)
             return None
         return difference
@@ -93,7 +97,7 @@ class Comparison:
         return "it has another order on donors" if is_reordered else None
 
     def _array_difference(self, remote: Any, local: Any, path: str) -> str | None:
-        numpy, (relative, absolute, _) = sys.modules["numpy"], self._tolerance
+        numpy, (relative, absolute, *_) = sys.modules["numpy"], self._tolerance
         if remote.shape != local.shape:
             return _sentence(f"{path}.shape", remote.shape, local.shape)
         agrees = remote == local
@@ -108,7 +112,7 @@ class Comparison:
         return _sentence(path + "".join(f"[{n}]" for n in at), remote[at].item(), local[at].item())
 
     def _agree(self, remote: Any, local: Any) -> bool:
-        pair, (relative, absolute, is_lenient) = (remote, local), self._tolerance
+        pair, (relative, absolute, is_lenient, _) = (remote, local), self._tolerance
         if _is_alike(*pair):
             return True
         if is_lenient and type(remote) is type(local) is str:

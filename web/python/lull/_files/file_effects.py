@@ -48,6 +48,19 @@ class FileEffects:
         is_refused = workspace.rules.is_strict and differences - {_NOT_LISTED}
         return not (is_refused or self._lasting_error)
 
+    def require_exact(self, effects: Effects, workspace: Workspace, subject: str) -> None:
+        """Raises unless `apply` would do just what a local process does."""
+        for message, path in _file_differences(effects, workspace):
+            text = printable(f"{subject} {_with_safe_advice(message, path).format(path[:300])}")
+            # The donor may have cached what it found instead, which later calls use unseen.
+            if message in (_NOT_SHARED, _NOT_LISTED):
+                self._lasting_error = text
+            raise LullError(text)
+        if self._lasting_error:
+            raise LullError(self._lasting_error)
+        for name, _ in self.writer.plan(effects.written, workspace.outputs)[1]:
+            raise LullError(f"{subject} writes {name[:200]!r}, which could be run or loaded here.")
+
     def apply(
         self,
         effects: Effects,

@@ -43,6 +43,25 @@ class OutputWriter:
         self, files: Sequence[Any], outputs: list[str], begin_append: BeginAppend | None = None
     ) -> None:
         """Writes nothing if any name is refused. `outputs` are absolute, and contain no links."""
+        checked, quarantined = self.plan(files, outputs)
+        for at, (path, data, is_appended) in enumerate(checked):
+            try:
+                if begin_append and is_appended and data:
+                    data = begin_append(at, path, data)
+                self._write(path, data, is_appended)
+            except OSError as error:
+                raise LullError(f"{path} cannot be written: {error.strerror}.", "storage") from None
+        for below, path in quarantined[:_WARNINGS_PER_CALL_MAX]:
+            # Not through `warnings`: if that is silenced, an older file would pass for this one.
+            notify(
+                f"warning: {below[:200]!r} could be run or loaded here, so it is saved as "
+                f"{path}. To allow it, name it in the outputs."
+            )
+
+    def plan(
+        self, files: Sequence[Any], outputs: list[str]
+    ) -> tuple[list[tuple[str, Any, bool]], list[tuple[str, str]]]:
+        """The writes, and the names that they replace by a quarantined path."""
         if len(files) > _FILES_PER_CALL_MAX:
             raise LullError(f"A call may write {_FILES_PER_CALL_MAX} files.", "too-large")
         checked, quarantined = [], []
@@ -66,19 +85,7 @@ class OutputWriter:
                     raise LullError(f"A call wrote {below[:200]!r}, which is refused: {fault}.")
                 quarantined.append((below, path))
             checked.append((path, data, is_appended))
-        for at, (path, data, is_appended) in enumerate(checked):
-            try:
-                if begin_append and is_appended and data:
-                    data = begin_append(at, path, data)
-                self._write(path, data, is_appended)
-            except OSError as error:
-                raise LullError(f"{path} cannot be written: {error.strerror}.", "storage") from None
-        for below, path in quarantined[:_WARNINGS_PER_CALL_MAX]:
-            # Not through `warnings`: if that is silenced, an older file would pass for this one.
-            notify(
-                f"warning: {below[:200]!r} could be run or loaded here, so it is saved as "
-                f"{path}. To allow it, name it in the outputs."
-            )
+        return checked, quarantined
 
     def _write(self, path: str, data: bytes | None, is_appended: bool) -> None:
         os.makedirs(path if data is None else os.path.dirname(path), exist_ok=True)

@@ -15,8 +15,9 @@ from typing import Any
 from lull._base.errors import LullError
 from lull._base.occurrences import Occurrences
 from lull._base.unknown_names import notice_near_misses
-from lull._jobs.dispatcher import Dispatcher
+from lull._jobs.base_dispatcher import WorkerSetup
 from lull._jobs.request import Request
+from lull._local.dispatcher import open_dispatcher
 from lull._options.front_ends import DASK
 from lull._options.options import POOL_OPTIONS, Options
 from lull._shipping.call_bundle import Invocation
@@ -37,7 +38,10 @@ def _dask_get(graph: Any, keys: Any, **given: Any) -> Any:
     notice_near_misses(given, POOL_OPTIONS, "option")
     options = {name: given.pop(name) for name in POOL_OPTIONS if name in given}
     settings = {name: value for name, value in given.items() if name not in _LOCAL_POOL_OPTIONS}
-    request = Request(dispatcher := Dispatcher(Options(DASK, options)))
+    dispatcher = open_dispatcher(
+        Options(DASK, options), WorkerSetup(processes=given.get("num_workers"))
+    )
+    request = dispatcher.request()
     tasks = sys.modules["dask._task_spec"].convert_legacy_graph(
         graph.__dask_graph__() if hasattr(graph, "__dask_graph__") else graph
     )
@@ -46,8 +50,7 @@ def _dask_get(graph: Any, keys: Any, **given: Any) -> Any:
         submit = functools.partial(_submit_task, request, _positions(tasks, keys))
         return dask.local.get_async(submit, sys.maxsize, tasks, keys, chunksize=1, **settings)
     finally:
-        dispatcher.cancel_all()
-        dispatcher.wait()
+        dispatcher.end()
 
 
 def _declare_functions(request: Request, tasks: dict[Any, Any]) -> None:

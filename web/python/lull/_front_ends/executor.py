@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import concurrent.futures
+import itertools
 import operator
 import os
 import threading
@@ -10,13 +11,17 @@ from collections.abc import Iterable, Iterator
 from typing import Any, Callable, TypeVar
 
 from lull._jobs.base_dispatcher import WorkerSetup
-from lull._jobs.dispatcher import Dispatcher
 from lull._jobs.request import Request
+from lull._local.dispatcher import open_dispatcher
 from lull._options.front_ends import EXECUTOR
 from lull._options.options import Options
 from lull._shipping.call_bundle import Invocation
 
 _Value = TypeVar("_Value")
+
+
+class _Chunk(tuple[Any, ...]):
+    """The arguments of several calls, on their way through the inherited `map`."""
 
 
 class Executor(concurrent.futures.Executor):
@@ -43,7 +48,7 @@ class Executor(concurrent.futures.Executor):
         # Scripts read this to decide how to split their data.
         self._max_workers = max_workers or os.cpu_count() or 1
         setup = WorkerSetup(initializer, initargs, max_tasks_per_child, max_workers, mp_context)
-        self._dispatcher = Dispatcher(Options(EXECUTOR, options, Executor), setup)
+        self._dispatcher = open_dispatcher(Options(EXECUTOR, options, Executor), setup)
         # By thread, because the inherited `map` calls `submit`.
         self._maps: dict[int, Request] = {}
 
@@ -51,17 +56,24 @@ class Executor(concurrent.futures.Executor):
         self, fn: Callable[..., _Value], /, *args: Any, **kwargs: Any
     ) -> concurrent.futures.Future[_Value]:
         request = self._maps.get(threading.get_ident()) or self._dispatcher.request()
+        if args and type(args[0]) is _Chunk:
+            return request.submit(Invocation(fn, tuple(args[0]), None))
         return request.submit(Invocation(fn, args, kwargs))
 
     def map(
         self, fn: Callable[..., _Value], *iterables: Iterable[Any], **options: Any
     ) -> Iterator[_Value]:
-        """`chunksize` has no effect, because donors size their parts themselves."""
+        """`chunksize` counts only with `local=True`, because donors size their parts themselves."""
         if options.get("chunksize", 1) < 1:
             raise ValueError("chunksize must be >= 1.")
         request = self._maps[threading.get_ident()] = self._dispatcher.request(*iterables)
         try:
             with self._dispatcher.batching(), request.calls.blocking():
+                if (size := options.get("chunksize", 1)) > 1 and self._dispatcher.options.is_local:
+                    rows = zip(*iterables)
+                    chunks = iter(lambda: _Chunk(itertools.islice(rows, size)), ())
+                    lists: Any = super().map(fn, chunks, **options)
+                    return (value for values in lists for value in values)
                 return super().map(fn, *iterables, **options)
         finally:
             self._maps.pop(threading.get_ident(), None)
@@ -69,13 +81,14 @@ class Executor(concurrent.futures.Executor):
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         self._dispatcher.close()
         if cancel_futures:
-            self._dispatcher.cancel_all()
+            self._dispatcher.cancel_all(spares_running=True)
         if wait:
             self._dispatcher.wait()
 
     def terminate_workers(self) -> None:
         """Cancels all calls without waiting. Donors have no signals, so killing is the same."""
-        self.shutdown(wait=False, cancel_futures=True)
+        self._dispatcher.close()
+        self._dispatcher.cancel_all()
 
     kill_workers = terminate_workers
 

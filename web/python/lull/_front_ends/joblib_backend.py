@@ -10,7 +10,7 @@ from typing import Any, Callable
 from lull._base.unknown_names import notice_near_misses
 from lull._front_ends.local_fallback import LocalFallback
 from lull._jobs.base_dispatcher import WorkerSetup
-from lull._jobs.dispatcher import Dispatcher
+from lull._local.dispatcher import open_dispatcher
 from lull._options.front_ends import JOBLIB
 from lull._options.options import POOL_OPTIONS, Options
 from lull._shipping.call_bundle import Invocation
@@ -48,7 +48,7 @@ class _JoblibBackend:
         # By default joblib would keep only a few donors busy.
         if getattr(parallel, "pre_dispatch", None) == _DEFAULT_PRE_DISPATCH:
             parallel.pre_dispatch = _CALLS_IN_FLIGHT
-        count = self.effective_n_jobs(n_jobs)
+        self._count = count = self.effective_n_jobs(n_jobs)
         options = {k: v for k, v in {**self._defaults, **given}.items() if k in _PROCESS_OPTIONS}
         self._start_processes = functools.partial(_local_backend, count, parallel, options)
         return count
@@ -70,12 +70,12 @@ class _JoblibBackend:
             else:
                 options = dict(self._settings)
                 start = options.pop("initializer", None), options.pop("initargs", ())
-                dispatcher = Dispatcher(parsed := Options(JOBLIB, options), WorkerSetup(*start))
+                dispatcher = open_dispatcher(
+                    parsed := Options(JOBLIB, options), WorkerSetup(*start, processes=self._count)
+                )
                 # Like the maps of a pool, the loops of one configuration have different numbers.
                 dispatcher.seed = self._seeds.setdefault(parsed.seed, dispatcher.seed)
-                self._calls: LocalFallback = LocalFallback(
-                    dispatcher, self._start_processes, parsed.unpickles
-                )
+                self._calls: LocalFallback = LocalFallback(dispatcher, self._start_processes)
             self._active_calls += 1
 
     def stop_call(self) -> None:

@@ -12,7 +12,7 @@ from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, notify
 from lull._jobs.dispatcher import Dispatcher
-from lull._jobs.request import Request
+from lull._local.dispatcher import LocalDispatcher
 from lull._shipping.call_bundle import Invocation
 from lull._values.data_objects import is_returnable_estimator
 
@@ -27,10 +27,10 @@ class LocalFallback:
     """`start_processes` returns joblib's own backend, configured."""
 
     def __init__(
-        self, dispatcher: Dispatcher, start_processes: Callable[[], Any], unpickles: bool
+        self, dispatcher: Dispatcher | LocalDispatcher, start_processes: Callable[[], Any]
     ) -> None:
         self.dispatcher, self._start_processes = dispatcher, start_processes
-        self._unpickles = unpickles
+        self._takes_any_result = dispatcher.options.unpickles or dispatcher.options.is_local
         self._is_local = self._is_stopped = False
         # Guards the processes.
         self._lock = threading.Lock()
@@ -41,11 +41,13 @@ class LocalFallback:
     def renew(self) -> None:
         """For each `Parallel`, which sees the current values of globals."""
         self.dispatcher.renew()
-        self._request = Request(self.dispatcher)
+        self._request = self.dispatcher.request()
 
     def submit(self, call: Invocation) -> concurrent.futures.Future[Any]:
         outcome: concurrent.futures.Future[Any] = concurrent.futures.Future()
-        if not (self._is_local or self._unpickles) and (name := _unreturnable_estimator(call)):
+        if not (self._is_local or self._takes_any_result) and (
+            name := _unreturnable_estimator(call)
+        ):
             self._go_local(f"A fitted {name} cannot be returned safely.")
         if self._is_local:
             self._run_locally(call, outcome)
@@ -57,8 +59,7 @@ class LocalFallback:
     def stop(self) -> None:
         with self._lock:
             self._is_stopped = True
-        self.dispatcher.cancel_all()
-        self.dispatcher.wait()
+        self.dispatcher.end()
         if self._processes is not None:
             if self._running:
                 self._processes.abort_everything(ensure_ready=False)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 import math
 import operator
 import os
@@ -12,13 +11,12 @@ from typing import Any, Callable
 
 from lull._base.errors import LullError
 from lull._checking.sample_check import function_key
-from lull._front_ends.pool_results import AnyFuture, AsyncResult, Callback, ResultIterator
+from lull._front_ends.pool_results import AsyncResult, Callback, ResultIterator
 from lull._jobs.base_dispatcher import WorkerSetup
-from lull._jobs.dispatcher import Dispatcher
 from lull._jobs.request import Request
+from lull._local.dispatcher import open_dispatcher
 from lull._options.front_ends import POOL
 from lull._options.options import Options
-from lull._protocol.call_context import lacks_task
 from lull._shipping.call_bundle import Invocation
 
 _Function = Callable[..., Any]
@@ -27,8 +25,9 @@ _CALLS_PER_MAP_MAX = 4096
 
 
 class Pool:
-    """Replaces a multiprocessing.Pool. All idle donors compute, whatever `processes` says.
+    """Replaces a multiprocessing.Pool. Donors compute, whatever `processes` says.
 
+    local      True makes `processes` compute on this machine, and asks donors where that pays
     shared     the files and folders that calls read
     outputs    the folders or files that calls write
     resume     a folder that saves results, so that another run computes only the missing ones
@@ -57,7 +56,7 @@ class Pool:
         self._processes = processes or os.cpu_count() or 1
         self._pool = [None] * self._processes
         setup = WorkerSetup(initializer, initargs, maxtasksperchild, self._processes, context)
-        self._dispatcher = Dispatcher(Options(POOL, options, Pool), setup)
+        self._dispatcher = open_dispatcher(Options(POOL, options, Pool), setup)
         self._dispatcher.inherit()
         self._callback_lock = threading.RLock()
         self._iterators: list[ResultIterator] = []
@@ -117,8 +116,9 @@ class Pool:
         if self._counts_tasks:
             size = min(size, chunksize or size)
         request = self._request(range(0, len(rows), size))
+        count = 0 if self._counts_tasks or chunksize == 1 else len(rows)
         with self._dispatcher.batching(), request.calls.blocking():
-            futures = list(self._submit_chunks(request, func, rows, size))
+            futures = [future for _, future in request.submit_chunks(func, rows, size, count)]
         return AsyncResult(
             request.calls, futures, _flattened, (callback, error_callback), self._callback_lock
         )
@@ -180,7 +180,7 @@ class Pool:
         request = self._request(items)
         # Its variables are captured now, not when the thread gets to it.
         request.declare(function, is_only=True)
-        futures = self._submit_chunks(request, function, self._paced(items), size)
+        futures = (one for _, one in request.submit_chunks(function, self._paced(items), size, 0))
         iterator = ResultIterator(request.calls, futures, is_ordered)
         self._iterators = [*(other for other in self._iterators if not other.is_fed), iterator]
         self._latest = function_key(function), iterator
@@ -188,24 +188,10 @@ class Pool:
 
     def _paced(self, items: Iterable[Any]) -> Iterator[tuple[Any]]:
         for item in items:
-            yield (item,)
-            self._dispatcher.wait_for_room()
-
-    def _submit_chunks(
-        self, request: Request, function: _Function, rows: Iterable[tuple[Any, ...]], size: int
-    ) -> Iterator[AnyFuture]:
-        rest = iter(rows)
-        for first in rest:
-            # A checkpoint belongs to one call.
-            chunk = (
-                first,
-                *itertools.islice(
-                    rest, 0 if size == 1 or lacks_task(function, first) else size - 1
-                ),
-            )
             if self._is_terminated:
                 raise LullError("The pool was terminated before its input ended.", "job-ended")
-            yield request.submit(Invocation(function, chunk, None))
+            yield (item,)
+            self._dispatcher.wait_for_room()
 
 
 def _flattened(chunks: list[list[Any]]) -> list[Any]:

@@ -58,10 +58,11 @@ class BaseDispatcher(abc.ABC):
         """Guards the bundles."""
         self._bundle: CallBundle | None = None
         self._inheritance: Inheritance | None = None
-        self.splitter = ItemSplitter(lambda: self._gateway.has("itemPieces"))
+        self.splitter = ItemSplitter(lambda: options.is_local or self._gateway.has("itemPieces"))
 
         # Guards the rest.
-        self._changed = threading.Condition()
+        self._lock = threading.RLock()
+        self._changed = threading.Condition(self._lock)
         self._unsettled: set[CallFuture] = set()
         self._holds, self._last_call_at = 0, 0.0
         self._is_closed = self._has_failure = False
@@ -148,6 +149,15 @@ class BaseDispatcher(abc.ABC):
         with self._changed:
             self._is_closed = True
 
+    def end(self) -> None:
+        """For a loop or a graph, however it has ended."""
+        self.cancel_all()
+        self.wait()
+
+    @property
+    def code_bytes(self) -> int:
+        return bundle.job.output.tell() if (bundle := self._bundle) else 0
+
     def send_batch(
         self, batch: list[Call], job: OpenJob | None, show: Callable[[str], None]
     ) -> OpenJob:
@@ -157,7 +167,7 @@ class BaseDispatcher(abc.ABC):
         if job is None or not job.append(key, batch):
             if job is not None:
                 job.close()
-            job = OpenJob(key, batch)
+            job = OpenJob(key, batch, self.options.is_local)
             if self.options.shows_links:
                 show_link(self._gateway, job.id, show)
             if self.receiver.saved:

@@ -13,7 +13,7 @@ from typing import Any
 from lull._base.errors import ItemError, LullError, notify, warn
 from lull._checking.recomputation import CheckRequest
 from lull._checking.sample_check import SAMPLE_SIZE_MAX, function_key
-from lull._jobs.results import Results
+from lull._jobs.results import Results, raise_first_failure
 from lull._jobs.submit import post_job
 from lull._options.front_ends import MAP
 from lull._options.options import Options
@@ -108,14 +108,8 @@ class Job:
         if progress:
             show_advice(self.status, began_at)
         results = Results(outcomes, self, self._labelled)
-        failures = [outcome for outcome in results if isinstance(outcome, ItemError)]
-        if failures and not (return_exceptions or partial):
-            first = failures[0]
-            first.results = results
-            if len(failures) > 1:
-                count = f"{len(failures)} of {len(results)} items failed"
-                first.args = (f"{first} ({count}; see .results)",)
-            raise first
+        if not (return_exceptions or partial):
+            raise_first_failure(results)
         self._acknowledge()
         return results
 

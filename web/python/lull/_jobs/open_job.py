@@ -8,6 +8,7 @@ import json
 import os
 import threading
 import time
+from collections.abc import Mapping
 from typing import Any
 
 from lull._base.errors import LullError
@@ -28,13 +29,19 @@ _APPENDS_MAX = 500
 _OPEN_SECONDS_MAX = 24 * 3600
 _IDLE_JOBS_MAX = 4
 _RELEASE_DELAY_SECONDS = 0.25
+_OPTIONAL_REQUEST_SECONDS = 5
 # A smaller call can be sent again if its files change.
 _KEPT_ITEM_BYTES_MAX = 16 * 1024
 
 
 class OpenJob:
-    def __init__(self, key: JobKey, calls: list[Call]) -> None:
-        self.key = key
+    """If it `is_optional`, this machine computes its calls too, and `conclude` ends each."""
+
+    def __init__(self, key: JobKey, calls: list[Call], is_optional: bool = False) -> None:
+        self.key, self._is_optional = key, is_optional
+        self._undecided: dict[Call, int] = {}
+        self._withdrawn: set[int] = set()
+        self._computed_locally = 0
         self._gateway = key.gateway
         self._carriers = Carriers()
         self._appends = self._size = 0
@@ -93,6 +100,31 @@ class OpenJob:
             self._expect(first, calls)
             return True
 
+    @property
+    def has_undecided(self) -> bool:
+        return bool(self._undecided)
+
+    def conclude(self, is_used: Mapping[Call, bool], computed_locally: int) -> None:
+        """Withdraws the calls whose results are not used. The count is since the last time."""
+        for call in is_used.keys() & self._undecided.keys():
+            if not is_used[call]:
+                self._withdrawn.add(index := self._undecided[call])
+                self._pending.pop(index, None)
+                self._carriers.on_return(index)
+            del self._undecided[call]
+        self._computed_locally += computed_locally
+        # After a failure, the next request repeats these.
+        with contextlib.suppress(LullError):
+            if self._withdrawn or computed_locally:
+                starts = sorted(at for at in self._withdrawn if at - 1 not in self._withdrawn)
+                ends = sorted(at + 1 for at in self._withdrawn if at + 1 not in self._withdrawn)
+                ranges = list(zip(starts, ends))
+                self._post(
+                    "withdraw", {"ranges": ranges, "computedLocally": self._computed_locally}
+                )
+                self._withdrawn = set()
+            self._release()
+
     def status(self) -> Any:
         return self._gateway.request("GET", f"/jobs/{self.id}")
 
@@ -111,7 +143,15 @@ class OpenJob:
         self._is_open = False
         # A job that cannot be reached expires by itself.
         with contextlib.suppress(LullError):
-            self._gateway.request("POST", f"/jobs/{self.id}/{action}")
+            self._post(action)
+
+    def _post(self, action: str, content: object = None) -> None:
+        path = f"/jobs/{self.id}/{action}"
+        body = None if content is None else json.dumps(content).encode()
+        if self._is_optional:
+            self._gateway.post_briefly(path, body, _OPTIONAL_REQUEST_SECONDS)
+        else:
+            self._gateway.request("POST", path, body)
 
     def _encode(self, calls: list[Call], code: list[ItemPart]) -> list[Any]:
         items = []
@@ -125,6 +165,8 @@ class OpenJob:
     def _expect(self, first: int, calls: list[Call]) -> None:
         for index, call in enumerate(calls, first):
             self._pending[index] = call
+            if self._is_optional:
+                self._undecided[call] = index
             self._sent_bytes += call.sent_bytes
             if call.item.size > _KEPT_ITEM_BYTES_MAX:
                 call.item = SplitItem()
@@ -138,9 +180,11 @@ class OpenJob:
             query = "&attached=on" if self._gateway.has("attachedResults") else ""
             path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
             for line in follow_results(self._gateway, path, self._is_pending, self._before_retry):
-                delivering.append(self._pending.pop(line["index"]))
-                self._deliver(delivering[0], line)
-                delivering.clear()
+                # It may just have been withdrawn.
+                if call := self._pending.pop(line["index"], None):
+                    delivering.append(call)
+                    self._deliver(call, line)
+                    del call, delivering[0]
             self._try_to_release()
         except BaseException as error:
             failure = error
@@ -178,6 +222,9 @@ class OpenJob:
             self._carriers.forget()
         # A new gateway must not wait for the results that were released.
         self._released = None
+        if self._is_optional:
+            # Only an ordinary request replaces a gateway that has stopped.
+            self.status()
         self._release()
 
     def _try_to_release(self) -> None:
@@ -190,10 +237,11 @@ class OpenJob:
         self._is_release_due, size = False, self._size
         # An append may add more meanwhile.
         kept = {*self._pending.copy(), *self._carriers.kept()}
+        kept.update(self._undecided.copy().values(), self._withdrawn)
         gaps = [-1, *sorted(index for index in kept if index < size), size]
         ranges = [(gap + 1, end) for gap, end in zip(gaps, gaps[1:]) if gap + 1 < end]
         if ranges != self._released and self._gateway.has("releases"):
-            self._gateway.request("POST", f"/jobs/{self.id}/release", json.dumps(ranges).encode())
+            self._post("release", ranges)
             self._released = ranges
 
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 import contextlib
 import functools
 import hashlib
+import itertools
 import operator
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of
@@ -16,9 +17,15 @@ from lull._base.occurrences import Undo
 from lull._jobs.base_dispatcher import BaseDispatcher
 from lull._jobs.call import Call, CallFuture, CallGroup
 from lull._jobs.pieces import ItemPart
-from lull._protocol.call_context import CAPTURED, ENTROPY, RANDOM_SOURCES, STREAM_KEY_BYTES
+from lull._protocol.call_context import (
+    CAPTURED,
+    ENTROPY,
+    RANDOM_SOURCES,
+    STREAM_KEY_BYTES,
+    has_item_task,
+    lacks_task,
+)
 from lull._receiving.outcomes import OutcomeDecoder
-from lull._receiving.receiver import Expected
 from lull._resume.identity import (
     CallIdentity,
     CodeVersion,
@@ -40,6 +47,9 @@ _SHARED_BYTES_MIN = 256
 
 class Request:
     """Its calls see the script's variables and seeds as they are now. A map has `inputs`."""
+
+    _call_errors: type[Exception] = LullError
+    """Those of encoding that fail the call's future, not the script's step."""
 
     def __init__(self, dispatcher: BaseDispatcher, *inputs: Iterable[Any]) -> None:
         self._dispatcher, self._receiver = dispatcher, dispatcher.receiver
@@ -69,13 +79,30 @@ class Request:
             try:
                 with dispatcher.encoding:
                     call = self._encode(invocation, position, future)
-            except LullError as error:
+            except self._call_errors as error:
                 future.fail(error)
             else:
                 dispatcher.submit(call)
         return future
 
-    def _encode(self, invocation: Invocation, position: int, future: CallFuture) -> Expected:
+    def submit_chunks(
+        self, function: Callable[..., Any], rows: Iterable[tuple[Any, ...]], size: int, count: int
+    ) -> Iterator[tuple[int, CallFuture]]:
+        """Each after its length. Given the `count` of rows, chunks may be larger than `size`."""
+        rest = iter(rows)
+        for first in rest:
+            more = max(size, self.chunk_size(function, count)) - 1
+            # A checkpoint belongs to one call.
+            if more and (lacks_task(function, first) or has_item_task(first)):
+                more = 0
+            chunk = first, *itertools.islice(rest, more)
+            yield len(chunk), self.submit(Invocation(function, chunk, None))
+
+    def chunk_size(self, function: Callable[..., Any], rows: int) -> int:
+        """Donors size their parts themselves."""
+        return 1
+
+    def _encode(self, invocation: Invocation, position: int, future: CallFuture) -> object:
         bundle, item, capture = self._dispatcher.encode(invocation, self._moment)
         prepared = self._prepare(bundle, capture)
         streams = self._streams(invocation, position, prepared.seeds, prepared)

@@ -14,10 +14,15 @@ from lull._shipping.bundle import needs_task
 class Results(list[Any]):
     """The function's return values, in input order."""
 
-    def __init__(self, values: Iterable[Any] = (), job: Any = None, labelled: Any = None) -> None:
+    _items: Any = None
+    """With `local=True`, there is no job to ask for them."""
+
+    def __init__(
+        self, values: Iterable[Any] = (), job: Any = None, labelled: Any = None, items: Any = None
+    ) -> None:
         super().__init__(values)
         self.job = job
-        self._labelled = labelled
+        self._labelled, self._items = labelled, items
         self._original = tuple(self)
 
     def cross_check(self, count: int = 3) -> Results:
@@ -28,7 +33,7 @@ class Results(list[Any]):
         if count < 1:
             raise LullError("cross_check() needs at least one item.")
         finished = [at for at, one in enumerate(self._original) if not isinstance(one, ItemError)]
-        if not finished:
+        if not finished or self._items is not None:
             return self
         bundle = getattr(self.job, "bundle", None)
         if bundle is None:
@@ -48,7 +53,7 @@ class Results(list[Any]):
         """A DataFrame with the columns of the items, then those of the results."""
         import pandas
 
-        if self.job is None:
+        if self.job is None and self._items is None:
             return pandas.DataFrame({"result": self})
         now, before = [id(one) for one in self], [id(one) for one in self._original]
         if len(now) != len(before) or (now != before and sorted(now) == sorted(before)):
@@ -67,7 +72,7 @@ class Results(list[Any]):
         if isinstance(self._labelled, pandas.DataFrame):
             columns.update(self._labelled.reset_index(drop=True).rename(columns=str).items())
         else:
-            sources = {"item": self.job.inputs(), **sources}
+            sources = {"item": self.job.inputs() if self.job else self._items, **sources}
         for label, values in sources.items():
             rows = [_as_row(value) for value in values]
             if all(row is not None for row in rows):
@@ -81,6 +86,16 @@ class Results(list[Any]):
         if self._labelled is not None:
             frame.index = self._labelled.index
         return frame
+
+
+def raise_first_failure(results: Results) -> None:
+    if failures := [outcome for outcome in results if isinstance(outcome, ItemError)]:
+        first = failures[0]
+        first.results = results
+        if len(failures) > 1:
+            count = f"{len(failures)} of {len(results)} items failed"
+            first.args = (f"{first} ({count}; see .results)",)
+        raise first
 
 
 def _local_run(function: Any) -> LocalRun:

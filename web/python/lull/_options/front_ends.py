@@ -20,6 +20,8 @@ class FrontEnd(NamedTuple):
     """Otherwise a call gets a copy."""
     watches_arguments: bool = False
     """The script may expect threads, which share their arguments with it."""
+    catches_errors: bool = False
+    """Each item has its own outcome, even in a chunk."""
 
 
 MAP = FrontEnd(is_pool=False)
@@ -27,3 +29,4 @@ EXECUTOR = FrontEnd(inherits_globals=True, shares_memory_maps=False)
 POOL = EXECUTOR._replace(implies_outputs=True, is_daemon=True)
 JOBLIB = FrontEnd(shares_jobs=True)
 DASK = FrontEnd(shares_jobs=True, watches_arguments=True)
+LOCAL_MAP = FrontEnd(shares_jobs=True, catches_errors=True)

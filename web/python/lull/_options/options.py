@@ -3,24 +3,25 @@
 from __future__ import annotations
 
 import inspect
+import operator
 import os
 from typing import Any
 
 from lull._base.errors import LullError
 from lull._base.unknown_names import notice_near_misses, unknown_name_message
 from lull._options.file_rules import FILE_OPTIONS, FileRules
-from lull._options.front_ends import FrontEnd
+from lull._options.front_ends import LOCAL_MAP, FrontEnd
 
 POOL_OPTIONS = (
     *("compare", "cross_check", "expiresAt", "limits", "mirror", "name", "outputs", "packages"),
     *("priority", "progress", "purpose", "redundancy", "resume", "seed", "shared", "strict"),
-    *("unpickle", "wrongMax"),
+    *("local", "processes", "unpickle", "wrongMax"),
 )
 _TABLE_OPTIONS = ("table", "separator", "decimal", "header", "skip", "types", "encoding", "sheet")
 # The gateway refuses all unknown options, but cannot suggest these, which it never sees.
 _CLIENT_OPTIONS = (
     *(*_TABLE_OPTIONS, *FILE_OPTIONS),
-    *("cross_check", "progress", "resume", "return_exceptions", "unpickle"),
+    *("cross_check", "local", "processes", "progress", "resume", "return_exceptions", "unpickle"),
 )
 # These decide whether and when there is a result, but not its value.
 _SCHEDULING_OPTIONS = (
@@ -37,7 +38,11 @@ class Options:
     def __init__(self, front_end: FrontEnd, raw: dict[str, Any], owner: type | None = None) -> None:
         _refuse_unknown_names(front_end, raw, owner)
         self.front_end = front_end
-        self.files = FileRules({"outputs": (), **raw} if front_end.implies_outputs else raw)
+        self.is_local: bool = raw.get("local", False)
+        self.processes: int | None = raw.get("processes")
+        files = {"outputs": (), **raw} if front_end.implies_outputs or self.is_local else raw
+        # A call that would see other files on a donor can run here instead.
+        self.files = FileRules({**files, "strict": True} if self.is_local else files)
         self.table = {name: raw[name] for name in _TABLE_OPTIONS if name in raw}
         self.args: object = raw.get("args")
         self.packages: object = raw.get("packages", ())
@@ -49,6 +54,8 @@ class Options:
         # Not the default of outputs=: the check runs the function here, so it must be asked for.
         self.fails_on_mismatch = bool(raw.get("strict"))
         self.cross_checks: bool = raw.get("cross_check", self.fails_on_mismatch)
+        self.verifies_donors: bool = raw.get("cross_check", True)
+        """With `local=True`, where that runs nothing twice."""
         own = (*_CLIENT_OPTIONS, "args", "packages", "shared")
         self.forwarded = {name: value for name, value in raw.items() if name not in own}
         """The SDK's options, which the gateway validates."""
@@ -67,6 +74,7 @@ class Options:
         reduces, redundancy = "reduce" in self.forwarded, self.forwarded.get("redundancy", 1)
         if not isinstance(self.cross_checks, bool):
             raise LullError("cross_check= must be True or False.")
+        self._validate_local()
         if self.resume == "" or not isinstance(self.resume, (str, os.PathLike, type(None))):
             raise LullError('resume= takes the path of a folder, such as resume="progress".')
         if self.resume and (reduces or self.forwarded.get("open")):
@@ -77,11 +85,24 @@ class Options:
             # The other checks may hold results back until the job ends.
             raise LullError('Here, redundancy= must be a number or "audited".')
 
+    def _validate_local(self) -> None:
+        if not isinstance(self.is_local, bool):
+            raise LullError("local= must be True or False. processes= says how many.")
+        if self.processes is not None and operator.index(self.processes) < 1:
+            raise LullError("processes= must be at least 1.")
+        if self.is_local and not self.front_end.is_pool:
+            raise LullError("local=True is for lull.map and pools.")
+        if self.is_local and self.resume:
+            raise LullError("resume= cannot be combined with local=True.")
+        if self.is_local and isinstance(self.files.shared, dict):
+            raise LullError("With local=True, shared= takes paths, since calls open them here too.")
+
 
 def _refuse_unknown_names(front_end: FrontEnd, raw: dict[str, Any], owner: type | None) -> None:
     if not front_end.is_pool:
         return notice_near_misses(raw, _CLIENT_OPTIONS, "option", _CLIENT_OPTIONS)
-    for name in raw.keys() - POOL_OPTIONS:
+    of_map = ("args", *_TABLE_OPTIONS) if front_end is LOCAL_MAP else ()
+    for name in raw.keys() - {*POOL_OPTIONS, *of_map}:
         parameters = inspect.signature(owner).parameters.values() if owner else ()
         own = [each.name for each in parameters if each.kind != each.VAR_KEYWORD]
         raise LullError(unknown_name_message(name, [*own, *POOL_OPTIONS]))

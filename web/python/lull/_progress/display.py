@@ -25,15 +25,15 @@ _shown_expiries: set[tuple[str, int]] = set()
 
 
 class Display:
-    def __init__(self, status: Callable[[], Any], progress: bool) -> None:
+    def __init__(self, status: Callable[[], Any] | None, progress: bool) -> None:
         self.logs_caveat = ""
-        self._status = status
         self._bar = progress_bar() if progress else None
         self._closed = threading.Event()
         self._lock = threading.RLock()
         self._shown: set[str] = set()
         self._warned: set[str] = set()
-        threading.Thread(target=self._watch, daemon=True).start()
+        if status is not None:
+            threading.Thread(target=self._watch, args=(status,), daemon=True).start()
 
     def log(self, job_id: str, result: dict[str, Any]) -> None:
         """Shows each distinct line once."""
@@ -63,13 +63,15 @@ class Display:
             if getattr(sys.stdout, "isatty", lambda: True)():
                 lines = _COLOUR.sub("", data.decode(errors="replace")).split("\r")
                 sys.stdout.write("\r".join(printable(line) for line in lines))
-            else:
-                try:
-                    sys.stdout.write(data.decode())
-                except UnicodeError:
-                    sys.stdout.flush()
-                    sys.stdout.buffer.write(data)
-            sys.stdout.flush()
+                data = b""
+            _write_bytes(sys.stdout, data)
+
+    def write_own(self, stream: str, data: bytes) -> None:
+        """Passes on what a local process printed."""
+        with self._lock, contextlib.suppress(AttributeError, ValueError, OSError):
+            if self._bar:
+                self._bar.clear()
+            _write_bytes(getattr(sys, stream), data)
 
     def __enter__(self) -> Display:
         return self
@@ -80,11 +82,11 @@ class Display:
                 self._bar.clear()
             self._closed.set()
 
-    def _watch(self) -> None:
+    def _watch(self, current_status: Callable[[], Any]) -> None:
         reason, printed_at = "", time.monotonic()
         while not self._closed.wait(_DRAW_EVERY_SECONDS if self._bar else _POLL_EVERY_SECONDS):
             try:
-                status = self._status()
+                status = current_status()
             except LullError:
                 # The thread that waits for the job reports this, unless it can reconnect.
                 continue
@@ -108,6 +110,15 @@ class Display:
                 if self._bar:
                     self._bar.clear()
                 notify(printable(message))
+
+
+def _write_bytes(stream: Any, data: bytes) -> None:
+    try:
+        stream.write(data.decode())
+    except UnicodeError:
+        stream.flush()
+        stream.buffer.write(data)
+    stream.flush()
 
 
 def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:
@@ -149,6 +160,8 @@ def _progress_of(status: Any) -> tuple[float | None, str]:
         return None, _waiting_reason(status)
     items, done, failed = progress["items"], progress["committed"], progress["failed"]
     parts = [f"{done:,} of {items:,}"]
+    if donated := progress.get("donated"):
+        parts.append(f"{donated:,} by donors")
     if failed:
         parts.append(f"{failed:,} failed")
     if progress["ratePerSecond"]:

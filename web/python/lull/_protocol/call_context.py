@@ -5,12 +5,16 @@ from __future__ import annotations
 import functools
 import inspect
 from collections.abc import Collection, Sequence
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple
+
+from lull._protocol.effects import has_only
 
 ENTROPY, CAPTURED = "entropy", "captured"
 RANDOM_SOURCES = ("random", "numpy.random", ENTROPY, CAPTURED)
 """The default generators, the system's entropy, and the generators in the code's variables."""
 STREAM_KEY_BYTES = 8
+ITEM_TASK = "lull:task"
+"""The only key of an argument that stands for a task of `lull.map`. It has `index` and `args`."""
 
 
 class CallContext(NamedTuple):
@@ -47,3 +51,13 @@ def lacks_task(function: Any, args: Sequence[Any], kwargs: Collection[str] = ())
         return signature.parameters["task"].default is signature.empty
     except Exception:
         return False
+
+
+def has_item_task(args: Sequence[Any]) -> bool:
+    return len(args) == 2 and has_only(args[1], ITEM_TASK)
+
+
+def with_item_task(function: Any, args: Sequence[Any], create: Callable[[int, Any], Any]) -> Any:
+    if has_item_task(args):
+        return lambda item, task: function(item, create(*task[ITEM_TASK]))
+    return function

@@ -54,7 +54,7 @@ class Receiver:
         self.session, options = session, session.options
         # Its folder must exist before the files are listed, as it will in the next run.
         self.saved = SavedResults(options.resume, session) if options.resume else None
-        if self.saved is None:
+        if self.saved is None and not options.is_local:
             resume_suggestion.begin()
         is_collectable = options.files.needs_layout and not options.front_end.is_pool
         self.outputs = JobOutputs(session.files) if is_collectable else None

@@ -109,6 +109,8 @@ class CallBundle(Bundle):
     def __init__(self, first: Invocation, session: Session, initializer: Invocation | None) -> None:
         self._first, self._session, self._initializer = first, session, initializer
         self.name = first.name
+        self.warnings: list[str] = []
+        """Those that wait until it is sent."""
         self._is_damaged = False
         is_stable = session.options.resume is not None
         super().__init__(
@@ -145,11 +147,7 @@ class CallBundle(Bundle):
                 self.variables.record(moment.fingerprints)
             capture = self._capture([*self.encoder.roots.values()], moment, inheritance)
         except Exception as error:
-            # Earlier calls may not have been sent yet, and need the stream as it was.
-            job.output.seek(size)
-            job.output.truncate()
-            del job.sources[sources:]
-            self._is_damaged = True
+            self._roll_back(size, sources)
             if is_first or isinstance(error, Warning):
                 raise
             return None
@@ -157,9 +155,33 @@ class CallBundle(Bundle):
         fits = not capture.is_outdated and sum(len(data) for data in capture.changes) <= bytes_max
         return (item, capture) if fits or is_first else None
 
+    def encode_captured(self, call: Invocation, uncopied: Collection[int]) -> bytes:
+        """A call whose code and variables were added earlier."""
+        if self._is_damaged:
+            raise LullError("Another function of this pool cannot be sent.")
+        item = self._encode(call, uncopied)
+        size, sources = self.job.output.tell(), len(self.job.sources)
+        try:
+            self._define(call)
+            self.variables.record({})
+        except Exception:
+            self._roll_back(size, sources)
+            raise
+        return item
+
+    def _roll_back(self, size: int, sources: int) -> None:
+        """Earlier calls may not have been sent yet, and need the stream as it was."""
+        self.job.output.seek(size)
+        self.job.output.truncate()
+        del self.job.sources[sources:]
+        self._is_damaged = True
+
     def prelude(self, calls_max: int | None) -> str:
         """Precedes `code`."""
-        files, code = self._session.files, revision_check(10)
+        files, code = (
+            self._session.files,
+            revision_check(11 if self._session.options.is_local else 10),
+        )
         # Donors who view the code should know that there may be more.
         code += "# Items may bring further functions, which run in the same sandbox.\n"
         code += worker_call("take_contexts") + self._session.result_code()
@@ -223,7 +245,7 @@ class CallBundle(Bundle):
         return data
 
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
-        self._modules_seen = -1
+        self._modules_seen, job.local_limits = -1, self._session.local_limits
         # Each call brings its own seeds.
         job.dump([self._interpreter, Step("randomness", {}, None)])
         self.initializer_number = None

@@ -7,7 +7,7 @@ import sys
 import time
 from typing import Any, Callable
 
-from lull._base.errors import warn
+from lull._base.errors import held_warnings, warn
 from lull._protocol.slots import read_place
 from lull._shipping.captures import Capture
 from lull._shipping.fingerprint import Fingerprint
@@ -30,9 +30,12 @@ class Inheritance:
         self._recent: dict[object, Capture] = {}
         self._next_look_at = time.monotonic() - _LOOK_SECONDS_FREE / _LOOK_TIME_SHARE
 
+    def has_code(self, roots: list[Any]) -> bool:
+        return not self._has_ended and all(self._has_name(root) for root in roots if callable(root))
+
     def capture(self, key: object, roots: list[Any], take: Callable[[], Capture]) -> Capture | None:
         """None if such a pool would refuse the call, since it sends code only by name."""
-        if self._has_ended or not all(self._has_name(root) for root in roots if callable(root)):
+        if not self.has_code(roots):
             return None
         if (began := time.monotonic()) > self._next_look_at:
             self._recent.clear()
@@ -45,10 +48,12 @@ class Inheritance:
     def report(self, name: str, verb: str, advice: str, version: str = "") -> None:
         if self._reported.get(name) != version:
             self._reported[name] = version
-            warn(
-                f"{name} was {verb}, but donors keep the value that it had at the first call, "
-                f"as a process pool does. {advice}, or use a new pool."
-            )
+            # It is true of local forks too.
+            with held_warnings(None):
+                warn(
+                    f"{name} was {verb}, but donors keep the value that it had at the first call, "
+                    f"as a process pool does. {advice}, or use a new pool."
+                )
 
     def _survives(self, capture: Capture) -> bool:
         """Warns of the changes that donors miss. Redefined code, as in a notebook, ends it."""

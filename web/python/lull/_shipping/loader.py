@@ -113,7 +113,8 @@ class Loader(ClassLoader):
     def interpreter(self, context: decimal.Context, recursion_limit: int, digits: int) -> None:
         decimal.setcontext(context)
         sys.setrecursionlimit(max(recursion_limit, sys.getrecursionlimit()))
-        sys.set_int_max_str_digits(digits)
+        # A local process may have a Python from before that limit.
+        getattr(sys, "set_int_max_str_digits", int)(digits)
 
     def randomness(self, default_seeds: dict[str, int], salt: int | None) -> None:
         self.default_seeds, self.salt = default_seeds, salt

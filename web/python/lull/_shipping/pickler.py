@@ -34,6 +34,7 @@ from lull._shipping.compiled_state import import_name, reduce_compiled
 from lull._shipping.computed_imports import ComputedImports
 from lull._shipping.definition import parse_definition, parse_if_valid
 from lull._shipping.loader import CLIENT_CLASSES
+from lull._shipping.local_limits import LocalLimits
 from lull._shipping.mutations import lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
@@ -98,6 +99,7 @@ class JobPickler(pickle.Pickler):
         """Whether some code may find classes or modules that it does not name."""
         self.substitutes: dict[int, Step] = {}
         """What donors have for each value that cannot travel, by its id."""
+        self.local_limits: LocalLimits | None = None
         self._entry: Any = None
         self.trial = TrialPickler(self._is_separate)
         self._sendable: dict[int, Any] = {}
@@ -109,6 +111,11 @@ class JobPickler(pickle.Pickler):
         self._computed_imports, self._unsearched = ComputedImports(), list[Any]()
         self._words: set[str] = set()
         self._library_names = functools.cache(_names_by_id)
+
+    @property
+    def reads_arguments(self) -> bool:
+        """Whether a string in a call may name a variable or a module that the code then needs."""
+        return bool(self.namespaces.dynamic or self._computed_imports.patterns)
 
     def number(self, value: Any) -> int:
         if id(value) not in self.numbers:
@@ -189,6 +196,8 @@ class JobPickler(pickle.Pickler):
 
     def reduce_captured(self, value: Any) -> Any:
         """Like `reduce_data`, but raises now if pickling or loading would fail later."""
+        if self.local_limits:
+            self.local_limits.check(value, self.output.tell())
         self.trial.check(value)
         reduced = self.reduce_data(value)
         if reduced is NotImplemented:
@@ -232,7 +241,7 @@ class JobPickler(pickle.Pickler):
         # The type of Cython's functions claims a module that no package provides.
         if isinstance(value, types.BuiltinFunctionType) or module.startswith("_cython_"):
             module = getattr(value, "__module__", None) or "builtins"
-            if import_name(module) != module and _is_importable(value):
+            if import_name(module) != module and is_importable(value):
                 return self._reduce_definition(value)
         elif type(value).__name__ == "ufunc":
             public = ("numpy", "scipy.special")
@@ -279,7 +288,7 @@ class JobPickler(pickle.Pickler):
         is_builtin = module == "builtins" and (
             meta is types.GenericAlias or definition in _SINGLETON_TYPES
         )
-        return self.namespaces.is_own(module) or not (is_builtin or _is_importable(definition))
+        return self.namespaces.is_own(module) or not (is_builtin or is_importable(definition))
 
     def _require(self, module: str, value: Any) -> None:
         """Code in a variable may never be called, but data needs its library to load."""
@@ -521,7 +530,7 @@ def _names_by_id(module: str) -> dict[int, str]:
     return {id(value): name for name, value in vars(sys.modules[module]).items()}
 
 
-def _is_importable(value: Any) -> bool:
+def is_importable(value: Any) -> bool:
     found: Any = sys.modules.get(value.__module__)
     for name in value.__qualname__.split("."):
         found = getattr(found, name, None)

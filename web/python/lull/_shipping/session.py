@@ -13,6 +13,7 @@ from lull._files.shared_files import expand_folders, files_by_name
 from lull._options.options import Options
 from lull._protocol.revision import revision_check, worker_call
 from lull._shipping.bundle import Bundle
+from lull._shipping.local_limits import LocalLimits
 from lull._shipping.local_packages import is_unavailable, local_wheels
 from lull._shipping.requirements import without_libraries
 from lull._transport.gateway import Gateway
@@ -40,12 +41,9 @@ class Session:
         self.options, self.gateway = options, gateway
         self.trusts_donors = gateway.is_private if options.unpickles else None
         """A check to repeat for each result, since a gateway may be replaced by another."""
-        if options.unpickles and not gateway.is_private():
-            raise LullError(
-                "unpickle=True lets donors run code on this machine, so it works only on your own "
-                "cores or in a private network. Set LULL_URL to an invite link.",
-                "refused",
-            )
+        if not options.is_local:
+            self.check_trust()
+        self.local_limits: LocalLimits | None = None
         self.packages = files_by_name(options.packages)
         if options.front_end.is_pool:
             # Their contents decide whether an earlier job can be reused.
@@ -64,9 +62,20 @@ class Session:
         """Lists them. A plain `lull.map` never asks, and streams its files instead."""
         return FileSession(self.options.files)
 
+    def check_trust(self) -> None:
+        if self.options.unpickles and not self.gateway.is_private():
+            raise LullError(
+                "unpickle=True lets donors run code on this machine, so it works only on your own "
+                "cores or in a private network. Set LULL_URL to an invite link.",
+                "refused",
+            )
+
     def may_send_file(self, path: pathlib.Path) -> bool:
-        """A path travels with its file, so a donor must not be able to choose one."""
-        if id(path) not in self.received_paths:
+        """A path travels with its file, so a donor must not be able to choose one.
+
+        With `local=True` none does: the program may never have heard of Lull.
+        """
+        if id(path) not in self.received_paths and not self.options.is_local:
             self._own_paths.add(path)
         return path in self._own_paths and not path.is_dir() and not self.files.covers(path)
 

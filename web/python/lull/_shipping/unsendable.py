@@ -27,6 +27,10 @@ _SHARED_STATE = {
 }
 
 
+class StaysLocal(UnsupportedValue):
+    """No placeholder stands in for it, since local processes can run the function."""
+
+
 def refuse_shared_state(value: Any) -> None:
     modules = [cls.__module__ for cls in type(value).__mro__]
     if "_ctypes" in modules and hasattr(value, "_wrapper"):
@@ -56,7 +60,7 @@ def needs_processes(value: Any) -> bool:
 
 def placeholder_step(name: str, value: Any, error: Exception) -> Step:
     """Omits the text of foreign errors, which may have secrets, or addresses that vary by run."""
-    if isinstance(error, (Warning, RecursionError, MemoryError)):
+    if isinstance(error, (Warning, RecursionError, MemoryError, StaysLocal)):
         raise error
     kind = with_article(type(value).__name__)
     if isinstance(error, LullError):

@@ -55,6 +55,21 @@ class Gateway:
         self._connect()
         return bool(self._info.get(feature))
 
+    @property
+    def is_connected(self) -> bool:
+        return self._address is not None
+
+    def connect_to_site(self) -> None:
+        """Without a site, other requests start a browser that computes on this machine."""
+        self._connect(needs_site=True)
+
+    def post_briefly(self, path: str, body: bytes | None, seconds: float) -> None:
+        """For work that can do without the gateway: it neither starts one nor waits long."""
+        try:
+            _send(self._address or "", "POST", path, body, timeout=seconds).close()
+        except (OSError, http.client.HTTPException) as error:
+            raise LullError(f"Lost the connection to the gateway: {error}", "unreachable") from None
+
     def origin(self) -> str:
         """That of the site, which has no key or password."""
         self._connect()
@@ -124,15 +139,15 @@ class Gateway:
             return []
         return [*found["jobs"], *found["files"]]
 
-    def _connect(self, instead_of: str | None = None) -> str:
+    def _connect(self, instead_of: str | None = None, needs_site: bool = False) -> str:
         with self._lock:
             if self._address is None or self._address == instead_of:
-                self._address, self._info = self._find()
+                self._address, self._info = self._find(needs_site)
                 if self._info.get("embedded"):
                     notify(_EMBEDDED_NOTICE)
             return self._address
 
-    def _find(self) -> tuple[str, dict[str, Any]]:
+    def _find(self, needs_site: bool) -> tuple[str, dict[str, Any]]:
         address: str | None
         if address := Sensitive(os.environ.get("LULL_GATEWAY", "")):
             info = _probe(address)
@@ -153,7 +168,7 @@ class Gateway:
             raise LullError(
                 f"The gateway for {self._info['site']} has stopped. Start it again.", "unreachable"
             )
-        is_named = not isinstance(self._site, DefaultSite)
+        is_named = needs_site or not isinstance(self._site, DefaultSite)
         address = start_gateway(self._link(), is_named, is_local=sys.modules[PACKAGE].local)
         return address, {"network": self._network, **_probe(address)}
 

@@ -1,0 +1,3 @@
+from lull._front_ends.launcher import launch
+
+launch()

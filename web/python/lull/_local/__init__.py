@@ -1,0 +1,1 @@
+"""`local=True`: processes on this machine compute, and donors help where that pays."""

@@ -1,0 +1,142 @@
+"""Copies a call as a process pool would. It is encoded for donors only if they are asked."""
+
+from __future__ import annotations
+
+import contextlib
+import types
+from typing import Any, Callable, NamedTuple
+
+from lull._base.errors import held_warnings
+from lull._base.generators import default_generators, generator_digest
+from lull._jobs.base_dispatcher import BaseDispatcher
+from lull._jobs.request import Prepared, Request
+from lull._local.backlog import Backlog, LocalCall
+from lull._local.messages import Scope
+from lull._local.pickles import CallPickler
+from lull._local.routes import Route, Router
+from lull._local.spool import Spool, SpooledPickle
+from lull._local.tally import Tally
+from lull._protocol.call_context import CAPTURED, ENTROPY
+from lull._random.discovery import find_generators
+from lull._shipping.call_bundle import Invocation
+from lull._shipping.call_seeds import Seed, captured_seed
+
+# A chunk should take this many times as long as handing it to a process does.
+_CHUNK_PAYBACK = 100
+_HANDOVER_SECONDS = 0.0005
+_HANDOVER_SECONDS_PER_BYTE = 1e-9
+# multiprocessing makes 4.
+_CHUNKS_PER_PROCESS_MIN = 16
+
+
+class LocalParts(NamedTuple):
+    """What the requests of one dispatcher share."""
+
+    router: Router
+    backlog: Backlog
+    spool: Spool
+    tally: Tally
+    refusals: dict[tuple[Any, ...], str]
+    """By the code that could not be bundled. Trying again for each call would be slow."""
+
+
+class LocalRequest(Request):
+    _call_errors = Exception
+
+    def __init__(self, dispatcher: BaseDispatcher, parts: LocalParts, *inputs: Any) -> None:
+        super().__init__(dispatcher, *inputs)
+        self._parts = parts
+        self._routes: dict[tuple[int, ...], tuple[Route, Prepared | None, dict[str, Seed]]] = {}
+
+    def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
+        # Its calls will report what is wrong.
+        with contextlib.suppress(Exception), self._dispatcher.encoding:
+            call = Invocation(function, (), {})
+            _, prepared, seeds = self._route(call, self._copy(call, id).roots)
+            if is_only and prepared:
+                self._moment.pinned, self._seeds = (prepared.bundle, prepared.capture), seeds
+
+    def chunk_size(self, function: Callable[..., Any], rows: int) -> int:
+        workload = (backlog := self._parts.backlog).workload_of(function)
+        if not workload.pace.rows:
+            return 1
+        handover = _HANDOVER_SECONDS + workload.bytes_per_call * _HANDOVER_SECONDS_PER_BYTE
+        size = _CHUNK_PAYBACK * handover / (workload.pace.seconds_per_row() or 1e-9)
+        return int(min(size, rows / (_CHUNKS_PER_PROCESS_MIN * backlog.processes))) or 1
+
+    def _encode(self, invocation: Invocation, position: int, future: Any) -> LocalCall:
+        arguments, parts = SpooledPickle(self._parts.spool), self._parts
+        copier = self._copy(invocation, arguments.write)
+        route, prepared, seeds = self._route(invocation, copier.roots)
+        streams = self._streams(invocation, position, seeds, prepared)
+        workload = parts.backlog.workload_of(invocation.function)
+        workload.bytes_per_call = arguments.size
+        if obstacle := "It is passed a pipe or the like." if copier.has_handles else route.obstacle:
+            parts.tally.explain(workload.name, obstacle)
+            prepared = None
+        rows = len(invocation.args) if invocation.kwargs is None else 1
+        return LocalCall(future, workload, rows, arguments, streams, route, prepared)
+
+    def _copy(self, call: Invocation, write: Callable[[Any], Any]) -> CallPickler:
+        moment, session = self._moment, self._receiver.session
+        if moment.mapped_generators is None:
+            (trial := CallPickler(id, session, ())).dump(call.function)
+            found = trial.generators
+            moment.mapped_generators = {id(one): one for one in found if len(found) == 1}
+        (copier := CallPickler(write, session, moment.mapped_generators.values())).dump(tuple(call))
+        return copier
+
+    def _route(
+        self, call: Invocation, roots: list[Any]
+    ) -> tuple[Route, Prepared | None, dict[str, Seed]]:
+        known = self._routes.get(key := tuple([id(root) for root in roots]))
+        if known and not (known[1] and known[1].bundle.job.reads_arguments):
+            return known
+        prepared, refusal = self._capture(call, roots)
+        if known and known[1] is prepared:
+            return known
+        seeds, digests = self._seeds, self._generator_digests(roots, prepared)
+        if prepared:
+            seeds = prepared.seeds
+        elif found := find_generators(roots, {id(one) for one in default_generators().values()})[0]:
+            digests.update({id(one): generator_digest(one) for one in found})
+            seeds = seeds if ENTROPY in seeds else {CAPTURED: captured_seed(found), **seeds}
+        scope = Scope(
+            b"",
+            prepared.generators if prepared else [*digests.values()],
+            digests,
+            [],
+            bool(prepared and "numpy" in prepared.bundle.job.requirements.libraries),
+            self._dispatcher.options.front_end.catches_errors,
+        )
+        inheritance = self._dispatcher.inherit()
+        is_named = bool(inheritance and inheritance.has_code(roots))
+        calls = self._moment.expected_calls
+        route = self._parts.router.route(roots, scope, prepared, is_named, calls)
+        route.obstacle = refusal or route.obstacle
+        self._routes[key] = route, prepared, seeds
+        return route, prepared, seeds
+
+    def _capture(self, call: Invocation, roots: list[Any]) -> tuple[Prepared | None, str]:
+        """Bundles the code and its variables now, since the script may change them later."""
+        code = tuple([getattr(root, "__code__", root) for root in roots if callable(root)])
+        if code in self._parts.refusals:
+            return None, self._parts.refusals[code]
+        is_plain = type(call.function) is types.FunctionType
+        outline = Invocation(call.function if is_plain else len, tuple(roots), {})
+        try:
+            with held_warnings([]) as held:
+                bundle, _, capture = self._dispatcher.encode(outline, self._moment)
+                if bundle.job.reads_arguments:
+                    bundle, _, capture = self._dispatcher.encode(call, self._moment)
+        except Exception as error:
+            return None, self._parts.refusals.setdefault(code, str(error))
+        bundle.warnings += held
+        return self._prepare(bundle, capture), ""
+
+    def _generator_digests(self, roots: list[Any], prepared: Prepared | None) -> dict[int, str]:
+        variables = prepared.capture.variables if prepared else []
+        digests = {id(one): state for v in variables for one, state in v.seen.generators}
+        if self._moment.mapped_generators:
+            digests[-1] = prepared.generators[0] if prepared else generator_digest(roots[0])
+        return digests

@@ -1,0 +1,78 @@
+"""Holds the arguments of waiting calls: equal data once, and beyond a limit in temporary files."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import hashlib
+import pickle
+import tempfile
+import threading
+import weakref
+from typing import Any, Callable
+
+SPOOL_MEMORY_BYTES = 64 * 2**20
+_SPOOLED_BYTES_MIN = 4096
+_SEGMENT_FILE_BYTES = 512 * 2**20
+
+
+class _Segment:
+    """Is deleted with the last block that it holds."""
+
+    def __init__(self) -> None:
+        self._file, self._lock = tempfile.TemporaryFile(buffering=0), threading.Lock()  # noqa: SIM115
+        weakref.finalize(self, self._file.close)
+        self.size = 0
+
+    def append(self, data: bytes) -> Callable[[], bytes]:
+        with self._lock:
+            offset = self._file.seek(self.size)
+            if self._file.write(data) < len(data):
+                raise OSError("The disk is full.")
+            self.size += len(data)
+        return functools.partial(self._read, offset, len(data))
+
+    def _read(self, offset: int, size: int) -> bytes:
+        with self._lock:
+            self._file.seek(offset)
+            return self._file.read(size)
+
+
+class Spool:
+    """A block is a function that returns its data."""
+
+    def __init__(self) -> None:
+        self.blocks: weakref.WeakValueDictionary[bytes, Any] = weakref.WeakValueDictionary()
+        self._segment: Callable[[], _Segment | None] = lambda: None
+        self._memory_bytes, self._freed = 0, list[int]()
+
+    def store(self, data: bytes) -> Callable[[], bytes]:
+        while self._freed:
+            self._memory_bytes -= self._freed.pop()
+        if self._memory_bytes + len(data) > SPOOL_MEMORY_BYTES:
+            with contextlib.suppress(OSError):
+                if (segment := self._segment()) is None or segment.size > _SEGMENT_FILE_BYTES:
+                    self._segment = weakref.ref(segment := _Segment())
+                return segment.append(data)
+        self._memory_bytes += len(data)
+        weakref.finalize(block := functools.partial(bytes, data), self._freed.append, len(data))
+        return block
+
+
+class SpooledPickle:
+    def __init__(self, spool: Spool) -> None:
+        self._spool, self._parts = spool, list[Any]()
+        self.size = self.unique_size = 0
+
+    def write(self, buffer: Any) -> None:
+        part: Any = buffer if type(buffer) is bytes else pickle.PickleBuffer(buffer).raw().tobytes()
+        size, known = len(part), None
+        if size >= _SPOOLED_BYTES_MIN:
+            known = self._spool.blocks.get(digest := hashlib.sha256(part).digest())
+            part = self._spool.blocks[digest] = known or self._spool.store(part)
+        self._parts.append(part)
+        self.size += size
+        self.unique_size += 0 if known else size
+
+    def read(self) -> bytes:
+        return b"".join([part if type(part) is bytes else part() for part in self._parts])

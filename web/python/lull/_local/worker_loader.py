@@ -1,0 +1,77 @@
+"""Loads a bundle on the machine that it came from."""
+
+from __future__ import annotations
+
+import contextlib
+import importlib
+import sys
+import types
+from typing import Any
+
+from lull._base.errors import LullError
+from lull._local.messages import CodeUpdate
+from lull._shipping.loader import Loader
+
+
+class _Unsent:
+    def __init__(self, message: str) -> None:
+        self._message = message
+
+    def _refuse(self, *_: Any, **__: Any) -> Any:
+        raise LullError(self._message)
+
+    __bool__ = __call__ = __enter__ = __exit__ = __getitem__ = __iter__ = __str__ = _refuse
+
+    def __getattr__(self, name: str) -> Any:
+        raise AttributeError(name) if name.startswith("_") else LullError(self._message)
+
+
+class NativeLoader(Loader):
+    """Also imports the user's modules, as a process pool does: that may configure libraries."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._originals: dict[str, types.ModuleType | None] = {}
+
+    def update(self, code: CodeUpdate) -> None:
+        self._paths, self._importable = code.paths, code.importable
+        self.extend(code.sources, code.pickles, code.first_lines)
+
+    def unload(self) -> None:
+        for name, original in self._originals.items():
+            sys.modules.pop(name, None)
+            if original is not None:
+                sys.modules[name] = original
+
+    def module(self, name: str, is_package: bool) -> types.ModuleType:
+        if name in self.modules:
+            return self.modules[name]
+        self.unload()
+        if name in self._importable:
+            # The bundle is meant to do without it.
+            with contextlib.suppress(Exception, SystemExit):
+                importlib.import_module(name)
+        self._originals[name] = original = sys.modules.get(name)
+        sys.modules.update(self.modules)
+        module = super().module(name, is_package)
+        if original is not None:
+            places = vars(original).keys() & {"__file__", "__path__", "__spec__", "__loader__"}
+            vars(module).update({key: vars(original)[key] for key in places})
+            vars(module)["__getattr__"] = _Fallback(original)
+        return module
+
+    def code(self, source: int, *details: Any) -> types.CodeType:
+        return super().code(source, self._paths.get(details[0], details[0]), *details[1:])
+
+    def placeholder(self, message: str, is_callable: bool) -> Any:
+        return _Unsent(message)
+
+
+class _Fallback:
+    """Unlike a partial, it hides the original from searches for the code's variables."""
+
+    def __init__(self, original: types.ModuleType) -> None:
+        self._original = original
+
+    def __call__(self, name: str) -> Any:
+        return getattr(self._original, name)

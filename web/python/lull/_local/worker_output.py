@@ -1,0 +1,51 @@
+"""Passes what a local process prints to the script, which may be a notebook, or show a bar."""
+
+from __future__ import annotations
+
+import io
+import os
+import sys
+from typing import Any, Callable
+
+from lull._local.messages import Printed
+
+
+class _ForwardedStream(io.RawIOBase):
+    def __init__(self, name: str, send: Callable[[Printed], bool]) -> None:
+        self.name, self._send, self._stream = f"<{name}>", send, name
+
+    def writable(self) -> bool:
+        return True
+
+    def fileno(self) -> int:
+        return 1 if self._stream == "stdout" else 2
+
+    def isatty(self) -> bool:
+        return os.isatty(self.fileno())
+
+    def write(self, data: Any) -> int:
+        is_sent = self._send(Printed(self._stream, bytes(data)))
+        return len(data) if is_sent else os.write(self.fileno(), data)
+
+    def close(self) -> None:
+        """A call that wraps or closes its output must not break later calls."""
+
+
+class ForwardedOutput:
+    """`send` returns False while nobody listens."""
+
+    def __init__(self, send: Callable[[Printed], bool]) -> None:
+        self._streams: list[Any] = [sys.__stdout__, sys.__stderr__]
+        # If they were collected, they would write what the script had buffered.
+        self._replaced = sys.stdout, sys.stderr
+        for name in ("stdout", "stderr"):
+            buffer = io.BufferedWriter(_ForwardedStream(name, send))
+            stream = io.TextIOWrapper(buffer, "utf-8", "surrogateescape", "\n", line_buffering=True)
+            setattr(sys, name, stream)
+
+    def flush(self) -> None:
+        for stream in (sys.stdout, sys.stderr, *self._streams):
+            try:  # noqa: SIM105
+                stream.flush()
+            except (AttributeError, OSError, ValueError):
+                pass

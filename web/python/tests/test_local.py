@@ -1,0 +1,187 @@
+"""With local=True and no site, every front end finishes as a local pool would."""
+
+import concurrent.futures.process
+import multiprocessing
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import textwrap
+
+import pytest
+from conftest import use_gateway
+from front_ends import FRONT_ENDS, joblib_loops, lull_map
+
+import lull
+from lull._local import spool, tally
+from lull._local.payoff import Payoff
+
+pytestmark = pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
+each_front_end = pytest.mark.parametrize("front_end", FRONT_ENDS)
+
+
+@pytest.fixture(autouse=True)
+def no_site(monkeypatch):
+    use_gateway(monkeypatch, "")
+    monkeypatch.setattr("lull._transport.gateway.Gateway._find", pytest.fail)
+    monkeypatch.setattr(tally, "_said_lines", set())
+
+
+@pytest.fixture
+def start(tmp_path):
+    def start(source, *flags):
+        (tmp_path / "main.py").write_text(textwrap.dedent(source))
+        env = {**os.environ, "PYTHONPATH": str(pathlib.Path(__file__).parents[1])}
+        pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
+        command = [sys.executable, *flags, "main.py", "--seed"]
+        return subprocess.Popen(command, cwd=tmp_path, env=env, **pipes)
+
+    return start
+
+
+@each_front_end
+def test_values_prints_and_errors_are_those_of_a_loop(front_end, script, capsys):
+    main = script(
+        """
+        import dataclasses, config
+        @dataclasses.dataclass
+        class Point:
+            x: int
+        class Odd(Exception):
+            def __init__(self, a, b): super().__init__(a + b)
+        def fail(n): raise Odd(n, 1)
+        def sweep(map):
+            weights = []
+            def seen(point): return print(beta), Point(point.x * beta), weights[:], config.BETA
+            for beta in (1, 2, 1):
+                config.BETA = beta
+                weights.append(beta)
+                yield from map(seen, [Point(3)])
+        """,
+        {"config.py": "BETA = 0"},
+    )
+    with front_end(local=True, processes=1) as local_map:
+        assert list(main.sweep(local_map)) == list(main.sweep(map))
+        with pytest.raises(lull.ItemError if front_end is lull_map else main.Odd, match="3"):
+            local_map(main.fail, [2])
+    assert capsys.readouterr() == (
+        "1\n2\n1\n" * 2,
+        "lull: all calls ran on this machine. The work was too short to repay sending it.\n",
+    )
+
+
+@each_front_end
+def test_what_cannot_travel_runs_here_and_a_death_is_an_error(front_end, script, capsys):
+    main = script("""
+        import multiprocessing, os, threading, numpy
+        lock, seen = threading.Lock(), numpy.frombuffer(multiprocessing.RawArray("d", 3))
+        def mark(n):
+            with lock: seen[n] = n + 1 if n < 3 else os._exit(7)
+    """)
+    with front_end(local=True, processes=2) as local_map:
+        kinds = lull.ItemError, concurrent.futures.process.BrokenProcessPool
+        with pytest.raises(kinds, match="exit code 7"):
+            local_map(main.mark, [3])
+        local_map(main.mark, range(3))
+    assert main.seen.tolist() == [1, 2, 3]
+    [line] = capsys.readouterr().err.splitlines()
+    assert "mark() runs on this machine only" in line and "seen is in shared memory" in line
+
+
+def test_a_map_keeps_its_tasks_failures_and_items():
+    def divide(item, task):
+        return task.index + task.args // item
+
+    results = lull.map(divide, [2, 0, 3], args=6, local=True, return_exceptions=True)
+    assert (results[::2], results[1].name, results[1].input) == ([3, 4], "ZeroDivisionError", 0)
+    assert results.to_pandas()["item"].tolist() == [2, 0, 3]
+
+
+def test_joblib_writes_through_a_memory_map(tmp_path):
+    import numpy
+
+    mapped = numpy.memmap(tmp_path / "data", float, "w+", shape=(2, 2))
+    with joblib_loops(local=True, processes=1) as local_map:
+        local_map(lambda column: column.fill(5), [mapped[:, 1]])
+    assert mapped.tolist() == [[0, 5], [0, 5]]
+
+
+def test_waiting_calls_keep_their_arguments_and_only_they_can_be_cancelled(script, monkeypatch):
+    monkeypatch.setattr(spool, "SPOOL_MEMORY_BYTES", 0)
+    main = script("""
+        import multiprocessing
+        barrier = multiprocessing.Barrier(2)
+        def hold(): barrier.wait(); barrier.wait()
+    """)
+    with lull.Executor(1, local=True) as pool:
+        running, data, sums = pool.submit(main.hold), bytearray(100_000), []
+        main.barrier.wait()
+        for data[0] in (1, 2, 1, 3):
+            sums.append(pool.submit(sum, data))
+        assert (running.cancel(), sums.pop().cancel()) == (False, True)
+        main.barrier.wait()
+        assert list(pool.map(pow, range(5), range(5), chunksize=2)) == [1, 1, 4, 27, 256]
+    assert [one.result() for one in sums] == [1, 2, 1]
+
+
+def test_processes_are_replaced_on_request_and_end_with_the_pool():
+    before = set(multiprocessing.active_children())
+    with lull.Pool(1, maxtasksperchild=2, local=True) as pool:
+        assert len({pool.apply(os.getpid) for _ in range(4)}) == 2
+    assert set(multiprocessing.active_children()) <= before
+
+
+@pytest.mark.parametrize("method", ["fork", "spawn"])
+@pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL])
+def test_no_process_outlives_the_script(start, method, how):
+    running = start(f"""
+        import lull, multiprocessing, signal
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        def stay(_): print("running"); signal.pause()
+        with lull.Executor(1, multiprocessing.get_context({method!r}), local=True) as pool:
+            list(pool.map(stay, range(3)))
+    """)
+    assert running.stdout.readline() == "running\n"
+    running.send_signal(how)
+    # The pipes end only when every process has.
+    assert running.communicate(timeout=60)[0] == ""
+
+
+@pytest.mark.parametrize("method", ["fork", "spawn"])
+def test_an_unchanged_program_gets_such_pools(start, method):
+    source = f"""
+        import concurrent.futures, multiprocessing.pool, sys
+        def keep(given):
+            global queue
+            queue = given
+        def put(n): queue.put(n)
+        def square(n): return n * n
+        if __name__ == "__main__":
+            context = multiprocessing.get_context({method!r})
+            with context.Pool(1, keep, [queue := context.Queue()]) as pool:
+                pool.map(put, [4])
+                print(queue.get(), isinstance(pool, multiprocessing.pool.Pool), sys.argv[1:])
+            with concurrent.futures.ProcessPoolExecutor(1, context) as pool:
+                print(*pool.map(square, [3]), multiprocessing.pool.ThreadPool().map(abs, [-1]))
+    """
+    printed, notices = start(source, "-m", "lull").communicate(timeout=120)
+    assert printed == "4 True ['--seed']\n9 [1]\n", notices
+    first, second, third = notices.splitlines()
+    assert "Donors can then read" in first and "is a queue" in second and "too short" in third
+
+
+@pytest.mark.parametrize(
+    ("processes", "computed", "waiting", "repays"),
+    [
+        (1, 2, 8, False),
+        (1, 2, 58, True),
+        (1, 0.5, 58, False),
+        (32, 64, 58, False),
+        (1, 60, 1, True),
+    ],
+)
+def test_donors_are_asked_only_if_the_work_repays_it(processes, computed, waiting, repays):
+    payoff = Payoff(processes)
+    payoff.computed = computed
+    assert payoff.repays_start(waiting, 0, 2.5) == repays
