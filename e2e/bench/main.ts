@@ -22,6 +22,7 @@ import { million } from './million-items.ts';
 import { packages } from './packages.ts';
 import { pages } from './page-load.ts';
 import { pausing } from './pausing.ts';
+import { payoff } from './payoff.ts';
 import { safepoints } from './safepoints.ts';
 import { intervalText, report } from './report.ts';
 import { results } from './results.ts';
@@ -60,6 +61,7 @@ const figures = [
   'dask',
   'packages',
   'once',
+  'payoff',
   'ising',
   'start',
   'line',
@@ -133,6 +135,10 @@ try {
     await packages(server.url);
   });
   await measure('once', () => sentOnce(server.url));
+  await measure('payoff', async () => {
+    await donate((await open()).page);
+    await payoff(server.url);
+  });
   await measure('ising', smallOperations);
   await measure('start', async () => coldStart(server.url, (await open()).page));
 } finally {
