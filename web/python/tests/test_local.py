@@ -98,6 +98,29 @@ def test_a_map_keeps_its_tasks_failures_and_items():
     assert results.to_pandas()["item"].tolist() == [2, 0, 3]
 
 
+def test_a_result_that_cannot_be_pickled_fails_only_its_item(monkeypatch):
+    monkeypatch.setattr("lull._local.request.LocalRequest.chunk_size", lambda *_: 3)
+    results = lull.map(lambda n: n or sys._getframe(), range(3), local=True, return_exceptions=True)
+    assert (results[0].name, results[1:]) == ("ResultError", [1, 2])
+
+
+def test_a_process_that_died_while_idle_is_replaced():
+    with lull.Pool(1, local=True) as pool:
+        os.kill(first := pool.apply(os.getpid), signal.SIGKILL)
+        os.waitid(os.P_PID, first, os.WEXITED | os.WNOWAIT)
+        assert pool.apply(os.getpid) != first
+
+
+def test_each_pool_of_a_seeded_program_has_its_own_numbers(start):
+    source = """
+        import multiprocessing, os
+        for _ in range(2):
+            with multiprocessing.Pool(1) as pool: print(pool.apply(lambda: os.urandom(8).hex()))
+    """
+    first, second = (start(source, "-m", "lull", "--seed=1").communicate()[0] for _ in range(2))
+    assert first == second and len(set(first.split())) == 2
+
+
 def test_joblib_writes_through_a_memory_map(tmp_path):
     import numpy
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import pathlib
 import sys
@@ -47,14 +48,16 @@ def launch() -> None:
 
 def _substitute_pool(original: Any, ours: type, options: dict[str, Any]) -> None:
     """The class stays, because its subclasses, such as ThreadPool, depend on its internals."""
-    script_id = os.getpid()
+    script_id, numbers = os.getpid(), itertools.count()
     # `isinstance` goes by this, whereas calling the class does not run the original's __init__.
     disguised = type(ours.__name__, (ours,), {"__class__": original, "__module__": __name__})
 
     def create(cls: type, *args: Any, **kwargs: Any) -> Any:
         if cls is not original or os.getpid() != script_id:
             return object.__new__(cls)
-        return disguised(*args, **kwargs, **options, local=True)
+        # A program may open a pool for each round, which must not repeat the last one's numbers.
+        seed = options["seed"] and f"{options['seed']} {ours.__name__} {next(numbers)}"
+        return disguised(*args, **kwargs, **{**options, "seed": seed}, local=True)
 
     original.__new__ = staticmethod(create)
 

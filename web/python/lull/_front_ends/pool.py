@@ -118,7 +118,9 @@ class Pool:
         request = self._request(range(0, len(rows), size))
         count = 0 if self._counts_tasks or chunksize == 1 else len(rows)
         with self._dispatcher.batching(), request.calls.blocking():
-            futures = [future for _, future in request.submit_chunks(func, rows, size, count)]
+            futures = [
+                one for _, one in request.submit_chunks(func, self._guarded(rows), size, count)
+            ]
         return AsyncResult(
             request.calls, futures, _flattened, (callback, error_callback), self._callback_lock
         )
@@ -187,11 +189,15 @@ class Pool:
         return iterator
 
     def _paced(self, items: Iterable[Any]) -> Iterator[tuple[Any]]:
+        for item in self._guarded(items):
+            yield (item,)
+            self._dispatcher.wait_for_room()
+
+    def _guarded(self, items: Iterable[Any]) -> Iterator[Any]:
         for item in items:
             if self._is_terminated:
                 raise LullError("The pool was terminated before its input ended.", "job-ended")
-            yield (item,)
-            self._dispatcher.wait_for_room()
+            yield item
 
 
 def _flattened(chunks: list[list[Any]]) -> list[Any]:

@@ -69,12 +69,10 @@ class LocalDispatcher(BaseDispatcher):
     def request(self, *inputs: Iterable[Any]) -> Request:
         with self.encoding:
             self.inherit()
-        # A request may fork processes of its own, which wait with its calls.
+        # A request may fork processes of its own. Running calls may need the script to go on.
         with self._changed:
-            while len(self.router.crews) > self._processes + _WAITING_CREWS_MAX:
-                if not self._backlog.queue or isinstance(threading.current_thread(), CallThread):
-                    break
-                self._changed.wait()
+            crews, limit = self.router.crews, self._processes + _WAITING_CREWS_MAX
+            self._changed.wait_for(lambda: len(crews) <= limit or not self._backlog.queue, 1)
         return LocalRequest(self, self._parts, *inputs)
 
     def inherit(self) -> Inheritance | None:

@@ -31,6 +31,8 @@ class CodeUpdate(NamedTuple):
     importable: set[str]
     """The user's modules that have finished loading."""
     initializer: int | None
+    warning_filters: list[tuple[Any, ...]]
+    logging: dict[str, Any]
 
 
 class Assignment(NamedTuple):

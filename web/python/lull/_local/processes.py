@@ -53,6 +53,11 @@ class LocalProcess:
         self._scope = None if message.traceback else scope
         return message
 
+    @property
+    def is_alive(self) -> bool:
+        is_fresh = isinstance(self.handle, subprocess.Popen)
+        return (self.handle.poll() if is_fresh else self.handle.exitcode) is None
+
     def stop(self) -> None:
         """It must not be running a call."""
         self.is_usable = False
@@ -79,15 +84,20 @@ class Crew:
     def __init__(self, start: Callable[[], LocalProcess], size: int = 0) -> None:
         self._start, self._owner = start, os.getpid()
         self.processes = [start() for _ in range(size)]
-        self._idle = self.processes[::-1]
+        self._idle, self._is_prestarted = self.processes[::-1], size > 0
+        self.has_latecomers = False
+        """Whether one has started after those that had to start at a given moment."""
         self._lock, self._is_closed = threading.Lock(), False
         weakref.finalize(self, _stop_all, self._idle, self._owner)
 
     def take(self) -> LocalProcess:
         with self._lock:
-            if self._idle:
-                return self._idle.pop()
-            self.processes[:] = [*(p for p in self.processes if p.join(0) is None), self._start()]
+            while self._idle:
+                if (process := self._idle.pop()).is_alive:
+                    return process
+                process.stop()
+            self.has_latecomers = self._is_prestarted
+            self.processes[:] = [*(p for p in self.processes if p.is_alive), self._start()]
             return self.processes[-1]
 
     def give_back(self, process: LocalProcess, calls_max: int | None = None) -> None:

@@ -20,6 +20,7 @@ import weakref
 from collections.abc import Mapping
 from typing import Any
 
+from lull._base.errors import LullError, held_warnings
 from lull._jobs.base_dispatcher import BaseDispatcher
 from lull._jobs.request import Prepared
 from lull._local.messages import CodeUpdate, Scope
@@ -29,6 +30,7 @@ from lull._local.witness import Witness
 from lull._shipping.call_bundle import CallBundle
 from lull._shipping.captures import Capture
 from lull._shipping.definition import parse_if_valid
+from lull._shipping.logging_config import export_logging
 
 
 @dataclasses.dataclass(eq=False)
@@ -101,10 +103,12 @@ class Router:
         is_named = is_named and not any(type(root) is types.ModuleType for root in roots)
         if self._pool_forks and is_named:
             return through(self.pool, {}, {})
-        is_doubtful = self.can_fork and prepared and prepared.bundle.warnings
+        # Such a pool keeps its processes, with what their initializer has set up.
+        forks = self.can_fork and not (self._imports_script and is_named)
+        is_doubtful = forks and prepared and prepared.bundle.warnings
         if prepared and not (prepared.bundle.job.substitutes or is_doubtful):
             return through_bundle(prepared.bundle, prepared.capture)
-        if self.can_fork:
+        if forks:
             known = filter(None, prepared.capture.definitions if prepared else ())
             objects = dict(enumerate([*roots, *known]))
             # The other front ends keep the script waiting, so its values stay as they are.
@@ -129,7 +133,7 @@ class Router:
         bundle, (loaded, size, count) = route.bundle, process.loaded
         if bundle is None:
             process.loaded = None, 0, 0
-            return CodeUpdate(True, [], b"", [], {}, set(), None) if loaded else None
+            return CodeUpdate(True, [], b"", [], {}, set(), None, [], {}) if loaded else None
         job, is_new = bundle.job, loaded is not bundle
         if not is_new and size == job.output.tell():
             return None
@@ -138,10 +142,15 @@ class Router:
             process.loaded = bundle, job.output.tell(), len(job.sources)
             code = job.sources[count:], job.output.getvalue()[size:], job.first_lines[count:]
             paths = {alias: path for path, alias in job.file_aliases.items()}
-        return CodeUpdate(is_new, *code, paths, _loaded_modules(), bundle.initializer_number)
+        with held_warnings([]):
+            logs = export_logging() if "logging" in job.requirements.modules else {}
+        setup = bundle.initializer_number, bundle.filters, logs
+        return CodeUpdate(is_new, *code, paths, _loaded_modules(), *setup)
 
     def verify(self, route: Route, prepared: Prepared) -> None:
         """Raises if donors would see other values than its processes."""
+        if route.crew.has_latecomers:
+            raise LullError("A process was forked later, and may have other variables.")
         if self._witness and route.crew is self.pool:
             self._witness.verify(route.scope, route.roots, prepared)
 

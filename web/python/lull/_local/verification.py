@@ -7,12 +7,13 @@ donors cannot tell it from the others.
 from __future__ import annotations
 
 import contextlib
+import itertools
 import pathlib
 import threading
 from collections.abc import Iterator
 from typing import Any, Callable
 
-from lull._base.errors import ItemError, LullError
+from lull._base.errors import ItemError, LullError, printable
 from lull._checking.comparison import ORDERED, Comparison
 from lull._files.workspace import Workspace
 from lull._jobs.call import Call
@@ -84,7 +85,11 @@ class Verifier:
         record = self._record_of(call.workload)
         if not self._is_on:
             return
-        if difference := _difference(call.donated, call.offer, value, error):
+        omitted: set[str] = set()
+        difference = _difference(call.donated, call.offer, value, error, omitted)
+        for reason in omitted:
+            self._tally.say(f"a part of {call.workload.name}()'s result is not compared: {reason}.")
+        if difference:
             taken = f" {record.accepted:,} results were already accepted." * bool(record.accepted)
             self.keep_local(call.workload, f"Donors give other results: {difference}{taken}")
         with self._backlog.lock:
@@ -128,14 +133,18 @@ class Verifier:
         return error is None and not call.workload.is_local_only
 
 
-def _difference(donated: Outcome, offer: Call, value: Any, error: BaseException | None) -> str:
+def _difference(
+    donated: Outcome, offer: Call, value: Any, error: BaseException | None, omitted: set[str]
+) -> str:
     if error is not None:
         return f"a call returns there, but raises {error!r:.200} here."
     pairs = zip(donated.value, value) if offer.chunk_size else [(donated.value, value)]
     try:
         cases = [("result", *pair) for pair in pairs]
         for name, remote, local in (*cases, *_texts_written(donated, offer.workspace)):
-            if difference := Comparison(remote, local, tolerance=ORDERED).difference:
+            comparison = Comparison(remote, local, tolerance=ORDERED)
+            omitted.update(printable(reason) for reason in comparison.omissions)
+            if difference := comparison.difference:
                 return difference.replace("result", name, 1)
     except Exception as failure:
         return f"comparing them raised {failure!r:.200}."
@@ -148,4 +157,7 @@ def _texts_written(donated: Outcome, workspace: Workspace) -> Iterator[tuple[str
         if data and not is_appended and len(data) <= _COMPARED_FILE_BYTES_MAX:
             path = pathlib.Path(workspace.outputs[index], below)
             with contextlib.suppress(UnicodeError):
-                yield path.name, data.decode(), path.read_bytes().decode()
+                texts = [one.decode().splitlines() for one in (data, path.read_bytes())]
+                for at, (there, here) in enumerate(itertools.zip_longest(*texts, fillvalue=""), 1):
+                    if there != here:
+                        yield f"line {at} of {path.name}", there, here

@@ -87,7 +87,7 @@ class _LocalWorker:
             began_at = time.perf_counter()
             value = self._call(*call)
             seconds = time.perf_counter() - began_at
-            return Reply(self._dump(value), "", seconds)
+            return Reply(self._dump_result(value), "", seconds)
         except BaseException as error:
             return self._raised(error)._replace(seconds=time.perf_counter() - began_at)
         finally:
@@ -132,6 +132,19 @@ class _LocalWorker:
                     raise
                 values.append(RowFailure(type(error).__name__, str(error), _own_traceback()))
         return values
+
+    def _dump_result(self, value: Any) -> bytes:
+        try:
+            return self._dump(value)
+        except Exception:
+            if not self._catches_errors:
+                raise
+        for at, row in enumerate(value):
+            try:
+                self._dump(row)
+            except Exception as error:
+                value[at] = RowFailure("ResultError", str(error), "")
+        return self._dump(value)
 
     def _dump(self, value: Any) -> bytes:
         try:

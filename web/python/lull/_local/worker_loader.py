@@ -6,10 +6,12 @@ import contextlib
 import importlib
 import sys
 import types
+import warnings
 from typing import Any
 
 from lull._base.errors import LullError
 from lull._local.messages import CodeUpdate
+from lull._protocol.warning_filters import import_filters
 from lull._shipping.loader import Loader
 
 
@@ -34,8 +36,15 @@ class NativeLoader(Loader):
         self._originals: dict[str, types.ModuleType | None] = {}
 
     def update(self, code: CodeUpdate) -> None:
+        # Those of an earlier bundle must not outlive it.
+        if code.is_new:
+            vars(warnings)["filters"][:] = [one for one in warnings.filters if one[0] != "error"]
         self._paths, self._importable = code.paths, code.importable
         self.extend(code.sources, code.pickles, code.first_lines)
+        if code.warning_filters:
+            import_filters(code.warning_filters)
+        if code.logging:
+            importlib.import_module("logging.config").dictConfig(code.logging)
 
     def unload(self) -> None:
         for name, original in self._originals.items():

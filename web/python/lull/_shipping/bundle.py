@@ -61,7 +61,7 @@ class Bundle:
         is_stable: bool = False,
     ) -> None:
         self.may_send_file = lambda path: not (files and files.covers(path))
-        self._filters = export_filters()
+        self.filters = export_filters()
         self._revision_check = ""
         self._interpreter = interpreter_settings()
         self.job = job = JobPickler(wheels, is_stable)
@@ -100,7 +100,7 @@ class Bundle:
         streams = job.output.getvalue(), "".join(ascii(text) for text in job.sources).encode()
         digests = [hashlib.sha256(stream).digest() for stream in streams]
         return digest_of(
-            digest_of(*digests, job.requirements.declaration(), self._files_digest()), self._filters
+            digest_of(*digests, job.requirements.declaration(), self._files_digest()), self.filters
         )
 
     def settings_digest(self) -> str:
@@ -109,14 +109,14 @@ class Bundle:
         (context := context.copy()).clear_flags()
         logs = job.namespaces.mirrors_folders and "logging" in job.requirements.modules
         libraries = sorted(set(self._library_settings.sent.values()))
-        settings = context, limits, self._filters, libraries, logs and export_logging()
+        settings = context, limits, self.filters, libraries, logs and export_logging()
         return digest_of(
             self.variables.fingerprint(settings).digest, job.module_sources(), self._files_digest()
         )
 
     def changed_settings(self) -> list[str]:
         """Names those that the script has changed since they were sent."""
-        sent = _settings_by_name(self._interpreter, self._filters)
+        sent = _settings_by_name(self._interpreter, self.filters)
         now = _settings_by_name(interpreter_settings(), export_filters())
         libraries = [f"The setting of {target}" for target in self._library_settings.changed()]
         return [name for name in now if now[name] != sent[name]] + libraries
@@ -162,8 +162,8 @@ class Bundle:
         return "\n".join(part for part in (function, declaration, load if data else "") if part)
 
     def _filter_code(self) -> str:
-        code = f'{revision_check(5)}__import__("lull_worker").import_filters({self._filters!a})\n'
-        return code if self._filters else ""
+        code = f'{revision_check(5)}__import__("lull_worker").import_filters({self.filters!a})\n'
+        return code if self.filters else ""
 
 
 def _escaped(source: str) -> str:
