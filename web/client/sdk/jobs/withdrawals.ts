@@ -37,6 +37,7 @@ export class Withdrawals {
 
   /** Includes those of other handles, and those that are still to be written. */
   async ranges(): Promise<RangeList> {
+    if (!this.job.summary!.manifest.open) return [];
     return union([...this.#unwritten, ...(await this.#written())]);
   }
 
