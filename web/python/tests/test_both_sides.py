@@ -11,8 +11,9 @@ from front_ends import FRONT_ENDS, executor, pool
 from open_gateway import sent
 
 import lull
-from lull._local import dispatcher, offers, tally, verification
+from lull._local import dispatcher, offers, saved_call, tally, verification
 from lull._local.payoff import Payoff
+from lull._resume import saved_results
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
 
@@ -141,3 +142,25 @@ def test_without_node_one_line_says_so(monkeypatch, tmp_path, capsys):
     assert capsys.readouterr().err == (
         "lull: abs() runs on this machine only. Could not start a gateway: Node is not installed.\n"
     )
+
+
+def test_resuming_covers_both_sides(open_gateway, script, capsys, monkeypatch):
+    main = script("""
+        import random
+        def work(n):
+            print(n)
+            with open("log", "a") as log: print(n, file=log)
+            return random.random()
+    """)
+
+    def run():
+        with pool(local=True, processes=1, outputs=["log"], resume="saved") as map:
+            return map(main.work, range(6))
+
+    first, donated, unpickled = run(), taken(capsys.readouterr().err), []
+    saved_results._resume_folders.clear()
+    load = saved_call.load_local
+    monkeypatch.setattr(saved_call, "load_local", lambda *args: unpickled.append(1) or load(*args))
+    assert run() == first and len(unpickled) == 6 - donated <= 4
+    lines = pathlib.Path("log").read_text().split()
+    assert capsys.readouterr().out.split() == sorted(lines) == [*"012345"]

@@ -28,6 +28,8 @@ def launch() -> None:
     for flag, verb in (("--shared", "read"), ("--outputs", "write")):
         text = f"a file or folder that calls {verb}; may be repeated"
         parser.add_argument(flag, action="append", default=[], metavar="PATH", help=text)
+    text = "saves results there, so that another run computes only the missing ones"
+    parser.add_argument("--resume", type=os.path.abspath, metavar="FOLDER", help=text)
     parser.add_argument("--seed", help="makes the calls' random numbers repeatable")
     parser.add_argument("--progress", action="store_true", default=None, help="shows a bar")
     parser.add_argument("-m", action="store_true", help="the script is the name of a module")

@@ -15,6 +15,7 @@ from lull._jobs.request import Prepared, StreamKeys
 from lull._local.payoff import Pace
 from lull._local.processes import LocalProcess
 from lull._local.routes import Route
+from lull._local.saved_call import SavedCall
 from lull._local.spool import SpooledPickle
 from lull._receiving.result_decoder import Outcome
 from lull._shipping.call_bundle import Invocation
@@ -56,6 +57,8 @@ class LocalCall:
     route: Route
     prepared: Prepared | None
     """None if it cannot go to donors."""
+    saved: SavedCall | None = None
+    """With `resume=`."""
     process: LocalProcess | None = None
     offer: Call | None = None
     donated: Outcome | None = None

@@ -25,16 +25,18 @@ from lull._jobs.call import CallFuture, CallGroup, CallThread
 from lull._jobs.dispatcher import Dispatcher
 from lull._jobs.request import Request
 from lull._local.backlog import Backlog, LocalCall, LocalFuture
-from lull._local.messages import Assignment, Reply
+from lull._local.messages import Assignment, Printed, Reply
 from lull._local.offers import Offers
 from lull._local.pickles import load_local
 from lull._local.request import LocalParts, LocalRequest
 from lull._local.routes import Router
+from lull._local.saved_call import SavedCall
 from lull._local.spool import SPOOL_MEMORY_BYTES, Spool
 from lull._local.tally import Tally
 from lull._local.verification import Verifier
 from lull._options.options import Options
 from lull._progress.display import Display
+from lull._receiving.result_decoder import Outcome
 from lull._shipping.inheritance import Inheritance
 from lull._shipping.local_limits import LocalLimits
 
@@ -67,6 +69,7 @@ class LocalDispatcher(BaseDispatcher):
         self._slots, self._is_watched = 0, False
 
     def request(self, *inputs: Iterable[Any]) -> Request:
+        self._wait_for_undoing()
         with self.encoding:
             self.inherit()
         # A request may fork processes of its own. Running calls may need the script to go on.
@@ -111,6 +114,12 @@ class LocalDispatcher(BaseDispatcher):
         # One may be stuck in its initializer.
         for crew in () if spares_running or not self._is_closed else list(self.router.crews):
             crew.kill()
+        self._wait_for_undoing()
+
+    def _wait_for_undoing(self) -> None:
+        """Of what cancelled calls wrote, before the script exits or tries again."""
+        if self.receiver.saved and not isinstance(threading.current_thread(), CallThread):
+            self.receiver.saved.local_files()[0].wait_for_cancelled()
 
     def close(self) -> None:
         super().close()
@@ -166,9 +175,12 @@ class LocalDispatcher(BaseDispatcher):
     def _serve(self) -> None:
         while call := self._next_call():
             try:
-                value, error = self._compute(call)
+                value, error = self._resume(call, call.saved) if call.saved else self._compute(call)
+                if call.donated:
+                    self._verifier.compare(call, value, error)
             except BaseException as failure:
                 value, error = None, failure
+                self._has_failure |= not call.future.cancelled()
             with self._changed:
                 del self._backlog.running[call]
             self._deliver(call, value, error)
@@ -186,6 +198,24 @@ class LocalDispatcher(BaseDispatcher):
             self._slots -= 1
             return None
 
+    def _resume(self, call: LocalCall, saved: SavedCall) -> tuple[Any, BaseException | None]:
+        with saved.running():
+            if saved.is_saved:
+                return self._replay(call, saved)
+            value, error = self._compute(call)
+            if not saved.save_local(value, error):
+                self._has_failure = True
+            return value, error
+
+    def _replay(self, call: LocalCall, saved: SavedCall) -> tuple[Any, BaseException | None]:
+        outcome, call.donated = saved.replay(), None
+        for printed in saved.printed:
+            self._tally.display.write_own(*printed)
+        self._print_donated(outcome)
+        with self._changed:
+            self._tally.submitted -= call.rows
+        return outcome.value, outcome.error
+
     def _compute(self, call: LocalCall) -> tuple[Any, BaseException | None]:
         reply, value, error = self._run_in_process(call), None, None
         with self._changed:
@@ -198,8 +228,8 @@ class LocalDispatcher(BaseDispatcher):
             BaseException.__setattr__(error, "__cause__", RemoteTraceback(reply.traceback))
         else:
             value = load_local(reply.outcome, call.route.objects)
-        if call.donated:
-            self._verifier.compare(call, value, error)
+        if call.saved:
+            call.saved.drawn = reply.drawn
         return value, error
 
     def _run_in_process(self, call: LocalCall) -> Reply:
@@ -209,8 +239,13 @@ class LocalDispatcher(BaseDispatcher):
             if call.future.cancelled():
                 raise concurrent.futures.CancelledError
             code = self.router.code_for(process, route)
-            assignment = Assignment(arguments, call.streams.for_context, route.scope, code)
-            return process.run(assignment, lambda printed: self._tally.display.write_own(*printed))
+            assignment = Assignment(
+                arguments, call.streams.for_context, route.scope, code, bool(call.saved)
+            )
+            if call.saved:
+                call.saved.begin_in(process.id)
+            permit = call.saved.permit if call.saved else None
+            return process.run(assignment, functools.partial(self._print_local, call), permit)
         finally:
             with self._changed:
                 call.process = None
@@ -218,7 +253,7 @@ class LocalDispatcher(BaseDispatcher):
 
     def _accept(self, call: LocalCall) -> None:
         assert call.donated and call.offer
-        _, line, value, error, effects = call.donated
+        value, error = call.donated.value, call.donated.error
         if not call.future.begin():
             return
         with self._changed:
@@ -227,16 +262,35 @@ class LocalDispatcher(BaseDispatcher):
             self._tally.saved_seconds += seconds
             self._tally.donated += call.rows
         try:
-            for text in line.get("logs", ()):
-                if not text.startswith("Lull: "):
-                    self._tally.display.write_own(
-                        "stderr", f"{printable(text)}\n".encode(errors="replace")
-                    )
-            self._tally.display.write_output(effects.stdout)
-            self.receiver.write(call.offer, call.donated)
+            with call.saved.running() if call.saved else contextlib.nullcontext():
+                if call.saved and call.saved.is_saved:
+                    value, error = self._replay(call, call.saved)
+                else:
+                    self._apply_donated(call, call.donated)
         except BaseException as failure:
             error = failure
         self._deliver(call, value, error)
+
+    def _apply_donated(self, call: LocalCall, outcome: Outcome) -> None:
+        assert call.offer
+        if call.saved:
+            call.saved.note_donated(outcome.job, outcome.effects, call.offer.workspace)
+        self._print_donated(outcome)
+        self.receiver.write(call.offer, outcome)
+        if call.saved:
+            call.saved.save_donated(outcome.job, outcome.line)
+
+    def _print_donated(self, outcome: Outcome) -> None:
+        display = self._tally.display
+        for text in outcome.line.get("logs", ()):
+            if not text.startswith("Lull: "):
+                display.write_own("stderr", f"{printable(text)}\n".encode(errors="replace"))
+        display.write_output(outcome.effects.stdout)
+
+    def _print_local(self, call: LocalCall, printed: Printed) -> None:
+        self._tally.display.write_own(*printed)
+        if call.saved:
+            call.saved.printed.append(printed)
 
     def _deliver(self, call: LocalCall, value: Any, error: BaseException | None) -> None:
         # A future lets its callbacks raise SystemExit and the like.

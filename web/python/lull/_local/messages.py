@@ -41,6 +41,7 @@ class Assignment(NamedTuple):
     scope: Scope | None = None
     """None if it is that of the last call."""
     code: CodeUpdate | None = None
+    resumes: bool = False
 
 
 class Printed(NamedTuple):
@@ -48,11 +49,21 @@ class Printed(NamedTuple):
     data: bytes
 
 
+class FileUse(NamedTuple):
+    """The process waits for the answer, which is empty or says why it is refused."""
+
+    kind: str
+    """One of "read", "write" and "append"."""
+    path: str
+
+
 class Reply(NamedTuple):
     outcome: bytes
     """The pickled value, or with a `traceback` the exception."""
     traceback: str = ""
     seconds: float = 0
+    drawn: tuple[str, ...] = ()
+    """The random sources that it has used. Known only with `resume=`."""
 
 
 class RowFailure(NamedTuple):

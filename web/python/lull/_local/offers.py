@@ -199,7 +199,7 @@ class Offers:
             CallGroup(lambda _: None), functools.partial(self._on_settled, weakref.ref(call))
         )
         offer = Call(invocation, future, bundle, split, prepared.decoder)
-        offer.on_result = _resolve_offer
+        offer.on_result = functools.partial(_resolve_offer, keeps_line=bool(call.saved))
         return offer
 
     def _send(self, batch: dict[LocalCall, Call]) -> None:
@@ -248,6 +248,7 @@ class Offers:
         self._jobs = [] if is_closed else [*(job for job in former if job.has_undecided), current]
 
 
-def _resolve_offer(offer: Call, job: str, line: dict[str, Any]) -> None:
+def _resolve_offer(offer: Call, job: str, line: dict[str, Any], keeps_line: bool) -> None:
     if offer.future.claim():
-        offer.future.resolve(offer.decoder.outcome(job, line, offer.name, offer.chunk_size), None)
+        outcome = offer.decoder.outcome(job, line, offer.name, offer.chunk_size)
+        offer.future.resolve(outcome._replace(line=line) if keeps_line else outcome, None)

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._base.interpreters import start_python
-from lull._local.messages import Assignment, Channel, Printed, Reply, Scope
+from lull._local.messages import Assignment, Channel, FileUse, Printed, Reply, Scope
 from lull._local.worker import broken_pool, serve_child, serve_fresh
 from lull._shipping.call_bundle import Invocation
 
@@ -29,19 +29,28 @@ _starting: dict[int, threading.Lock] = collections.defaultdict(threading.Lock)
 class LocalProcess:
     def __init__(self, handle: Any, channel: Any) -> None:
         self.handle, self._channel = handle, channel
+        self.id = os.urandom(16).hex()
         self.calls, self.is_usable = 0, True
         self.loaded: tuple[object, int, int] = (None, 0, 0)
         """A bundle, and how much of its pickles and sources."""
         self._scope: Scope | None = None
 
-    def run(self, assignment: Assignment, on_output: Callable[[Printed], None]) -> Reply:
+    def run(
+        self,
+        assignment: Assignment,
+        on_output: Callable[[Printed], None],
+        permit: Callable[[FileUse], str] | None = None,
+    ) -> Reply:
         scope, self.calls = assignment.scope, self.calls + 1
         if assignment.code is None and scope == self._scope:
             assignment = assignment._replace(scope=None)
         try:
             self._channel.send_bytes(pickle.dumps(assignment))
             while type(message := pickle.loads(self._channel.recv_bytes())) is not Reply:
-                on_output(message)
+                if permit and type(message) is FileUse:
+                    self._channel.send_bytes(pickle.dumps(permit(message)))
+                else:
+                    on_output(message)
         except BaseException as error:
             code = self.join(_EXIT_SECONDS_MAX)
             self.kill()
@@ -125,14 +134,18 @@ def _stop_all(idle: list[LocalProcess], owner: int) -> None:
 
 
 def start_child(
-    context: Any, initializer: Invocation | None, objects: dict[int, Any], is_daemon: bool
+    context: Any,
+    initializer: Invocation | None,
+    objects: dict[int, Any],
+    is_daemon: bool,
+    reports_files: bool = False,
 ) -> LocalProcess:
     """As multiprocessing.Pool starts its own."""
     with _starting[os.getpid()]:
         ours, theirs = context.Pipe()
         with theirs:
             # To this process it is always a daemon, or multiprocessing would wait for it at exit.
-            arguments = theirs, initializer, objects, is_daemon
+            arguments = theirs, initializer, objects, is_daemon, reports_files
             child = context.Process(target=serve_child, args=arguments, daemon=True)
             child.name = child.name.replace("Process", "PoolWorker") if is_daemon else child.name
             child.start()

@@ -6,18 +6,21 @@ import contextlib
 import types
 from typing import Any, Callable, NamedTuple
 
-from lull._base.errors import held_warnings
+from lull._base.errors import LullError, held_warnings
 from lull._base.generators import default_generators, generator_digest
 from lull._jobs.base_dispatcher import BaseDispatcher
-from lull._jobs.request import Prepared, Request
+from lull._jobs.call import CallFuture
+from lull._jobs.request import Prepared, Request, StreamKeys
 from lull._local.backlog import Backlog, LocalCall
 from lull._local.messages import Scope
 from lull._local.pickles import CallPickler
 from lull._local.routes import Route, Router
+from lull._local.saved_call import SavedCall
 from lull._local.spool import Spool, SpooledPickle
 from lull._local.tally import Tally
 from lull._protocol.call_context import CAPTURED, ENTROPY
 from lull._random.discovery import find_generators
+from lull._receiving.receiver import Expected
 from lull._shipping.call_bundle import Invocation
 from lull._shipping.call_seeds import Seed, captured_seed
 
@@ -41,11 +44,15 @@ class LocalParts(NamedTuple):
 
 
 class LocalRequest(Request):
-    _call_errors = Exception
+    _call_errors: Any = Exception
 
     def __init__(self, dispatcher: BaseDispatcher, parts: LocalParts, *inputs: Any) -> None:
         super().__init__(dispatcher, *inputs)
         self._parts = parts
+        self._refusal: LullError | None = None
+        if self._receiver.saved and dispatcher.options.front_end.catches_errors:
+            # A refusal is not the failure of an item.
+            self._call_errors = ()
         self._routes: dict[tuple[int, ...], tuple[Route, Prepared | None, dict[str, Seed]]] = {}
 
     def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
@@ -56,9 +63,15 @@ class LocalRequest(Request):
             if is_only and prepared:
                 self._moment.pinned, self._seeds = (prepared.bundle, prepared.capture), seeds
 
+    def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
+        # Earlier calls already run, so a retry after Ctrl-C must find them.
+        with self.calls.blocking() if self._receiver.saved else contextlib.nullcontext():
+            return super().submit(invocation, position)
+
     def chunk_size(self, function: Callable[..., Any], rows: int) -> int:
         workload = (backlog := self._parts.backlog).workload_of(function)
-        if not workload.pace.rows:
+        # A saved chunk is found only if the next run makes the same one.
+        if self._receiver.saved or not workload.pace.rows:
             return 1
         handover = _HANDOVER_SECONDS + workload.bytes_per_call * _HANDOVER_SECONDS_PER_BYTE
         size = _CHUNK_PAYBACK * handover / (workload.pace.seconds_per_row() or 1e-9)
@@ -71,11 +84,49 @@ class LocalRequest(Request):
         streams = self._streams(invocation, position, seeds, prepared)
         workload = parts.backlog.workload_of(invocation.function)
         workload.bytes_per_call = arguments.size
-        if obstacle := "It is passed a pipe or the like." if copier.has_handles else route.obstacle:
+        obstacle = "It is passed a pipe or the like." if copier.has_handles else route.obstacle
+        saved = self._look_up(invocation, future, route, prepared, streams, obstacle)
+        if saved and saved.is_saved:
+            prepared = None
+        elif obstacle:
             parts.tally.explain(workload.name, obstacle)
             prepared = None
         rows = len(invocation.args) if invocation.kwargs is None else 1
-        return LocalCall(future, workload, rows, arguments, streams, route, prepared)
+        return LocalCall(future, workload, rows, arguments, streams, route, prepared, saved)
+
+    def _look_up(
+        self,
+        call: Invocation,
+        future: Any,
+        route: Route,
+        prepared: Prepared | None,
+        streams: StreamKeys,
+        obstacle: str,
+    ) -> SavedCall | None:
+        if (results := self._receiver.saved) is None:
+            return None
+        if self._refusal:
+            raise self._refusal
+        try:
+            if obstacle or not prepared or prepared.bundle.job.substitutes:
+                raise LullError(obstacle or "It reaches a value that cannot be copied.")
+            self._parts.router.verify(route, prepared)
+            identity = self._identify(call, b"", prepared, streams)
+        except LullError as error:
+            message = f"resume= cannot tell what {call.name}() depends on. {error}"
+            raise LullError(message, "refused") from None
+        rows = len(call.args) if call.kwargs is None else None
+        saved = SavedCall(
+            results, Expected(call.name, prepared.decoder, rows, identity), future.cancelled
+        )
+        try:
+            saved.look_up()
+        except LullError as refusal:
+            # Otherwise another attempt would count as new calls, and get through.
+            self._receiver.abandon(self.calls.identities)
+            self._refusal = refusal
+            raise
+        return saved
 
     def _copy(self, call: Invocation, write: Callable[[Any], Any]) -> CallPickler:
         moment, session = self._moment, self._receiver.session

@@ -58,7 +58,7 @@ class Router:
             raise RuntimeError('Create the pool below `if __name__ == "__main__":`.')
         self._front_end = front_end = dispatcher.options.front_end
         self._initializer, self._processes = dispatcher.initializer, processes
-        self._encoding = dispatcher.encoding
+        self._encoding, self._resumes = dispatcher.encoding, bool(dispatcher.options.resume)
         method = (context or multiprocessing).get_start_method(allow_none=True)
         default = multiprocessing.get_all_start_methods()[0]
         self._pool_forks = front_end.inherits_globals and (method or default) == "fork"
@@ -164,7 +164,7 @@ class Router:
 
     def _children(self, objects: dict[int, Any], size: int) -> Crew:
         arguments = self._context, self._initializer, objects, self._front_end.is_daemon
-        return self._own(Crew(functools.partial(start_child, *arguments), size))
+        return self._own(Crew(functools.partial(start_child, *arguments, self._resumes), size))
 
     def _own(self, crew: Crew) -> Crew:
         self.crews.add(crew)

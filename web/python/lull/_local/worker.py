@@ -17,8 +17,18 @@ from typing import Any, Callable
 
 from lull._base.errors import LullError, is_lull_module
 from lull._checking.cross_check import LocalTask
-from lull._local.messages import Assignment, Channel, CodeUpdate, Printed, Reply, RowFailure, Scope
+from lull._local.messages import (
+    Assignment,
+    Channel,
+    CodeUpdate,
+    FileUse,
+    Printed,
+    Reply,
+    RowFailure,
+    Scope,
+)
 from lull._local.pickles import dump_local, find_cloudpickle, load_local, numbered_roots
+from lull._local.worker_files import watch_files
 from lull._local.worker_loader import NativeLoader
 from lull._local.worker_output import ForwardedOutput
 from lull._local.worker_streams import LocalStreams
@@ -38,8 +48,15 @@ class _LocalWorker:
         self._loader.objects.update(objects)
         self._numbers: dict[int, int] = {}
         self._failure: Reply | None = None
+        self._reports_files, self._early_reads = False, list[FileUse]()
+        self._watch_once = functools.cache(functools.partial(watch_files, self._report_use))
         if hasattr(os, "register_at_fork"):
             os.register_at_fork(after_in_child=self._leave_child)
+
+    def report_files(self, is_on: bool) -> None:
+        self._reports_files = is_on
+        if is_on:
+            self._watch_once()
 
     def initialize(self, initializer: Callable[[], Any]) -> None:
         self._streams.before_initializer(initializer)
@@ -60,11 +77,21 @@ class _LocalWorker:
                     self._is_heard = False
                 del assignment, reply
 
-    def _send(self, message: Printed | Reply) -> bool:
+    def _send(self, message: FileUse | Printed | Reply) -> bool:
         with self._sending:
             if self._is_heard:
                 self._channel.send_bytes(pickle.dumps(message))
             return self._is_heard
+
+    def _report_use(self, use: FileUse) -> None:
+        if not self._reports_files:
+            return
+        with self._sending:
+            if not self._send(use):
+                # Those of a fork's initializer count for the first call.
+                self._early_reads += [use] if use.kind == "read" else []
+            elif refusal := pickle.loads(self._channel.recv_bytes()):
+                raise LullError(refusal, "refused")
 
     def _leave_child(self) -> None:
         """A process that a call forks must not share its numbers, nor hide this one's death."""
@@ -75,6 +102,9 @@ class _LocalWorker:
     def _reply_to(self, assignment: Assignment) -> Reply:
         began_at = time.perf_counter()
         try:
+            self.report_files(assignment.resumes)
+            while self._early_reads:
+                self._report_use(self._early_reads.pop())
             if assignment.code:
                 self._load(assignment.code)
             if self._failure:
@@ -82,12 +112,12 @@ class _LocalWorker:
             if assignment.scope:
                 self._enter(assignment.scope)
             if assignment.streams:
-                self._streams.begin_call(assignment.streams)
+                self._streams.begin_call(assignment.streams, assignment.resumes)
             call = load_local(assignment.call, self._objects)
             began_at = time.perf_counter()
             value = self._call(*call)
             seconds = time.perf_counter() - began_at
-            return Reply(self._dump_result(value), "", seconds)
+            return Reply(self._dump_result(value), "", seconds, tuple(self._streams.drawn()))
         except BaseException as error:
             return self._raised(error)._replace(seconds=time.perf_counter() - began_at)
         finally:
@@ -195,7 +225,11 @@ def _follow_script(wait_for_its_end: Callable[[], Any]) -> None:
 
 
 def serve_child(
-    channel: Any, initializer: Invocation | None, objects: dict[int, Any], is_daemon: bool
+    channel: Any,
+    initializer: Invocation | None,
+    objects: dict[int, Any],
+    is_daemon: bool,
+    reports_files: bool,
 ) -> None:
     """In a process that multiprocessing has started."""
     import multiprocessing
@@ -204,6 +238,7 @@ def serve_child(
     _follow_script(parent.join)
     multiprocessing.current_process().daemon = is_daemon
     worker = _LocalWorker(channel, objects)
+    worker.report_files(reports_files)
     if initializer is not None:
         worker.initialize(functools.partial(initializer.function, *initializer.args))
     worker.serve()

@@ -10,9 +10,9 @@ import sys
 from collections.abc import Iterable
 from typing import Any
 
-from lull._base.generators import default_generators
+from lull._base.generators import default_generators, generator_digest
 from lull._local.messages import Scope
-from lull._protocol.call_context import CallContext
+from lull._protocol.call_context import ENTROPY, CallContext
 from lull._random.call_streams import CallStreams
 from lull._random.discovery import find_generators
 from lull._random.entropy import Entropy
@@ -28,6 +28,8 @@ class LocalStreams:
         self._streams: Streams | None = None
         self._older: set[int] | None = None
         self._rows = 0
+        self._undrawn: set[tuple[str, object]] = set()
+        self._drawn: set[str] = set()
         seed = random.Random.seed
 
         @functools.wraps(seed)
@@ -57,17 +59,29 @@ class LocalStreams:
         digests = {id(roots[key]) if key < 0 else key: one for key, one in scope.digests.items()}
         self._calls.note_loaded(self._shared, digests)
 
-    def begin_call(self, streams: tuple[list[bytes], int]) -> None:
+    def begin_call(self, streams: tuple[list[bytes], int], notes_draws: bool) -> None:
         assert self._streams
         context = CallContext(b"", [], self._generators, streams)
         self._streams.set_repetition(context.repetition)
         self._calls.begin_item(context, [*default_generators().values(), *self._shared])
         self._rows = self._calls.rows
         self._calls.begin_row(0)
+        self._drawn, self._undrawn = set(), self._states() if notes_draws else set()
 
     def begin_row(self, row: int) -> None:
         if 0 < row < self._rows:
+            self._drawn = self.drawn()
             self._calls.begin_row(row)
+            self._undrawn = self._undrawn and self._states()
+
+    def drawn(self) -> set[str]:
+        """The sources that the call has drawn from, if it was to note them."""
+        changed = self._undrawn and self._undrawn - self._states()
+        return self._drawn | {source for source, _ in changed}
+
+    def _states(self) -> set[tuple[str, object]]:
+        states = ((source, generator_digest(one)) for source, _, one in self._calls.generators)
+        return {(ENTROPY, self._entropy.draws), *states}
 
     def end_call(self) -> None:
         self._rows = 0

@@ -92,8 +92,6 @@ class Options:
             raise LullError("processes= must be at least 1.")
         if self.is_local and not self.front_end.is_pool:
             raise LullError("local=True is for lull.map and pools.")
-        if self.is_local and self.resume:
-            raise LullError("resume= cannot be combined with local=True.")
         if self.is_local and isinstance(self.files.shared, dict):
             raise LullError("With local=True, shared= takes paths, since calls open them here too.")
 

@@ -50,7 +50,7 @@ class FileUses:
         link_key = _LINK_PREFIX + link_digest(effects.uses)
         if len(effects.uses) > 1 and self._journal.get(link_key) is None:
             self._journal.put(link_key, list(effects.uses))
-        names = {relative_path(path, workspace.cwd) for path, *_ in _writes_of(effects, workspace)}
+        names = {relative_path(path, workspace.cwd) for path, *_ in writes_of(effects, workspace)}
         if new := names - self._written_by[context]:
             self._journal.intern(_WRITES_PREFIX, [context, {"written": sorted(new)}])
             self._add(context, new)
@@ -75,13 +75,13 @@ class FileUses:
         self, context: str, effects: Effects, workspace: Workspace
     ) -> Iterator[tuple[str, bool]]:
         """Precedes them. Yields those that must not happen twice, and whether each is an append."""
-        read = set(_real_paths(effects.read, workspace).values())
-        for path, data, is_appended in _writes_of(effects, workspace):
+        read = set(real_paths_of(effects.read, workspace).values())
+        for path, data, is_appended in writes_of(effects, workspace):
             if data is not None:
                 self._tidy_once(os.path.dirname(path))
                 name = relative_path(path, workspace.cwd)
                 key = f"wrote:{digest_of(name, is_appended or content_digest(data))}"
-                size = len(data) if not is_appended else max(len(data), _size_of(path))
+                size = len(data) if not is_appended else max(len(data), size_or_zero(path))
                 self._journal.put(key, Write(context, self._journal.writer, self._clock, size))
                 if is_appended or path in read:
                     yield name, is_appended
@@ -91,7 +91,7 @@ class FileUses:
         if os.path.isfile(path := os.path.join(folder, name)):
             for content in (shared_digest(path), True):
                 fields = self._journal.get(f"wrote:{digest_of(name, content)}")
-                if fields and Write(*fields).size <= _size_of(path):
+                if fields and Write(*fields).size <= size_or_zero(path):
                     return Write(*fields)
         return None
 
@@ -104,7 +104,7 @@ class FileUses:
         """What a call found missing or empty may hold its own and later outputs by now."""
 
         def others(paths: Sequence[str], is_exempt: Callable[..., bool]) -> list[str]:
-            found = _real_paths(paths, workspace).items()
+            found = real_paths_of(paths, workspace).items()
             return [
                 path for path, real in found if not is_exempt(real, context, listing, workspace)
             ]
@@ -187,16 +187,16 @@ class OutputChanges:
 
     def _conflict_of(self, use: str) -> str:
         kind, _, path = use.partition(":")
-        real = _real_paths([path], self._workspace).get(path, "")
+        real = real_paths_of([path], self._workspace).get(path, "")
         return self.conflicts.get((kind, real), "")
 
 
-def _real_paths(paths: Sequence[str], workspace: Workspace) -> dict[str, str]:
+def real_paths_of(paths: Sequence[str], workspace: Workspace) -> dict[str, str]:
     safe = (one for one in paths if "\0" not in one and is_safe_to_look_up(one, workspace.drives))
     return {path: workspace.resolve(path) for path in safe}
 
 
-def _writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, bytes | None, bool]]:
+def writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, bytes | None, bool]]:
     """Donors name them, so only those inside their output may be looked at."""
     for index, below, data, is_appended in effects.written:
         path = os.path.normpath(os.path.join(top := workspace.outputs[index], below))
@@ -212,5 +212,5 @@ def _remove_partial_files(before: float, folder: str) -> None:
                 file.unlink()
 
 
-def _size_of(path: str) -> int:
+def size_or_zero(path: str) -> int:
     return os.path.getsize(path) if os.path.isfile(path) else 0

@@ -102,7 +102,7 @@ class RunHistory:
 
     def announce_replay(self, key: ResultKey, record: ResultRecord) -> None:
         call = key.call
-        self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
+        self._announce_resuming()
         if key.is_unseeded and record.drawn_in is not None:
             self._notify_once(
                 f"the saved random draws of {call.name}() are reused. For new ones, give each run "
@@ -116,6 +116,14 @@ class RunHistory:
             if self._may_be_replicate(key, record):
                 raise LullError(f"resume= cannot continue: {message}", "refused")
             self._notify_once(f"warning: {message}")
+
+    def note_local_call(self, is_saved: bool) -> None:
+        self._is_interrupted = False
+        if is_saved:
+            self._announce_resuming()
+
+    def note_unsaved(self, name: str, reason: str) -> None:
+        self._notify_once(f"warning: resume= does not save calls of {name}() that {reason}.")
 
     def explain(self, name: str, changes: list[str]) -> None:
         self._notify_once(f"saved results of {name}() are not used, because {_as_clause(changes)}.")
@@ -160,6 +168,9 @@ class RunHistory:
         if not (self._is_interrupted or hasattr(sys, "last_value")) and self._journal.exists():
             for run in (self._journal.writer, self._command):
                 self._journal.put(f"finished:{run}", True)
+
+    def _announce_resuming(self) -> None:
+        self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
 
     def _may_be_replicate(self, key: ResultKey, record: ResultRecord) -> bool:
         """Unlike a retry, a call in an edited loop, or one that has moved to another's turn."""

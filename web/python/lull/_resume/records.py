@@ -12,6 +12,12 @@ from lull._resume.file_state import FileState
 from lull._resume.identity import CallIdentity
 
 
+def call_key(call: CallIdentity, context: str, drawn: Collection[str]) -> str:
+    numbers = call.occurrences
+    sources = [name for name in numbers if name in drawn or name == CAPTURED] or [""]
+    return context + digest_of(call.arguments, [(s, numbers[s]) for s in sources])
+
+
 @dataclasses.dataclass
 class ResultKey:
     call: CallIdentity
@@ -29,11 +35,7 @@ class ResultKey:
 
     def set_drawn(self, drawn: Collection[str]) -> None:
         self.is_unseeded = bool(set(drawn) - {CAPTURED, *self.call.seeds})
-        numbers = self.call.occurrences
-        sources = [name for name in numbers if name in drawn or name == CAPTURED] or [""]
-        self.text = self.context + digest_of(
-            self.call.arguments, [(s, numbers[s]) for s in sources]
-        )
+        self.text = call_key(self.call, self.context, drawn)
 
     @property
     def command_key(self) -> str:

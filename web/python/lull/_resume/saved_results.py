@@ -6,6 +6,7 @@ import contextlib
 import functools
 import os
 import threading
+from collections.abc import Collection
 from typing import Any, Callable
 
 from lull._base.digests import digest_of, files_digest
@@ -16,6 +17,7 @@ from lull._protocol.call_context import CAPTURED, ENTROPY, RANDOM_SOURCES
 from lull._protocol.effects import Effects
 from lull._protocol.use_chain import link_digest
 from lull._resume.command_line import command_label
+from lull._resume.file_ledger import FileLedger, claim_for_mode
 from lull._resume.file_state import FileState
 from lull._resume.file_uses import FileUses
 from lull._resume.former_keys import FORMER_KEY, FormerKeys
@@ -23,6 +25,7 @@ from lull._resume.history import RunHistory
 from lull._resume.identity import CallIdentity
 from lull._resume.journal import Journal
 from lull._resume.numbering import CallNumbers, give_back
+from lull._resume.read_logs import ReadLogs
 from lull._resume.records import ResultKey, ResultRecord
 from lull._shipping.local_packages import local_version
 from lull._shipping.session import Session
@@ -47,6 +50,11 @@ class _ResumeFolder:
         self.has_former_keys = any(FORMER_KEY.fullmatch(one) for one in journal.keys(""))
         self.last_failed: SavedResults | None = None
 
+    @functools.cached_property
+    def local_files(self) -> tuple[FileLedger, ReadLogs]:
+        ledger = FileLedger(self.journal, self.command)
+        return ledger, ReadLogs(self.journal, ledger)
+
 
 _resume_folders: dict[tuple[int, str], _ResumeFolder] = {}
 _opening_folder = threading.Lock()
@@ -62,8 +70,11 @@ class SavedResults:
             if key not in _resume_folders or not _resume_folders[key].journal.exists():
                 _resume_folders[key] = _ResumeFolder(key[1], session)
             self._folder = folder = _resume_folders[key]
-        self.journal, self._session = folder.journal, session
-        self.former = FormerKeys(session) if folder.has_former_keys else None
+        claim_for_mode(folder.journal, session.options.is_local)
+        self.journal, self.history, self._session = folder.journal, folder.history, session
+        self.options_digest = digest_of(session.options.semantics, session.options.unpickles)
+        has_former = folder.has_former_keys and not session.options.is_local
+        self.former = FormerKeys(session) if has_former else None
         self._calls: list[CallIdentity] = []
         self._failed: set[CallIdentity] = set()
         self._contexts: dict[tuple[str, str], tuple[str, dict[str, str]]] = {}
@@ -72,6 +83,10 @@ class SavedResults:
         failed, folder.last_failed = folder.last_failed, None
         if failed and failed._session.options.limits != session.options.limits:
             failed._rewind_for_other_limits()
+
+    def local_files(self) -> tuple[FileLedger, ReadLogs]:
+        with self._folder.lock:
+            return self._folder.local_files
 
     def number(self, call: CallIdentity) -> CallIdentity:
         with self._folder.lock:
@@ -95,7 +110,7 @@ class SavedResults:
             common = {
                 "a package": digest_of(self._wheels_digest(call.code.libraries), versions),
                 "the site's Python or packages": digest_of(session.gateway.python_versions()),
-                "an option": digest_of(session.options.semantics, session.options.unpickles),
+                "an option": self.options_digest,
                 **files.ingredients,
             }
             self._contexts[version] = (
@@ -157,14 +172,21 @@ class SavedResults:
         folder, call = self._folder, key.call
         is_checked = self._session.options.files.is_checked
         reported = {ENTROPY, *call.code.generators} if is_checked else effects.drawn
-        drawn = [source for source in RANDOM_SOURCES if source in reported]
         key.context = self.key_for(call, key.files.workspace).context
         key.listing = key.files.listing_key
-        key.set_drawn(drawn)
+        key.set_drawn(self.note_drawn(reported))
         # Applying malformed effects fails too, and reports why.
         with folder.lock, contextlib.suppress(ValueError, LookupError):
-            folder.drawn[self.journal.intern(_DRAWN_PREFIX, drawn)] = drawn
             folder.uses.record(key.context, effects, key.files.workspace)
+
+    def note_drawn(self, reported: Collection[str]) -> list[str]:
+        drawn = [source for source in RANDOM_SOURCES if source in reported]
+        with self._folder.lock:
+            self._folder.drawn[self.journal.intern(_DRAWN_PREFIX, drawn)] = drawn
+        return drawn
+
+    def drawn_sets(self) -> list[list[str]]:
+        return list(self._folder.drawn.values())
 
     def note_failure(self, call: CallIdentity, error: BaseException, is_traceless: bool) -> None:
         with self._folder.lock:

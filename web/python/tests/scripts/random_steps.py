@@ -1,4 +1,4 @@
-"""A random script for test_random_scripts.py: `random_steps.py seed loop|lull [kill interrupt]`.
+"""A random script: `random_steps.py seed loop|lull|local [kill interrupt]`.
 
 It is killed before its `kill`th write to any file, and interrupted at its `interrupt`th output.
 """
@@ -6,6 +6,7 @@ It is killed before its `kill`th write to any file, and interrupted at its `inte
 import contextlib
 import itertools
 import json
+import math
 import os
 import pathlib
 import random
@@ -15,13 +16,18 @@ import threading
 
 from front_ends import FRONT_ENDS
 
+from lull._local import dispatcher, offers, payoff, verification
+
 seed, mode, *faults = sys.argv[1:]
 kill_at, interrupt_at = map(int, faults or (-1, -1))
 writes, outputs, is_handled = itertools.count(), itertools.count(), threading.Event()
 settings = {"shift": 0}
+script_id = os.getpid()
 
 
 def disturb(event, arguments):
+    if os.getpid() != script_id:
+        return
     is_write = event == "os.rename" or (event == "open" and arguments[2] & os.O_WRONLY)
     if is_write and next(writes) == kill_at:
         os._exit(9)
@@ -33,6 +39,33 @@ def disturb(event, arguments):
 def interrupt(*_):
     is_handled.set()
     raise KeyboardInterrupt
+
+
+def mix_sides(chance):
+    """Any work repays donors. Most local calls wait for them, and some leave without a result."""
+    payoff.Payoff.repays_start = offers.is_worth_sending = lambda *_: True
+    payoff.Payoff.allowance = lambda *_: math.inf
+    deliver, on_result = dispatcher.LocalDispatcher._deliver, verification.Verifier.on_result
+    returned = set()
+
+    def is_awaited(call):
+        has_failed = call.offer and call.offer.future.done() and call.offer.future.exception()
+        return call.prepared and not (call in returned or has_failed or call.workload.is_local_only)
+
+    def deliver_late(self, call, *outcome):
+        with self._changed:
+            waits = not call.is_accepted and chance.random() < 0.8
+            while waits and (self._holds or any(map(is_awaited, [*self._backlog.queue][1:]))):
+                self._changed.wait(0.02)
+        deliver(self, call, *outcome)
+
+    def return_or_leave(self, call, outcome):
+        if chance.random() < 0.8:
+            on_result(self, call, outcome)
+        returned.add(call)
+
+    dispatcher.LocalDispatcher._deliver = deliver_late
+    verification.Verifier.on_result = return_or_leave
 
 
 class Model:
@@ -82,6 +115,10 @@ with contextlib.ExitStack() as stack:
         "outputs": ["data", "out"],
         "resume": "saved" if faults else None,
     }
+    if mode == "local":
+        # Checks would take all of the few results that donors return.
+        options.update(local=True, processes=1, cross_check=not faults)
+        mix_sides(random.Random(str(sys.argv[1:])))
     chosen = random.Random(seed).sample(FRONT_ENDS, 2)
     maps = [map if mode == "loop" else stack.enter_context(one(**options)) for one in chosen]
     print(json.dumps([*zip(*steps(maps))]))

@@ -1,0 +1,71 @@
+"""Keeps versions of the user's files by their content, to undo and to redo what calls wrote."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import pathlib
+import shutil
+
+from lull._base.digests import content_digest, digest_of
+from lull._resume.file_state import FOLDER_ENTRY, shared_digest
+
+ABSENT = ""
+_SMALL_FILE_BYTES = 2**16
+
+
+def path_state(path: str) -> str:
+    """A path that ends with a slash stands for the names in that folder."""
+    with contextlib.suppress(OSError):
+        if path.endswith("/"):
+            return digest_of(sorted(os.listdir(path)))
+        if os.path.isfile(path):
+            # A small file can change twice within one tick of its timestamps.
+            is_small = os.path.getsize(path) < _SMALL_FILE_BYTES
+            return content_digest(path) if is_small else shared_digest(path)
+    return FOLDER_ENTRY if os.path.isdir(path) else ABSENT
+
+
+def range_digest(path: str, start: int, end: int) -> str:
+    with contextlib.suppress(OSError), open(path, "rb") as file:
+        file.seek(start)
+        return digest_of(file.read(end - start))
+    return ABSENT
+
+
+class FileCopies:
+    def __init__(self, folder: pathlib.Path) -> None:
+        self.folder = folder
+
+    def keep(self, path: str) -> str:
+        """Returns its state, even if there is no room for a copy."""
+        state = path_state(path)
+        if state not in (ABSENT, FOLDER_ENTRY) and not (self.folder / state).exists():
+            with contextlib.suppress(OSError):
+                _copy_atomically(pathlib.Path(path), self.folder / state)
+        return state
+
+    def can_restore(self, path: str, state: str) -> bool:
+        return state in (ABSENT, path_state(path)) or path_state(str(self.folder / state)) == state
+
+    def restore(self, path: str, state: str) -> None:
+        """Keeps what it replaces."""
+        if (present := self.keep(path)) == state:
+            return
+        if state != ABSENT:
+            _copy_atomically(self.folder / state, pathlib.Path(path))
+        elif present != FOLDER_ENTRY:
+            os.unlink(path)
+        elif not os.listdir(path):
+            os.rmdir(path)
+
+
+def _copy_atomically(source: pathlib.Path, target: pathlib.Path) -> None:
+    # After a kill, the next run takes the same name, and so leaves nothing behind.
+    temporary = target.with_name(f".lull-{digest_of(target.name)}")
+    target.parent.mkdir(parents=True, exist_ok=True)
+    try:
+        shutil.copy(source, temporary)
+        temporary.replace(target)
+    finally:
+        temporary.unlink(missing_ok=True)

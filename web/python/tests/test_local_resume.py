@@ -1,0 +1,125 @@
+"""With local=True and no site, a resumed script ends as an uninterrupted one, or is refused."""
+
+import pathlib
+
+import pytest
+from front_ends import FRONT_ENDS, lull_map, pool, restart
+from test_local import no_site, pytestmark, start  # noqa: F401
+
+import lull
+
+SOURCE = """
+    import collections, functools, os, random, time
+    from pathlib import Path
+    Stamp, step = collections.namedtuple("Stamp", "time"), 1
+    def work(n):
+        print(n)
+        Path(f"out{n}").write_text(Path("input").read_text())
+        with open("log", "a") as log: log.write(str(n * step))
+        return Stamp(time.time_ns())
+    def update(n):
+        Path("input").write_text(Path("input").read_text() + "+")
+        with open("log", "a") as log: log.write(str(n))
+        if os.path.exists("die"): os._exit(1)
+    @functools.cache
+    def load(): return Path("input").read_text()
+    def cached(n): return load()
+    def draw(n): return random.random() if n else time.time_ns()
+    def fragile(n): return 1 / os.path.exists("fixed")
+"""
+
+
+@pytest.fixture
+def main(script):
+    return script(SOURCE, {"input": "a"})
+
+
+def run(function, items=(0, 1), front_end=pool, **options):
+    restart()
+    with front_end(local=True, processes=1, resume="saved", **options) as local_map:
+        return local_map(function, items)
+
+
+def text(name):
+    return pathlib.Path(name).read_text()
+
+
+@pytest.mark.parametrize("front_end", FRONT_ENDS)
+def test_values_prints_and_files_are_replayed(front_end, main, capsys):
+    first = run(main.work, [0, 1], front_end)
+    pathlib.Path("out0").unlink()
+    again = run(main.work, [0, 1], front_end)
+    assert again == first and type(again[0]) is main.Stamp
+    assert (text("out0"), sorted(text("log"))) == ("a", [*"01"])
+    assert sorted(capsys.readouterr().out.split()) == [*"0011"]
+
+
+def test_a_changed_input_is_noticed_behind_a_cache(main):
+    run(main.cached)
+    pathlib.Path("input").write_text("b")
+    assert run(main.cached) == ["b", "b"]
+
+
+@pytest.mark.parametrize("change", ["step = 2", "Path('input').write_text('b')"])
+def test_a_second_append_is_refused(main, change):
+    run(main.work)
+    exec(change, vars(main))
+    with pytest.raises(lull.LullError, match="has changed log already"):
+        run(main.work)
+    assert (text("log"), text("out0")) == ("01", "a")
+    pathlib.Path("log").unlink()
+    run(main.work)
+    assert text("log") == f"0{main.step}"
+
+
+def test_the_writes_of_a_dead_process_are_undone(main):
+    run(main.update, [0])
+    pathlib.Path("die").touch()
+    with pytest.raises(Exception, match="abruptly"):
+        run(main.update)
+    pathlib.Path("die").unlink()
+    for _ in range(2):
+        run(main.update)
+        assert (text("input"), text("log")) == ("a++", "01")
+
+
+def test_a_seed_counts_only_for_calls_that_draw(main):
+    first, same, other = run(main.draw, seed=1), run(main.draw, seed=1), run(main.draw, seed=2)
+    assert first == same and first[0] == other[0] and first[1] != other[1]
+
+
+def test_a_failed_item_is_not_saved(main):
+    with pytest.raises(lull.ItemError):
+        run(main.fragile, [0], lull_map)
+    pathlib.Path("fixed").touch()
+    assert run(main.fragile, [0], lull_map) == [1]
+
+
+def test_a_half_done_append_is_refused_after_a_kill(start, tmp_path):  # noqa: F811
+    source = """
+        import multiprocessing, os
+        def work(n):
+            with open("log", "a") as log: log.write(str(n))
+            if n: os.kill(os.getppid(), 9)
+        if __name__ == "__main__":
+            multiprocessing.get_context("fork").Pool(1).map(work, [0, 1])
+    """
+    for _ in range(2):
+        _, errors = start(source, "-m", "lull", "--resume", "saved").communicate()
+    assert "while it changed log. Cut it to 1 bytes" in errors and text(tmp_path / "log") == "01"
+
+
+def test_what_cannot_be_identified_is_refused(script):
+    source = "import multiprocessing\nseen = multiprocessing.Value('i')\ndef f(n): seen.value = n"
+    with pytest.raises(lull.LullError, match=r"cannot tell what f\(\) depends on"):
+        run(script(source).f)
+
+
+def test_a_folder_serves_one_mode(main):
+    run(main.cached)
+    with pytest.raises(lull.LullError, match="a run with local=True"):
+        lull.Pool(resume="saved")
+    # A donor could have written all of the rest as outputs.
+    pathlib.Path("saved/lull-journal/.local").rmdir()
+    with pytest.raises(lull.LullError, match="a run without local=True"):
+        run(main.cached)
