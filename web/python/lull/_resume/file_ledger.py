@@ -10,11 +10,11 @@ import collections
 import contextlib
 import dataclasses
 import os
-import threading
 from typing import Callable, NamedTuple
 
 from lull._base.errors import LullError, printable
 from lull._base.paths import is_within, relative_path
+from lull._resume.condition import InterruptSafeCondition
 from lull._resume.file_copies import ABSENT, FileCopies, path_state, range_digest
 from lull._resume.file_state import FOLDER_ENTRY
 from lull._resume.file_uses import size_or_zero
@@ -79,7 +79,7 @@ class FileLedger:
     def __init__(self, journal: Journal, command: str) -> None:
         self._journal, self._command, self._root = journal, command, os.path.realpath(".")
         self._copies = FileCopies(journal.folder / _LOCAL_FOLDER)
-        self.lock, self.running = threading.Condition(), set[CallTrace]()
+        self.lock, self.running = InterruptSafeCondition(), set[CallTrace]()
         self._by_file: dict[str, dict[str, FileChange]] = collections.defaultdict(dict)
         self._lasting: dict[tuple[str, str], dict[str, list[FileChange]]] = {}
         """By function and context, then by place. Some may have been forgotten."""
