@@ -62,8 +62,7 @@ class Display:
                 self._bar.clear()
             if getattr(sys.stdout, "isatty", lambda: True)():
                 lines = _COLOUR.sub("", data.decode(errors="replace")).split("\r")
-                sys.stdout.write("\r".join(printable(line) for line in lines))
-                data = b""
+                data = "\r".join(printable(line) for line in lines).encode()
             _write_bytes(sys.stdout, data)
 
     def write_own(self, stream: str, data: bytes) -> None:
