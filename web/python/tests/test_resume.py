@@ -660,6 +660,7 @@ def test_seeded_calls_may_move_to_the_turns_of_others(donor):
 def test_each_command_line_has_its_own_unseeded_draws(donor, rerun, monkeypatch, capsys):
     def run(command, **options):
         monkeypatch.setattr(sys, "argv", ["sim.py", *command.split()])
+        monkeypatch.setitem(vars(sys.modules["__main__"]), "__file__", "sim.py")
         return rerun(**options)[0]
 
     assert run("1", function=str) == run("2", function=str)
