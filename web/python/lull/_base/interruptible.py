@@ -1,11 +1,13 @@
-"""On Windows, Ctrl-C does not interrupt a wait for a lock or a socket (python/cpython#85609)."""
+"""Waits that Ctrl-C can end. On Windows, it interrupts no lock or socket (python/cpython#85609)."""
 
 from __future__ import annotations
 
 import http.client
 import math
+import operator
 import select
 import socket
+import threading
 import time
 from typing import Any, Callable
 
@@ -19,6 +21,13 @@ def wait_interruptibly(wait: Callable[[float], object], timeout: float | None = 
         if time.monotonic() >= deadline:
             return False
     return True
+
+
+class InterruptSafeCondition(threading.Condition):
+    """`with` calls the lock directly. An interrupt in a Python wrapper would leave it held."""
+
+    __enter__: Any = property(operator.attrgetter("_lock.__enter__"))
+    __exit__: Any = property(operator.attrgetter("_lock.__exit__"))
 
 
 class _InterruptibleSocket(socket.socket):

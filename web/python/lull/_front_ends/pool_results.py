@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Callable
 
 from lull._base.errors import LullError
-from lull._base.interruptible import wait_interruptibly
+from lull._base.interruptible import InterruptSafeCondition, wait_interruptibly
 from lull._jobs.call import CallGroup, CallThread
 
 AnyFuture = concurrent.futures.Future[Any]
@@ -105,7 +105,7 @@ class ResultIterator:
 
     def __init__(self, calls: CallGroup, futures: Iterator[AnyFuture], is_ordered: bool) -> None:
         self._calls, self._is_ordered = calls, is_ordered
-        self._changed = threading.Condition()
+        self._changed = InterruptSafeCondition()
         self._futures: collections.deque[AnyFuture] = collections.deque()
         self._values: collections.deque[Any] = collections.deque()
         self._unread = 0

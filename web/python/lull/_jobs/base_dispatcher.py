@@ -10,7 +10,7 @@ import time
 from collections.abc import Iterable, Iterator
 from typing import Any, Callable, NamedTuple
 
-from lull._base.interruptible import wait_interruptibly
+from lull._base.interruptible import InterruptSafeCondition, wait_interruptibly
 from lull._jobs.call import Call, CallFuture, CallGroup, CallThread, cancel_futures
 from lull._jobs.job_code import JobKey
 from lull._jobs.open_job import OpenJob, job_registry
@@ -62,7 +62,7 @@ class BaseDispatcher(abc.ABC):
 
         # Guards the rest.
         self._lock = threading.RLock()
-        self._changed = threading.Condition(self._lock)
+        self._changed = InterruptSafeCondition(self._lock)
         self._unsettled: set[CallFuture] = set()
         self._holds, self._last_call_at = 0, 0.0
         self._is_closed = self._has_failure = False

@@ -37,7 +37,6 @@ from lull._local.verification import Verifier
 from lull._options.options import Options
 from lull._progress.display import Display
 from lull._receiving.result_decoder import Outcome
-from lull._resume.condition import InterruptSafeCondition
 from lull._shipping.inheritance import Inheritance
 from lull._shipping.local_limits import LocalLimits
 
@@ -53,7 +52,6 @@ class LocalDispatcher(BaseDispatcher):
 
     def __init__(self, options: Options, setup: WorkerSetup = NO_SETUP) -> None:
         super().__init__(options, setup)
-        self._changed = InterruptSafeCondition(self._lock)
         self._processes = count = options.processes or setup.processes or _usable_cores()
         self.router, self._backlog = (
             Router(self, count, setup.context),

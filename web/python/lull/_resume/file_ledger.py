@@ -13,8 +13,8 @@ import os
 from typing import Callable, NamedTuple
 
 from lull._base.errors import LullError, printable
+from lull._base.interruptible import InterruptSafeCondition
 from lull._base.paths import is_within, relative_path
-from lull._resume.condition import InterruptSafeCondition
 from lull._resume.file_copies import ABSENT, FileCopies, path_state, range_digest
 from lull._resume.file_state import FOLDER_ENTRY
 from lull._resume.file_uses import size_or_zero
