@@ -121,6 +121,19 @@ def test_each_pool_of_a_seeded_program_has_its_own_numbers(start):
     assert first == second and len(set(first.split())) == 2
 
 
+def test_a_failed_map_is_retried_without_its_finished_items(script):
+    main = script("""
+        def work(n):
+            assert n or open("ready").read()
+            with open("log", "a") as log: print(n, file=log)
+    """)
+    with pytest.raises(lull.ItemError):
+        lull.map(main.work, [1, 0], local=True, processes=1, resume="saved")
+    pathlib.Path("ready").write_text("yes")
+    lull.map(main.work, [1, 0], local=True, processes=1, resume="saved")
+    assert pathlib.Path("log").read_text() == "1\n0\n"
+
+
 def test_joblib_writes_through_a_memory_map(tmp_path):
     import numpy
 

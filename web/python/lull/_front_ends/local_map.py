@@ -40,5 +40,6 @@ def map_locally(
             values[index] = ItemError(index, {**value._asdict(), "input": items[index]})
     results = Results(values, None, inputs.labelled, items)
     if not return_exceptions:
-        raise_first_failure(results)
+        with dispatcher.receiver.abandoning_on_error():
+            raise_first_failure(results)
     return results
