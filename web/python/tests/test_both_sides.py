@@ -154,6 +154,7 @@ def test_resuming_covers_both_sides(open_gateway, script, capsys, monkeypatch):
     """)
 
     def run():
+        random.seed(1)
         with pool(local=True, processes=1, outputs=["log"], resume="saved") as map:
             return map(main.work, range(6))
 
