@@ -165,3 +165,21 @@ def test_resuming_covers_both_sides(open_gateway, script, capsys, monkeypatch):
     assert run() == first and len(unpickled) == 6 - donated <= 4
     lines = pathlib.Path("log").read_text().split()
     assert capsys.readouterr().out.split() == sorted(lines) == [*"012345"]
+
+
+@pytest.mark.soak_only
+@pytest.mark.parametrize("front_end", FRONT_ENDS[1:])
+def test_numpy_draws_the_numbers_of_donors(front_end, scientific_gateway, script, capsys):
+    source = """
+        import numpy as np
+        rng = np.random.default_rng(2)
+        def work(n): return np.random.rand(), rng.random(), np.random.default_rng().random()
+    """
+
+    def run(**options):
+        work = script(source).work
+        with front_end(seed=1, **options) as map:
+            return map(work, range(6))
+
+    assert run(local=True, processes=1) == run()
+    assert taken(capsys.readouterr().err) >= 2
