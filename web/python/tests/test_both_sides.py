@@ -7,7 +7,7 @@ import re
 import threading
 
 import pytest
-from front_ends import FRONT_ENDS, executor, pool
+from front_ends import FRONT_ENDS, executor, lull_map, pool
 from open_gateway import sent
 
 import lull
@@ -109,6 +109,38 @@ def test_what_donors_would_get_wrong_runs_here(open_gateway, script, capsys, exp
         assert map(work, range(6)) == [work(n) for n in range(6)]
     notices = capsys.readouterr().err
     assert reason in notices and not taken(notices)
+
+
+@pytest.mark.parametrize("front_end", [lull_map, pool, executor])
+def test_a_later_difference_revokes_a_maps_accepted_results(
+    front_end, open_gateway, script, capsys, monkeypatch
+):
+    # The first result agrees, the next two are accepted, and the fourth is a sample again.
+    monkeypatch.setattr(verification, "_NEXT_SAMPLE_AT", 4)
+    on_result, compare = verification.Verifier.on_result, verification.Verifier.compare
+    arrived = []
+
+    def in_order(self, call, outcome):
+        arrived.append((call, outcome._replace(value=tampered(outcome.value, len(arrived)))))
+        if len(arrived) == 1:
+            on_result(self, *arrived[0])
+
+    def tampered(value, change):
+        return [one + change for one in value] if type(value) is list else value + change
+
+    def compare_and_go_on(self, call, *outcome):
+        compare(self, call, *outcome)
+        for later in arrived[1:4] if call is arrived[0][0] else ():
+            on_result(self, *later)
+
+    monkeypatch.setattr(verification.Verifier, "on_result", in_order)
+    monkeypatch.setattr(verification.Verifier, "compare", compare_and_go_on)
+    work = script("def work(n): print(n); return n").work
+    with front_end(local=True, processes=1) as map:
+        assert map(work, range(6)) == [*range(6)]
+    printed, notices = capsys.readouterr()
+    assert sorted(printed.split()) == [*"012345"]
+    assert "Donors give other results" in notices and "already" not in notices
 
 
 def test_donors_never_see_other_globals_than_the_forks(manual, script, capsys):

@@ -84,6 +84,12 @@ class FileEffects:
                 warn(text)
         if self._lasting_error:
             raise LullError(self._lasting_error)
+        self.write(effects, workspace, begin_append)
+
+    def write(
+        self, effects: Effects, workspace: Workspace, begin_append: BeginAppend | None = None
+    ) -> None:
+        """For effects that have been checked."""
         # Replacing a file whose current content was read loses nothing.
         self.writer.written -= {real for _, real in _resolved(effects.read, workspace)}
         self.writer.write(effects.written, workspace.outputs, begin_append)

@@ -68,7 +68,7 @@ class Executor(concurrent.futures.Executor):
             raise ValueError("chunksize must be >= 1.")
         request = self._maps[threading.get_ident()] = self._dispatcher.request(*iterables)
         try:
-            with self._dispatcher.batching(), request.calls.blocking():
+            with request.mapping():
                 if (size := options.get("chunksize", 1)) > 1 and self._dispatcher.options.is_local:
                     rows = zip(*iterables)
                     chunks = iter(lambda: _Chunk(itertools.islice(rows, size)), ())

@@ -27,7 +27,8 @@ def map_locally(
     dispatcher, values = LocalDispatcher(options), list[Any]()
     try:
         request = dispatcher.request(rows)
-        calls = list(request.submit_chunks(function, rows, 1, len(rows)))
+        with request.mapping():
+            calls = list(request.submit_chunks(function, rows, 1, len(rows)))
         for size, future in calls:
             if isinstance(error := future.exception(), Exception):
                 values += [RowFailure(type(error).__name__, str(error), "")] * size

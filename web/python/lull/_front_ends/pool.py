@@ -117,7 +117,7 @@ class Pool:
             size = min(size, chunksize or size)
         request = self._request(range(0, len(rows), size))
         count = 0 if self._counts_tasks or chunksize == 1 else len(rows)
-        with self._dispatcher.batching(), request.calls.blocking():
+        with request.mapping():
             futures = [
                 one for _, one in request.submit_chunks(func, self._guarded(rows), size, count)
             ]

@@ -69,6 +69,12 @@ class Request:
             if is_only:
                 self._moment.pinned, self._seeds = (bundle, capture), seeds
 
+    @contextlib.contextmanager
+    def mapping(self) -> Iterator[None]:
+        """For submitting all calls of a map, whose results the script takes in order."""
+        with self._dispatcher.batching(), self.calls.blocking():
+            yield
+
     def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
         """`position` tells equal calls apart if their order may vary."""
         if self.calls.is_interrupted:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import dataclasses
 import threading
 import time
-from collections.abc import Hashable, Iterable
+from collections.abc import Hashable, Iterable, Iterator
 from typing import Any, Callable
 
 from lull._checking.sample_check import function_key
@@ -59,11 +60,15 @@ class LocalCall:
     """None if it cannot go to donors."""
     saved: SavedCall | None = None
     """With `resume=`."""
+    is_ordered: bool = False
+    """The script needs its result only after those of the earlier calls."""
     process: LocalProcess | None = None
     offer: Call | None = None
     donated: Outcome | None = None
     is_accepted: bool = False
-    """Whether the `donated` result counts."""
+    """Whether the `donated` result counts. That can change until it is delivered."""
+    spared_seconds: float = 0
+    """What it would have taken here."""
 
 
 class Backlog:
@@ -92,16 +97,25 @@ class Backlog:
                 call.workload.waiting_rows += call.rows
                 call.workload.unsent[call] = None
 
-    def remove(self, call: LocalCall, is_accepted: bool = False) -> bool:
+    def remove(self, call: LocalCall) -> bool:
         with self.lock:
             if self.queue.pop(call, True):
                 return False
-            call.is_accepted = is_accepted
             self.size -= call.arguments.unique_size
             if call.prepared:
                 call.workload.waiting_rows -= call.rows
                 call.workload.unsent.pop(call, None)
             return True
+
+    @contextlib.contextmanager
+    def timing(self, call: LocalCall) -> Iterator[None]:
+        with self.lock:
+            self.running[call] = time.monotonic()
+        try:
+            yield
+        finally:
+            with self.lock:
+                del self.running[call]
 
     def running_seconds(self, calls: Iterable[LocalCall]) -> float:
         return sum(time.monotonic() - self.running[call] for call in calls)

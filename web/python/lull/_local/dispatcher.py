@@ -8,7 +8,6 @@ import functools
 import os
 import sys
 import threading
-import time
 import weakref
 from collections.abc import Iterable
 from typing import Any, Callable
@@ -27,6 +26,7 @@ from lull._jobs.request import Request
 from lull._local.backlog import Backlog, LocalCall, LocalFuture
 from lull._local.messages import Assignment, Printed, Reply
 from lull._local.offers import Offers
+from lull._local.payoff import Payoff, shared_payoff
 from lull._local.pickles import load_local
 from lull._local.request import LocalParts, LocalRequest
 from lull._local.routes import Router
@@ -53,15 +53,15 @@ class LocalDispatcher(BaseDispatcher):
     def __init__(self, options: Options, setup: WorkerSetup = NO_SETUP) -> None:
         super().__init__(options, setup)
         self._processes = count = options.processes or setup.processes or _usable_cores()
-        self.router, self._backlog = (
-            Router(self, count, setup.context),
-            Backlog(self._changed, count),
-        )
+        self.router = Router(self, count, setup.context)
+        self._backlog = Backlog(self._changed, count)
         self._session.local_limits = LocalLimits(self.router.can_fork)
         self._tally = Tally(count, is_quiet=not options.shows_links)
         self._report = weakref.finalize(self, self._tally.report)
-        self._parts = LocalParts(self.router, self._backlog, Spool(), self._tally, {})
-        self._verifier = Verifier(self._session, self._backlog, self._tally, self._accept)
+        shares_jobs = options.front_end.shares_jobs
+        self._payoff = shared_payoff(self._gateway, count) if shares_jobs else Payoff(count)
+        self._parts = LocalParts(self.router, self._backlog, Spool(), self._tally, self._payoff, {})
+        self._verifier = Verifier(self._session, self._parts, self._deliver_donated)
         self._offers = Offers(self, self._parts, self._verifier)
         self._has_work, self._is_drained = (threading.Condition(self._lock) for _ in range(2))
         # As in a process pool, the callbacks of futures run one at a time.
@@ -174,17 +174,22 @@ class LocalDispatcher(BaseDispatcher):
 
     def _serve(self) -> None:
         while call := self._next_call():
-            try:
+            if self._verifier.confirms(call):
+                self._deliver_donated(call)
+            else:
+                self._deliver(call, *self._run_here(call))
+            del call
+
+    def _run_here(self, call: LocalCall) -> tuple[Any, BaseException | None]:
+        try:
+            with self._backlog.timing(call):
                 value, error = self._resume(call, call.saved) if call.saved else self._compute(call)
-                if call.donated:
-                    self._verifier.compare(call, value, error)
-            except BaseException as failure:
-                value, error = None, failure
-                self._has_failure |= not call.future.cancelled()
-            with self._changed:
-                del self._backlog.running[call]
-            self._deliver(call, value, error)
-            del call, value, error
+            if call.donated:
+                self._verifier.compare(call, value, error)
+            return value, error
+        except BaseException as failure:
+            self._has_failure |= not call.future.cancelled()
+            return None, failure
 
     def _next_call(self) -> LocalCall | None:
         """Even if donors have it: they are slower, and may have left."""
@@ -193,7 +198,6 @@ class LocalDispatcher(BaseDispatcher):
             while self._has_work.wait_for(lambda: backlog.queue, _SLOT_LINGER_SECONDS):
                 backlog.remove(call := next(iter(backlog.queue)))
                 if call.future.begin():
-                    backlog.running[call] = time.monotonic()
                     return call
             self._slots -= 1
             return None
@@ -220,7 +224,7 @@ class LocalDispatcher(BaseDispatcher):
         reply, value, error = self._run_in_process(call), None, None
         with self._changed:
             call.workload.pace.record(call.rows, reply.seconds, len(reply.outcome))
-            self._offers.payoff.computed += reply.seconds
+            self._payoff.computed += reply.seconds
             self._tally.local += call.rows
             self._tally.local_calls += 1
         if reply.traceback:
@@ -251,16 +255,9 @@ class LocalDispatcher(BaseDispatcher):
                 call.process = None
             route.crew.give_back(process, self._calls_max)
 
-    def _accept(self, call: LocalCall) -> None:
-        assert call.donated and call.offer
+    def _deliver_donated(self, call: LocalCall) -> None:
+        assert call.donated
         value, error = call.donated.value, call.donated.error
-        if not call.future.begin():
-            return
-        with self._changed:
-            seconds = call.rows * self._backlog.seconds_per_row(call.workload)
-            self._offers.payoff.donated += seconds
-            self._tally.saved_seconds += seconds
-            self._tally.donated += call.rows
         try:
             with call.saved.running() if call.saved else contextlib.nullcontext():
                 if call.saved and call.saved.is_saved:
@@ -276,7 +273,7 @@ class LocalDispatcher(BaseDispatcher):
         if call.saved:
             call.saved.note_donated(outcome.job, outcome.effects, call.offer.workspace)
         self._print_donated(outcome)
-        self.receiver.write(call.offer, outcome)
+        self._files.effects.write(outcome.effects, call.offer.workspace)
         if call.saved:
             call.saved.save_donated(outcome.job, outcome.line)
 

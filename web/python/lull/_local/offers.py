@@ -25,7 +25,6 @@ from lull._local.payoff import (
     GATEWAY_SECONDS,
     JOB_SECONDS,
     SECONDS_PER_BYTE,
-    Payoff,
     is_worth_sending,
     sending_cost,
 )
@@ -38,22 +37,13 @@ _OFFERED_BYTES_MAX = 48 * 2**20
 _CALLS_PER_OFFER_MAX = 4096
 _REPORT_EVERY_SECONDS = 1
 
-# The loops and graphs of a script have a dispatcher each, but share their jobs.
-_shared_payoff = functools.lru_cache(8)(lambda _gateway, processes: Payoff(processes))
-
 
 class Offers:
     def __init__(self, dispatcher: BaseDispatcher, parts: LocalParts, verifier: Verifier) -> None:
         self._dispatcher, self._verifier, self._router = dispatcher, verifier, parts.router
-        self._backlog, self._tally = parts.backlog, parts.tally
-        self._session = session = dispatcher.receiver.session
-        self._shares_jobs, processes = (
-            session.options.front_end.shares_jobs,
-            parts.backlog.processes,
-        )
-        self.payoff: Payoff = (
-            _shared_payoff(session.gateway, processes) if self._shares_jobs else Payoff(processes)
-        )
+        self._backlog, self._tally, self._payoff = parts.backlog, parts.tally, parts.payoff
+        self._session = dispatcher.receiver.session
+        self._shares_jobs = dispatcher.options.front_end.shares_jobs
         self._offered: dict[LocalCall, Call] = {}
         self._jobs: list[OpenJob] = []
         """The last one takes further calls."""
@@ -95,7 +85,7 @@ class Offers:
                     self._offer(calls)
             except Exception as error:
                 # Another attempt must be repaid by further work.
-                self.payoff.computed = 0
+                self._payoff.computed = 0
                 for workload in self._paces():
                     self._verifier.keep_local(workload, str(error))
 
@@ -126,7 +116,7 @@ class Offers:
 
     def _repays_start(self) -> bool:
         running = self._backlog.running_seconds(self._backlog.running)
-        if not self.payoff.repays_start(self._waiting_seconds(), running, self._start_cost()):
+        if not self._payoff.repays_start(self._waiting_seconds(), running, self._start_cost()):
             return False
         self._tally.reason = "They were too few, or too quick for the size of their data."
         return any(self._candidates())
@@ -147,7 +137,7 @@ class Offers:
     def _choose(self) -> list[LocalCall]:
         with self._backlog.lock:
             allowance, chosen = (
-                self.payoff.allowance(self._waiting_seconds()),
+                self._payoff.allowance(self._waiting_seconds()),
                 dict[LocalCall, float](),
             )
             pending = [call for call, offer in self._offered.items() if not offer.future.done()]
@@ -162,7 +152,7 @@ class Offers:
                 allowance, room = allowance - cost, room - call.arguments.unique_size
             for call, cost in chosen.items():
                 del call.workload.unsent[call]
-                self.payoff.spent += cost
+                self._payoff.spent += cost
                 self._tally.saved_seconds -= cost
             return list(chosen)
 
@@ -182,7 +172,7 @@ class Offers:
         self._send(batch)
 
     def _is_wanted(self, call: LocalCall) -> bool:
-        return call in self._backlog.queue and not call.workload.is_local_only
+        return call in self._backlog.queue and not (call.is_accepted or call.workload.is_local_only)
 
     def _encode(self, call: LocalCall) -> Call:
         assert call.prepared

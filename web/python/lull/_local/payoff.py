@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import functools
+
 # What the script and its gateway spend.
 GATEWAY_SECONDS = 2.5
 JOB_SECONDS = 0.25
@@ -45,6 +47,12 @@ class Payoff:
     def allowance(self, waiting: float) -> float:
         """For sending further calls. It grows with what donors return."""
         return _RISKED_SHARE * (waiting + self.computed) + self.donated / 2 - self.spent
+
+
+@functools.lru_cache(8)
+def shared_payoff(_gateway: object, processes: int) -> Payoff:
+    """The loops and graphs of a script have a dispatcher each, but share their jobs."""
+    return Payoff(processes)
 
 
 class Pace:

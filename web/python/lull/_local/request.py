@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import types
+from collections.abc import Iterator
 from typing import Any, Callable, NamedTuple
 
 from lull._base.errors import LullError, held_warnings
@@ -13,6 +14,7 @@ from lull._jobs.call import CallFuture
 from lull._jobs.request import Prepared, Request, StreamKeys
 from lull._local.backlog import Backlog, LocalCall
 from lull._local.messages import Scope
+from lull._local.payoff import Payoff
 from lull._local.pickles import CallPickler
 from lull._local.routes import Route, Router
 from lull._local.saved_call import SavedCall
@@ -39,6 +41,7 @@ class LocalParts(NamedTuple):
     backlog: Backlog
     spool: Spool
     tally: Tally
+    payoff: Payoff
     refusals: dict[tuple[Any, ...], str]
     """By the code that could not be bundled. Trying again for each call would be slow."""
 
@@ -48,7 +51,7 @@ class LocalRequest(Request):
 
     def __init__(self, dispatcher: BaseDispatcher, parts: LocalParts, *inputs: Any) -> None:
         super().__init__(dispatcher, *inputs)
-        self._parts = parts
+        self._parts, self._is_ordered = parts, False
         self._refusal: LullError | None = None
         if self._receiver.saved and dispatcher.options.front_end.catches_errors:
             # A refusal is not the failure of an item.
@@ -62,6 +65,12 @@ class LocalRequest(Request):
             _, prepared, seeds = self._route(call, self._copy(call, id).roots)
             if is_only and prepared:
                 self._moment.pinned, self._seeds = (prepared.bundle, prepared.capture), seeds
+
+    @contextlib.contextmanager
+    def mapping(self) -> Iterator[None]:
+        self._is_ordered = True
+        with super().mapping():
+            yield
 
     def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
         # Earlier calls already run, so a retry after Ctrl-C must find them.
@@ -92,7 +101,9 @@ class LocalRequest(Request):
             parts.tally.explain(workload.name, obstacle)
             prepared = None
         rows = len(invocation.args) if invocation.kwargs is None else 1
-        return LocalCall(future, workload, rows, arguments, streams, route, prepared, saved)
+        return LocalCall(
+            future, workload, rows, arguments, streams, route, prepared, saved, self._is_ordered
+        )
 
     def _look_up(
         self,

@@ -44,6 +44,11 @@ class Tally:
         self.display = Display(status if has_bar else None, has_bar)
         return self.display
 
+    def count_donated(self, rows: int, seconds: float) -> None:
+        """Negative amounts take a result back."""
+        self.donated += rows
+        self.saved_seconds += seconds
+
     def explain(self, name: str, reason: str) -> None:
         self._is_explained = True
         self.say(f"{name}() runs on this machine only. {_first_line(reason)}")

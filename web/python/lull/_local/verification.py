@@ -1,7 +1,8 @@
 """Accepts donors' results for a function only while samples of them agree with this machine's.
 
 A sample is an ordinary call whose result from a donor is set aside, so nothing runs twice here, and
-donors cannot tell it from the others.
+donors cannot tell it from the others. An accepted result of a map waits in the backlog for its
+turn, so that a later sample can still revoke it.
 """
 
 from __future__ import annotations
@@ -17,8 +18,8 @@ from lull._base.errors import ItemError, LullError, printable
 from lull._checking.comparison import ORDERED, Comparison
 from lull._files.workspace import Workspace
 from lull._jobs.call import Call
-from lull._local.backlog import Backlog, LocalCall, Workload
-from lull._local.tally import Tally
+from lull._local.backlog import LocalCall, Workload
+from lull._local.request import LocalParts
 from lull._receiving.result_decoder import Outcome
 from lull._shipping.session import Session
 
@@ -36,17 +37,19 @@ class _Record:
         self.samples_due, self.next_sample_at = samples_due, _NEXT_SAMPLE_AT
         self.samples: set[LocalCall] = set()
         self.held: list[LocalCall] = []
-        self.arrived = self.failed = self.accepted = 0
+        self.arrived = self.failed = self.delivered = 0
+        self.has_differed = False
 
 
 class Verifier:
     """`deliver` gets a call that has left the backlog, with a result whose files can be written."""
 
     def __init__(
-        self, session: Session, backlog: Backlog, tally: Tally, deliver: Callable[[LocalCall], None]
+        self, session: Session, parts: LocalParts, deliver: Callable[[LocalCall], None]
     ) -> None:
         self._files, self._is_on = session.files, session.options.verifies_donors
-        self._backlog, self._tally, self._deliver = backlog, tally, deliver
+        self._backlog, self._tally, self._payoff = parts.backlog, parts.tally, parts.payoff
+        self._deliver = deliver
         self._records: dict[Workload, _Record] = {}
         # Makes checking a call's files and writing its outputs one step.
         self._applying = threading.Lock()
@@ -90,12 +93,26 @@ class Verifier:
         for reason in omitted:
             self._tally.say(f"a part of {call.workload.name}()'s result is not compared: {reason}.")
         if difference:
-            taken = f" {record.accepted:,} results were already accepted." * bool(record.accepted)
+            record.has_differed = True
+            taken = f" {record.delivered:,} of theirs were already used." * bool(record.delivered)
             self.keep_local(call.workload, f"Donors give other results: {difference}{taken}")
         with self._backlog.lock:
             record.samples.discard(call)
             record.samples_due = max(record.samples_due - 1, 0)
         self._release(record)
+
+    def confirms(self, call: LocalCall) -> bool:
+        """Whether a call whose turn has come keeps a donor's result. Otherwise it runs here."""
+        with self._backlog.lock:
+            if not call.is_accepted:
+                return False
+            record = self._record_of(call.workload)
+            if record.samples_due or record.has_differed:
+                call.is_accepted = False
+                self._tally.count_donated(-call.rows, -call.spared_seconds)
+            else:
+                record.delivered += call.rows
+            return call.is_accepted
 
     def keep_local(self, workload: Workload, reason: str) -> None:
         with self._backlog.lock:
@@ -115,9 +132,24 @@ class Verifier:
         for call in calls:
             with self._applying:
                 is_due = call in self._backlog.queue and call.donated
-                if is_due and self._is_usable(call, is_due) and self._backlog.remove(call, True):
-                    record.accepted += call.rows
+                if is_due and self._is_usable(call, is_due) and self._accept(call, is_due):
                     self._deliver(call)
+
+    def _accept(self, call: LocalCall, outcome: Outcome) -> bool:
+        """Returns whether it is to be delivered now."""
+        # Files would fill the memory, and a result that waits is not saved.
+        can_wait = call.is_ordered and not (outcome.effects.written or call.saved)
+        with self._backlog.lock:
+            if call not in self._backlog.queue:
+                return False
+            call.is_accepted = True
+            call.spared_seconds = call.rows * self._backlog.seconds_per_row(call.workload)
+            self._payoff.donated += call.spared_seconds
+            self._tally.count_donated(call.rows, call.spared_seconds)
+            if can_wait or not (self._backlog.remove(call) and call.future.begin()):
+                return False
+            self._record_of(call.workload).delivered += call.rows
+            return True
 
     def _is_usable(self, call: LocalCall, outcome: Outcome) -> bool:
         assert call.offer
