@@ -3,7 +3,7 @@
 import pathlib
 
 import pytest
-from front_ends import FRONT_ENDS, lull_map, pool, restart
+from front_ends import FRONT_ENDS, executor, lull_map, pool, restart
 from test_local import no_site, pytestmark, start  # noqa: F401
 
 import lull
@@ -70,6 +70,15 @@ def test_a_second_append_is_refused(main, change):
     pathlib.Path("log").unlink()
     run(main.work)
     assert text("log") == f"0{main.step}"
+
+
+@pytest.mark.parametrize("front_end", [lull_map, pool, executor])
+def test_a_refused_call_stops_the_earlier_ones_of_its_map(front_end, main):
+    run(main.work, [1], front_end)
+    pathlib.Path("input").write_text("b")
+    with pytest.raises(lull.LullError, match="has changed log already"):
+        run(main.work, [0, *range(2, 200), 1], front_end)
+    assert text("log") == "1"
 
 
 def test_the_writes_of_a_dead_process_are_undone(main):

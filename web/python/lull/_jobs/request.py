@@ -88,7 +88,7 @@ class Request:
             except self._call_errors as error:
                 future.fail(error)
             else:
-                dispatcher.submit(call)
+                self._dispatch(call)
         return future
 
     def submit_chunks(
@@ -107,6 +107,9 @@ class Request:
     def chunk_size(self, function: Callable[..., Any], rows: int) -> int:
         """Donors size their parts themselves."""
         return 1
+
+    def _dispatch(self, call: Any) -> None:
+        self._dispatcher.submit(call)
 
     def _encode(self, invocation: Invocation, position: int, future: CallFuture) -> object:
         bundle, item, capture = self._dispatcher.encode(invocation, self._moment)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import types
-from collections.abc import Iterator
+from collections.abc import Iterator, Sized
 from typing import Any, Callable, NamedTuple
 
 from lull._base.errors import LullError, held_warnings
@@ -52,6 +52,8 @@ class LocalRequest(Request):
     def __init__(self, dispatcher: BaseDispatcher, parts: LocalParts, *inputs: Any) -> None:
         super().__init__(dispatcher, *inputs)
         self._parts, self._is_ordered = parts, False
+        self._is_sized = bool(inputs) and isinstance(inputs[0], Sized)
+        self._held: list[LocalCall] | None = None
         self._refusal: LullError | None = None
         if self._receiver.saved and dispatcher.options.front_end.catches_errors:
             # A refusal is not the failure of an item.
@@ -68,9 +70,17 @@ class LocalRequest(Request):
 
     @contextlib.contextmanager
     def mapping(self) -> Iterator[None]:
+        """If `resume=` may refuse one of its calls, none starts before all are looked up."""
+        saved, held = self._receiver.saved, list[LocalCall]()
+        # An input of unknown length may wait for the effects of earlier calls.
+        if saved and self._is_sized and saved.local_files()[0].has_lasting_changes:
+            self._held = held
         self._is_ordered = True
         with super().mapping():
             yield
+            self._held = None
+            for call in held:
+                call.future.fail(self._refusal) if self._refusal else self._dispatch(call)
 
     def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
         # Earlier calls already run, so a retry after Ctrl-C must find them.
@@ -85,6 +95,9 @@ class LocalRequest(Request):
         handover = _HANDOVER_SECONDS + workload.bytes_per_call * _HANDOVER_SECONDS_PER_BYTE
         size = _CHUNK_PAYBACK * handover / (workload.pace.seconds_per_row() or 1e-9)
         return int(min(size, rows / (_CHUNKS_PER_PROCESS_MIN * backlog.processes))) or 1
+
+    def _dispatch(self, call: LocalCall) -> None:
+        super()._dispatch(call) if self._held is None else self._held.append(call)
 
     def _encode(self, invocation: Invocation, position: int, future: Any) -> LocalCall:
         arguments, parts = SpooledPickle(self._parts.spool), self._parts

@@ -90,6 +90,10 @@ class FileLedger:
             change = FileChange(*fields)
             self._index(change) if self._is_committed(change) else self._half_done.append(change)
 
+    @property
+    def has_lasting_changes(self) -> bool:
+        return bool(self._lasting)
+
     def name_of(self, path: str) -> str:
         real = os.path.realpath(path)
         name = relative_path(real, self._root) if is_within(real, self._root) else real
