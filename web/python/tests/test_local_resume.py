@@ -1,6 +1,7 @@
 """With local=True and no site, a resumed script ends as an uninterrupted one, or is refused."""
 
 import pathlib
+import re
 
 import pytest
 from front_ends import FRONT_ENDS, executor, lull_map, pool, restart
@@ -25,6 +26,7 @@ SOURCE = """
     def load(): return Path("input").read_text()
     def cached(n): return load()
     def draw(n): return random.random() if n else time.time_ns()
+    def scaled(n): return step * random.random()
     def fragile(n): return 1 / os.path.exists("fixed")
 """
 
@@ -58,6 +60,15 @@ def test_a_changed_input_is_noticed_behind_a_cache(main):
     run(main.cached)
     pathlib.Path("input").write_text("b")
     assert run(main.cached) == ["b", "b"]
+
+
+def test_one_line_names_why_work_is_done_again(main, capsys):
+    for main.step, seed in ((1, 1), (2, 1), (2, 2)):
+        run(main.scaled, seed=seed)
+    assert re.findall("not used, because (.*) has changed", capsys.readouterr().err) == [
+        "the variable step",
+        "the random seed",
+    ]
 
 
 @pytest.mark.parametrize("change", ["step = 2", "Path('input').write_text('b')"])

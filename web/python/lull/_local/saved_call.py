@@ -54,7 +54,12 @@ class SavedCall:
         self._ledger, self._logs = saved.local_files()
         self._call = call = expected.identity
         versions, folder = _local_versions(call.code.libraries), self._ledger.name_of(".")
-        context = f"local:{digest_of(call.code.digest, versions, folder, saved.options_digest)}"
+        self._setting = {
+            "Python or a package": versions,
+            "the working folder": folder,
+            "an option": saved.options_digest,
+        }
+        context = f"local:{digest_of(call.code.digest, *self._setting.values())}"
         place = digest_of(call.arguments, call.occurrences[""])
         self._trace = CallTrace(call, context, place, is_cancelled)
         self._reader, self._refusal = "", ""
@@ -73,9 +78,10 @@ class SavedCall:
             self.is_saved = bool(record and not change)
             if not self.is_saved:
                 self._ledger.refuse_repetition(self._trace, context not in self._journal)
-            if context not in self._journal:
-                self._journal.put(context, True)
-            self._saved.history.note_local_call(self.is_saved)
+            ingredients = {**self._call.code.ingredients, **self._setting}
+            self._saved.history.begin_local_stage(
+                self._call, context, ingredients, bool(record), self._saved.drawn_sources()
+            )
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:

@@ -19,6 +19,7 @@ from lull._resume.numbering import round_key
 from lull._resume.records import ResultKey, ResultRecord
 
 _CHANGES_NAMED_MAX = 4
+_SEED = "the random seed"
 _LOOP_VARIABLE = re.compile(r"\w+=")
 
 
@@ -31,6 +32,11 @@ class StageRecord(NamedTuple):
     causes: list[dict[str, str]]
     """Digests by name. The first group that differs also changes the later ones."""
     seeds: dict[str, str]
+
+    def changes_since(self, last: StageRecord, drawn: set[str]) -> list[str]:
+        groups = (_changed_names(*pair) for pair in zip(last.causes, self.causes))
+        is_reseeded = not drawn.isdisjoint(_changed_names(last.seeds, self.seeds))
+        return next(filter(None, groups), [_SEED] * is_reseeded)
 
 
 class RunHistory:
@@ -57,42 +63,42 @@ class RunHistory:
 
         `drawn` are the random sources whose seeds have mattered to any saved call.
         """
-        journal, call, context = self._journal, key.call, key.context
+        call, context = key.call, key.context
         if context in (contexts := self._contexts[call.name]):
             return
-        place, self._is_interrupted = f"stage:{digest_of(call.name, len(contexts))}", False
-        causes = [
-            ingredients,
-            {"a variable": context},
-            {"the first call's input": call.arguments},
-        ]
-        argv, seeds = digest_of(sys.argv), {name: digest_of(s) for name, s in call.seeds.items()}
-        now = StageRecord(
-            journal.writer, argv, call.loops, call.code.digest, context, causes, seeds
-        )
-        if not is_saved and (fields := journal.get(place)):
-            last = StageRecord(*fields)
-            groups = (_changed_names(*pair) for pair in zip(last.causes, causes))
-            changes = next(filter(None, groups), [])
-            if is_reseeded := not changes and drawn.intersection(_changed_names(last.seeds, seeds)):
-                changes = ["the random seed"]
+        last, now = self._stages(call, context, ingredients)
+        if last and not is_saved:
+            changes = now.changes_since(last, drawn)
             # Otherwise it may be the next round or replicate of a script that tracks its progress.
             is_restart = not contexts and last.loops == now.loops
-            is_edited = last.argv == now.argv and (is_reseeded or context not in journal)
-            if (
-                changes
-                and is_restart
-                and (is_edited or (last.code == now.code and context not in journal))
-            ):
+            is_new = context not in self._journal
+            is_edited = last.argv == now.argv and (changes == [_SEED] or is_new)
+            if changes and is_restart and (is_edited or (last.code == now.code and is_new)):
                 self._refuse_repetition(key, last.context, last.run, changes)
             if changes:
                 self.explain(call.name, changes)
         elif self._is_first_stage and not is_saved and not self._has_former_results(key):
-            notify(f"{call.name}() starts anew: {journal.folder.parent} has results of other code.")
-        self._is_first_stage = False
-        contexts[context] = call
-        journal.put(place, now)
-        journal.put(context, True)
+            folder = self._journal.folder.parent
+            notify(f"{call.name}() starts anew: {folder} has results of other code.")
+        self._enter(call, now)
+
+    def begin_local_stage(
+        self,
+        call: CallIdentity,
+        context: str,
+        ingredients: dict[str, str],
+        is_saved: bool,
+        drawn: set[str],
+    ) -> None:
+        """With `local=True`, whose refusals come from the `FileLedger`."""
+        self._is_interrupted = False
+        if is_saved:
+            self._announce_resuming()
+        if context not in self._contexts[call.name]:
+            last, now = self._stages(call, context, ingredients)
+            if last and not is_saved and (changes := now.changes_since(last, drawn)):
+                self.explain(call.name, changes)
+            self._enter(call, now)
 
     def compare_commands(self, key: ResultKey) -> None:
         """For an unsaved call. After an interruption, another command may be meant to continue."""
@@ -116,11 +122,6 @@ class RunHistory:
             if self._may_be_replicate(key, record):
                 raise LullError(f"resume= cannot continue: {message}", "refused")
             self._notify_once(f"warning: {message}")
-
-    def note_local_call(self, is_saved: bool) -> None:
-        self._is_interrupted = False
-        if is_saved:
-            self._announce_resuming()
 
     def note_unsaved(self, name: str, reason: str) -> None:
         self._notify_once(f"warning: resume= does not save calls of {name}() that {reason}.")
@@ -168,6 +169,26 @@ class RunHistory:
         if not (self._is_interrupted or hasattr(sys, "last_value")) and self._journal.exists():
             for run in (self._journal.writer, self._command):
                 self._journal.put(f"finished:{run}", True)
+
+    def _stage_key(self, call: CallIdentity) -> str:
+        return f"stage:{digest_of(call.name, len(self._contexts[call.name]))}"
+
+    def _stages(
+        self, call: CallIdentity, context: str, ingredients: dict[str, str]
+    ) -> tuple[StageRecord | None, StageRecord]:
+        """The one in this place of the last run, and the one that the call begins."""
+        self._is_interrupted, fields = False, self._journal.get(self._stage_key(call))
+        causes = [ingredients, {"a variable": context}, {"the first call's input": call.arguments}]
+        seeds = {name: digest_of(seed) for name, seed in call.seeds.items()}
+        run = self._journal.writer, digest_of(sys.argv), call.loops
+        now = StageRecord(*run, call.code.digest, context, causes, seeds)
+        return StageRecord(*fields) if fields else None, now
+
+    def _enter(self, call: CallIdentity, stage: StageRecord) -> None:
+        self._is_first_stage = False
+        self._journal.put(self._stage_key(call), stage)
+        self._journal.put(stage.context, True)
+        self._contexts[call.name][stage.context] = call
 
     def _announce_resuming(self) -> None:
         self._notify_once(f"resuming with the results in {self._journal.folder.parent}")

@@ -147,8 +147,7 @@ class SavedResults:
             if not record:
                 history.compare_commands(key)
             history.refuse_second_update(key, bool(record and not change), change)
-            drawn = {CAPTURED}.union(*folder.drawn.values())
-            history.begin_stage(key, ingredients, bool(record), drawn)
+            history.begin_stage(key, ingredients, bool(record), self.drawn_sources())
             if change:
                 history.explain(call.name, [change])
             elif record:
@@ -187,6 +186,9 @@ class SavedResults:
 
     def drawn_sets(self) -> list[list[str]]:
         return list(self._folder.drawn.values())
+
+    def drawn_sources(self) -> set[str]:
+        return {CAPTURED}.union(*self.drawn_sets())
 
     def note_failure(self, call: CallIdentity, error: BaseException, is_traceless: bool) -> None:
         with self._folder.lock:
