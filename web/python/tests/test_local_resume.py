@@ -27,6 +27,7 @@ SOURCE = """
     def cached(n): return load()
     def draw(n): return random.random() if n else time.time_ns()
     def scaled(n): return step * random.random()
+    def through_program(n): return os.popen("cat input").read(), time.time_ns()
     def fragile(n): return 1 / os.path.exists("fixed")
 """
 
@@ -60,6 +61,14 @@ def test_a_changed_input_is_noticed_behind_a_cache(main):
     run(main.cached)
     pathlib.Path("input").write_text("b")
     assert run(main.cached) == ["b", "b"]
+
+
+def test_what_another_program_reads_counts_if_it_is_shared(main, capsys):
+    first = run(main.through_program, shared=["input"])
+    assert "may use through other programs" in capsys.readouterr().err
+    assert run(main.through_program, shared=["input"]) == first
+    pathlib.Path("input").write_text("b")
+    assert [read for read, _ in run(main.through_program, shared=["input"])] == ["b", "b"]
 
 
 def test_one_line_names_why_work_is_done_again(main, capsys):

@@ -53,8 +53,9 @@ class FileUse(NamedTuple):
     """The process waits for the answer, which is empty or says why it is refused."""
 
     kind: str
-    """One of "read", "write" and "append"."""
+    """One of "read", "write" and "append", or "unseen"."""
     path: str
+    """For "unseen", the name of what opens files without Python's knowledge."""
 
 
 class Reply(NamedTuple):

@@ -6,7 +6,7 @@ import contextlib
 import functools
 import os
 import sys
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of
@@ -123,7 +123,7 @@ class SavedCall:
     def permit(self, use: FileUse) -> str:
         """Returns why not, if it is refused."""
         try:
-            self._note(*use)
+            self._note_unseen(use.path) if use.kind == "unseen" else self._note(*use)
         except LullError as error:
             self._refusal = str(error)
         return self._refusal
@@ -149,15 +149,10 @@ class SavedCall:
 
     def note_donated(self, job: str, effects: Effects, workspace: Workspace) -> None:
         """Precedes writing its files."""
-        self._reader, ledger = digest_of(self._journal.writer, job), self._ledger
+        self._reader = digest_of(self._journal.writer, job)
         self.drawn = RANDOM_SOURCES if workspace.rules.is_checked else effects.drawn
-        with ledger.lock:
-            # We do not see every call of a donor, so it may have cached any shared file.
-            if not self._logs.length(self._reader):
-                files = (ledger.name_of(path) for path in workspace.versions)
-                self._logs.extend(
-                    self._reader, ((one, ledger.state_of(one)) for one in files), self._call
-                )
+        # We do not see every call of a donor, so it may have cached any shared file.
+        self._assume_read(workspace.versions)
         for paths, suffix in ((effects.read, ""), (effects.missing, ""), (effects.listed, "/")):
             for path in real_paths_of(paths, workspace).values():
                 # A donor must not have us read other files.
@@ -169,6 +164,15 @@ class SavedCall:
     def save_donated(self, job: str, line: dict[str, Any]) -> None:
         kept = {name: line[name] for name in ("index", "value", "logs") if name in line}
         self._save(None, (job, kept, self._journal.intern("numbers:", self._call.code.numbers)))
+
+    def _note_unseen(self, reader: str) -> None:
+        self._saved.history.note_unseen(self._call.name, reader)
+        workspace = self._saved.workspace
+        self._assume_read(path for path in workspace.versions if not workspace.is_output(path))
+
+    def _assume_read(self, paths: Iterable[str]) -> None:
+        with self._ledger.lock:
+            self._logs.assume(self._reader, paths, self._call)
 
     def _note(self, kind: str, path: str) -> None:
         ledger, trace = self._ledger, self._trace

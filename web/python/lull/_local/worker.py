@@ -28,7 +28,7 @@ from lull._local.messages import (
     Scope,
 )
 from lull._local.pickles import dump_local, find_cloudpickle, load_local, numbered_roots
-from lull._local.worker_files import watch_files
+from lull._local.worker_files import unseen_readers, watch_files
 from lull._local.worker_loader import NativeLoader
 from lull._local.worker_output import ForwardedOutput
 from lull._local.worker_streams import LocalStreams
@@ -89,7 +89,7 @@ class _LocalWorker:
         with self._sending:
             if not self._send(use):
                 # Those of a fork's initializer count for the first call.
-                self._early_reads += [use] if use.kind == "read" else []
+                self._early_reads += [use] if use.kind in ("read", "unseen") else []
             elif refusal := pickle.loads(self._channel.recv_bytes()):
                 raise LullError(refusal, "refused")
 
@@ -117,6 +117,8 @@ class _LocalWorker:
             began_at = time.perf_counter()
             value = self._call(*call)
             seconds = time.perf_counter() - began_at
+            for use in unseen_readers() if assignment.resumes else ():
+                self._report_use(use)
             return Reply(self._dump_result(value), "", seconds, tuple(self._streams.drawn()))
         except BaseException as error:
             return self._raised(error)._replace(seconds=time.perf_counter() - began_at)

@@ -14,6 +14,14 @@ _FILE_EVENTS = {
     *("open", "os.listdir", "os.mkdir", "os.remove", "os.rename", "os.scandir", "os.truncate"),
 }
 _NOT_DATA = re.compile(r"^/(dev/(?!shm/)|proc/|sys/)|[/\\](__pycache__|(site|dist)-packages)\b")
+_UNSEEN_EVENTS = {
+    "sqlite3.connect": "SQLite",
+    **dict.fromkeys(("os.posix_spawn", "os.system", "subprocess.Popen"), "other programs"),
+}
+_UNSEEN_READERS = (
+    *("cv2", "duckdb", "fiona", "h5py", "netCDF4", "osgeo", "polars", "pyarrow.parquet", "pyogrio"),
+    *("pysam", "rasterio", "soundfile", "tables"),
+)
 _CODE_READERS = ("importlib", "_frozen_importlib", "zipimport", "tokenize")
 
 
@@ -21,6 +29,8 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
     """For the rest of this process's life."""
 
     def hook(event: str, arguments: tuple[Any, ...]) -> None:
+        if event in _UNSEEN_EVENTS:
+            report(FileUse("unseen", _UNSEEN_EVENTS[event]))
         if event not in _FILE_EVENTS or isinstance(arguments[0], int):
             return
         caller = sys._getframe().f_back
@@ -31,6 +41,11 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
                 report(FileUse("read", f"{path}/") if kind == "list" else FileUse(kind, path))
 
     sys.addaudithook(hook)
+
+
+def unseen_readers() -> list[FileUse]:
+    """Compiled libraries raise no audit events, so having loaded one counts as using it."""
+    return [FileUse("unseen", name) for name in _UNSEEN_READERS if name in sys.modules]
 
 
 def _file_uses(event: str, path: Any, *details: Any) -> Iterator[tuple[str, Any]]:

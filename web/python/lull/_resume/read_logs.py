@@ -18,6 +18,7 @@ class ReadLogs:
         self._entries: dict[str, set[tuple[str, str]]] = collections.defaultdict(set)
         self._confirmed: dict[str, list[CallIdentity]] = collections.defaultdict(list)
         """For the first entries of each log, the call of this run for which it held."""
+        self._assumed: set[str] = set()
 
     def extend(self, reader: str, reads: Iterable[tuple[str, str]], call: CallIdentity) -> None:
         """By files with their states."""
@@ -28,6 +29,13 @@ class ReadLogs:
                 if len(self._confirmed[reader]) == len(entries):
                     self._confirmed[reader].append(call)
                 entries.add(entry)
+
+    def assume(self, reader: str, paths: Iterable[str], call: CallIdentity) -> None:
+        """For a reader whose reads cannot be seen. Only its first assumption counts."""
+        if reader not in self._assumed:
+            self._assumed.add(reader)
+            files = (self._ledger.name_of(path) for path in paths)
+            self.extend(reader, ((file, self._ledger.state_of(file)) for file in files), call)
 
     def length(self, reader: str) -> int:
         return len(self._entries[reader])

@@ -88,6 +88,10 @@ class SavedResults:
         with self._folder.lock:
             return self._folder.local_files
 
+    @property
+    def workspace(self) -> Workspace:
+        return self._session.files.current_workspace()
+
     def number(self, call: CallIdentity) -> CallIdentity:
         with self._folder.lock:
             self._folder.numbers.take(call)
