@@ -8,6 +8,7 @@ import signal
 import subprocess
 import sys
 import textwrap
+import threading
 
 import pytest
 from conftest import use_gateway
@@ -15,6 +16,7 @@ from front_ends import FRONT_ENDS, joblib_loops, lull_map
 
 import lull
 from lull._local import spool, tally
+from lull._local.dispatcher import LocalDispatcher
 from lull._local.payoff import Payoff
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
@@ -141,6 +143,38 @@ def test_joblib_writes_through_a_memory_map(tmp_path):
     with joblib_loops(local=True, processes=1) as local_map:
         local_map(lambda column: column.fill(5), [mapped[:, 1]])
     assert mapped.tolist() == [[0, 5], [0, 5]]
+
+
+def test_a_generator_of_joblib_keeps_the_values_with_which_it_began(script, monkeypatch):
+    from joblib import Parallel, delayed, parallel_config
+
+    main = script("""
+        import threading
+        lock, scale = threading.Lock(), 1
+        def scaled(n):
+            with lock: return n * scale
+    """)
+    has_changed, run = threading.Event(), LocalDispatcher._run_in_process
+    monkeypatch.setattr(
+        LocalDispatcher, "_run_in_process", lambda *args: has_changed.wait() and run(*args)
+    )
+    with parallel_config(backend="lull", local=True):
+        results = Parallel(2, return_as="generator")(map(delayed(main.scaled), range(4)))
+    main.scale = 2
+    has_changed.set()
+    assert list(results) == [0, 1, 2, 3]
+
+
+def test_dasks_arrays_and_bags_give_their_own_answers():
+    import dask.array
+    import dask.bag
+
+    array = dask.array.arange(60, chunks=20).reshape(6, 10).map_blocks(lambda block: block**2)
+    bag = dask.bag.range(9, npartitions=3).map(lambda n: n % 4).frequencies()
+    parts = (array @ array.T).trace(), array.std(), bag
+    assert dask.compute(*parts, scheduler="lull", local=True) == dask.compute(
+        *parts, scheduler="sync"
+    )
 
 
 def test_waiting_calls_keep_their_arguments_and_only_they_can_be_cancelled(script, monkeypatch):

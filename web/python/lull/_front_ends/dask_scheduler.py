@@ -47,7 +47,9 @@ def _dask_get(graph: Any, keys: Any, **given: Any) -> Any:
     )
     try:
         _declare_functions(request, tasks)
-        submit = functools.partial(_submit_task, request, _positions(tasks, keys))
+        submit = functools.partial(
+            _submit_task, request, _positions(tasks, keys), dispatcher.options.is_local
+        )
         return dask.local.get_async(submit, sys.maxsize, tasks, keys, chunksize=1, **settings)
     finally:
         dispatcher.end()
@@ -80,7 +82,7 @@ def _positions(tasks: dict[Any, Any], keys: Any) -> dict[Any, int]:
 
 
 def _submit_task(
-    request: Request, positions: dict[Any, int], _execute: Any, chunk: list[Any]
+    request: Request, positions: dict[Any, int], is_local: bool, _execute: Any, chunk: list[Any]
 ) -> concurrent.futures.Future[Any]:
     """The future has what `dask.local.batch_execute_tasks` would return for the chunk."""
     key, (task, dependencies), *_ = chunk[0]
@@ -100,6 +102,12 @@ def _submit_task(
     call = _invocation_of(task, dependencies)
     if _is_structural(call.function):
         finish(call.function(*call.args, **(call.kwargs or {})))
+    elif _in_dask(call.function) and not is_local:
+        raise LullError(
+            f"The graph calls {call.function.__module__}.{_name_of(call.function)}, but Lull runs "
+            "only dask.delayed graphs. For arrays, bags and data frames, pass local=True or use "
+            "another scheduler."
+        )
     else:
         request.submit(call, positions.get(key, 0)).add_done_callback(on_done)
     return outer
@@ -129,13 +137,12 @@ def _in_dask(function: Any, name: str | None = None) -> bool:
 def _is_structural(function: Any) -> bool:
     if not _in_dask(function):
         return any(function is known for known in _STRUCTURAL_FUNCTIONS)
-    name = getattr(function, "__name__", type(function).__name__)
-    if function.__module__ in _STRUCTURAL_DASK_MODULES or name in _STRUCTURAL_DASK_NAMES:
-        return True
-    raise LullError(
-        f"The graph calls {function.__module__}.{name}, but Lull runs only dask.delayed graphs. "
-        "Use another scheduler for arrays, bags and data frames."
-    )
+    is_helper = _name_of(function) in _STRUCTURAL_DASK_NAMES
+    return is_helper or function.__module__ in _STRUCTURAL_DASK_MODULES
+
+
+def _name_of(function: Any) -> str:
+    return getattr(function, "__name__", type(function).__name__)
 
 
 def register_with_dask(base: Any) -> None:

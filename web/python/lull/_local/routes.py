@@ -32,6 +32,8 @@ from lull._shipping.captures import Capture
 from lull._shipping.definition import parse_if_valid
 from lull._shipping.logging_config import export_logging
 
+_CREWS_FORKED_AHEAD_MAX = 4
+
 
 @dataclasses.dataclass(eq=False)
 class Route:
@@ -111,10 +113,12 @@ class Router:
         if forks:
             known = filter(None, prepared.capture.definitions if prepared else ())
             objects = dict(enumerate([*roots, *known]))
-            # The other front ends keep the script waiting, so its values stay as they are.
-            size = min(calls, self._processes) if self._front_end.inherits_globals else 0
+            if not self._front_end.inherits_globals:
+                # A Parallel that returns a generator lets the script go on and change its values.
+                # Forking ahead for each closure of a long loop would take too many processes.
+                calls = self._processes if len(self.crews) < _CREWS_FORKED_AHEAD_MAX else 0
             numbers = {id(one): number for number, one in objects.items()}
-            return through(self._children(objects, size), objects, numbers)
+            return through(self._children(objects, min(calls, self._processes)), objects, numbers)
         try:
             if self._imports_script and is_named:
                 route = through(self.pool, {}, {})
