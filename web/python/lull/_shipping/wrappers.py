@@ -89,6 +89,8 @@ def reduce_wrapper(value: Any) -> tuple[Any, ...] | None:
         return kind, (next(value),)
     if isinstance(value, Iterator) and kind.__module__ in ("builtins", "itertools"):
         raise UnsupportedValue(f"is {with_article(kind.__name__)}, which items cannot share")
+    if _is_named_wrapper(value):
+        return Step("blank_instance", kind).then(Step("set_attributes", value, dict(vars(value))))
     if is_own_module(str(kind.__module__)) and not hasattr(kind, "__setstate__"):
         return _reduce_aliased_dict(value)
     return None
@@ -103,6 +105,16 @@ def _reduce_aliased_dict(value: Any) -> tuple[Any, ...] | None:
     slots = {k: v for k, v in attributes_of(value).items() if k not in aliased}
     state = Step("set_attributes", value, {"__dict__": aliased, **slots})
     return create, arguments, state, elements, entries, operator.is_
+
+
+def _is_named_wrapper(value: Any) -> bool:
+    """A decorator's object that pickles as its function's name, which donors cannot look up."""
+    kind: Any = type(value)
+    if not (
+        kind.__dictoffset__ and kind.__new__ is object.__new__ and "__wrapped__" in vars(value)
+    ):
+        return False
+    return is_own_module(str(value.__module__)) and isinstance(value.__reduce_ex__(2), str)
 
 
 def _is_single_dispatch(function: types.FunctionType) -> bool:
