@@ -90,6 +90,32 @@ def test_what_the_initializer_has_set_stays(open_gateway, script, capsys):
     assert capsys.readouterr().out == "None\n"
 
 
+def test_a_change_spares_a_list_that_the_initializer_has_filled(open_gateway, script):
+    main = script("""
+        import operator
+        table = [0]
+        def start(): operator.methodcaller("__setitem__", 0, 7)(table)
+        seen = lambda: table[0] * rate
+    """)
+    with lull.Pool(initializer=main.start) as pool:
+        assert [pool.apply(main.seen) for main.rate in (1, 2)] == [7, 14]
+
+
+def test_a_decorators_object_that_pickles_by_name_travels_with_its_cache(pool, script):
+    main = script("""
+        import functools
+        class Cached:
+            def __init__(self, function):
+                functools.update_wrapper(self, function).results = {}
+            def __call__(self): return self.results.setdefault(0, self.__wrapped__())
+            def __reduce__(self): return self.__qualname__
+        @Cached
+        def current(): return rate
+        seen = lambda: current()
+    """)
+    assert [pool.apply(main.seen) for main.rate in (1, 2)] == [1, 2]
+
+
 def test_only_what_has_changed_is_sent(pool, scientific_gateway):
     import numpy
 
@@ -103,6 +129,10 @@ def test_only_what_has_changed_is_sent(pool, scientific_gateway):
     memo = numpy.zeros(3000)
     for model["beta"] in (3, 2):
         assert pool.apply(lambda: memo.fill(memo[0] or model["beta"]) or memo[0]) == model["beta"]
+    memos = [numpy.zeros(3000)]
+    for model["beta"] in (3, 2, 1):
+        seen = pool.apply(lambda: memos[0].fill(memos[0][0] or model["beta"]) or memos[0][0])
+        assert seen == model["beta"]
     rules = numpy.array([lambda: 1] * 3000)
     for rules[:] in (lambda: 2, lambda: 3):
         assert pool.apply(lambda: rules[0]()) == rules[0]()
@@ -289,6 +319,11 @@ def test_a_forked_pools_function_keeps_its_settings(open_gateway, script):
         ("memo = {0: 1}", "return memo.setdefault(1, rate)"),
         ("memo = [[1, 0]]", "row = memo[0]; row[1] = row[1] or rate; return row[1]"),
         ("memo = [1]\ndef put(to, x): to.append(x)", "put(memo, rate); return memo[1]"),
+        ("memo = {0: 1}", "put = memo.setdefault; return put(1, rate)"),
+        (
+            "import collections\nmemo = {0: 1}",
+            "return collections.ChainMap(memo).setdefault(1, rate)",
+        ),
         ("memo = 0", "global memo; memo = memo or rate; return memo"),
         ("def put(x, memo={0: 1}): return memo.setdefault(1, x)", "return put(rate)"),
         ("class Box: memo = {0: 1}", "return Box.memo.setdefault(1, rate)"),

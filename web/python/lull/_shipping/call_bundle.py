@@ -217,7 +217,7 @@ class CallBundle(Bundle):
                     roots, moment.fingerprints, keeps_values, base.visited
                 )
                 count = len(self.job.objects)
-                changed, caches = found.changed()
+                changed, caches = found.changed(self.variables)
                 if changed:
                     found.changes = [self._pickle_changes(changed, caches, found.memo_names)]
                 # A changed value may lead to new code, with variables of its own.
@@ -236,7 +236,9 @@ class CallBundle(Bundle):
         self, changed: list[Captured], caches: list[Any], memo_names: frozenset[str]
     ) -> bytes:
         unchanged = {key for one in changed for key in self.variables.unchanged_arrays(one.now)}
-        unchanged -= {id(part) for one in changed for part in one.written_parts(memo_names)}
+        for memo in (part for one in changed for part in one.written_parts(memo_names)):
+            is_list = unchanged and type(memo) in (list, tuple)
+            unchanged -= {id(one) for one in (memo if is_list else [memo])}
         encoder = _CallEncoder(self.job, self._session, unchanged)
         values = [variable.now.value for variable in changed]
         slots = [tuple(variable.slot) for variable in changed]

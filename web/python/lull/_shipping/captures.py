@@ -12,7 +12,7 @@ import dis
 import enum
 import functools
 import types
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, MutableMapping, MutableSequence, MutableSet, Set
 from typing import Any, Callable, NamedTuple
 
 from lull._base.generators import generator_digest
@@ -34,6 +34,7 @@ from lull._values.instances import attributes_of
 
 _Place = tuple[int, str]
 _IMMUTABLE = (type(None), bool, int, float, complex, str, bytes, *DEFINITION_TYPES)
+_RESET_BYTES_MAX = 4096
 
 
 class Captured(NamedTuple):
@@ -64,6 +65,13 @@ class Captured(NamedTuple):
             part is None or (issubclass(type(part), dict) and not dict.__len__(part))
             for part in (value, *attributes.values())
         )
+
+    def is_cheap_to_reset(self, spared: Set[int]) -> bool:
+        """A small container is reset even if no write to it was found."""
+        now = self.now
+        is_container = issubclass(type(now.value), (MutableMapping, MutableSequence, MutableSet))
+        is_small = is_container and now.size <= _RESET_BYTES_MAX and not now.generators
+        return is_small and spared.isdisjoint(now.parts)
 
     def written_parts(self, names: frozenset[str]) -> list[Any]:
         """Its value, and the attributes and entries in it, that have one of these names."""
@@ -124,18 +132,21 @@ class Capture:
         functions = [one for one in self.definitions if type(one) is types.FunctionType]
         return written_names(*((f.__code__, self.source_of(f), counts(f)) for f in functions))
 
-    def changed(self) -> tuple[list[Captured], list[Any]]:
+    def changed(self, sent: SentVariables) -> tuple[list[Captured], list[Any]]:
         """The variables to send, and the cached functions that depend on them."""
         changed = [variable for variable in self.variables if variable.differs]
         if not changed:
             return [], []
-        affected = self.affected
+        affected, spared = self.affected, sent.irreplaceable
         read = {target for source, target in self.links if source in affected}
         others = {v.slot.key(): v for v in self.variables if not (v.differs or v.is_kept)}
         stale = [
             key
             for key, one in others.items()
-            if (key in read and one.may_hold_cache(key in affected))
+            if (
+                key in read
+                and (one.may_hold_cache(key in affected) or one.is_cheap_to_reset(spared))
+            )
             or one.written_parts(self.memo_names)
         ]
         changed += [others.pop(key) for key in stale]
@@ -160,6 +171,7 @@ class SentVariables:
         self._outlines: dict[tuple[int, bool], Fingerprint] = {}
         self._recorded = 0
         self._initialized: frozenset[str] = frozenset()
+        self._initializer_parts: dict[int, Any] = {}
         self._arrays: dict[int, Fingerprint] = {}
         self.generator_states: dict[int, str] = {}
         """The digests that the job's generators had when they were sent, by id."""
@@ -187,6 +199,8 @@ class SentVariables:
         capture = self.capture(first.references, {}, keeps_values=True)
         capture.variables.append(Captured(Slot(None, "cell", "initargs"), first, first, True))
         self._initialized = capture.written_by(lambda _: True)
+        for variable in capture.variables:
+            self._initializer_parts.update(variable.now.parts)
         steps = dis.get_instructions(function) if type(function) is types.FunctionType else ()
         names = [step.argval for step in steps if step.opname == "STORE_GLOBAL"]
         capture.visited = {(id(function.__globals__), name) for name in names}
@@ -242,6 +256,11 @@ class SentVariables:
                     capture.is_outdated |= type(value) is types.ModuleType and variable.differs
                     follow(place, variable.seen)
         return capture
+
+    @property
+    def irreplaceable(self) -> Set[int]:
+        """The ids of what the initializer may have filled, and of what cannot travel."""
+        return self._initializer_parts.keys() | self._job.substitutes.keys()
 
     def unchanged_arrays(self, now: Fingerprint) -> list[int]:
         """The ids of its large arrays that donors have as they are."""

@@ -33,10 +33,11 @@ class Fingerprint(pickle.Pickler):
     """
 
     def __init__(self, value: Any, scratch: JobPickler, is_array: bool = False) -> None:
-        digest, condense = hashlib.sha256(), self._condense
+        digest, condense, sizes = hashlib.sha256(), self._condense, list[int]()
 
         def update(data: Any) -> None:
-            digest.update(condense(pickle.PickleBuffer(data).raw()))
+            sizes.append(len(raw := pickle.PickleBuffer(data).raw()))
+            digest.update(condense(raw))
 
         super().__init__(types.SimpleNamespace(write=update), 5)
         self.value, self._scratch, self._is_array = value, scratch, is_array
@@ -55,6 +56,8 @@ class Fingerprint(pickle.Pickler):
             update(os.urandom(16))
         scratch.trial.clear_memo()
         self.digest = digest.hexdigest()
+        self.size: int = sum(sizes) + sum(array.size for array in self.arrays.values())
+        """Roughly its bytes in a pickle."""
 
     def has_data_of(self, other: Fingerprint) -> bool:
         return self.digest == other.digest and all(
