@@ -146,6 +146,20 @@ void test('paths and text files on donors are those of a plain loop', limits, as
   assert.match(stdout, /all agree/);
 });
 
+void test('an unchanged program computes in local processes and on the donor', limits, async () => {
+  await cp(join(root, 'web/python/tests/scripts/both_sides.py'), join(work, 'both/main.py'));
+  const command = ['python', '-m', 'lull', '--outputs', 'out', 'main.py', '9'];
+  const { stdout, stderr } = await inWork(command, 'both');
+  const printed = stdout.trim().split(/\s+/);
+  assert.deepEqual([printed.length, new Set(printed).size], [400, 400]);
+  assert.match(stderr, /donors took \d+ of 400 calls/);
+});
+
+void test('local processes give the answers of a loop, and may die', limits, async () => {
+  await cp(join(import.meta.dirname, 'local_processes.py'), join(work, 'local/main.py'));
+  assert.match((await inWork(['python', 'main.py'], 'local')).stdout, /all agree/);
+});
+
 void test('the store has kept running', async () => {
   const health = (await (await fetch(`${origin}/health`)).json()) as { stores: unknown };
   assert.deepEqual(health.stores, { private: 'ok' });

@@ -134,6 +134,20 @@ test("a script's link shows its exception, and `lull open` lets the browser canc
   });
 });
 
+test('an unchanged program computes here and on a donor, and each call prints once', async ({
+  cluster,
+}) => {
+  await cluster.donor();
+  const script = new URL('../../../web/python/tests/scripts/both_sides.py', import.meta.url);
+  const { run } = await workspace(cluster.server.url, {
+    'main.py': await readFile(script, 'utf8'),
+  });
+  const { stdout, stderr } = await run('python3', '-m', 'lull', '--outputs', 'out', 'main.py', '9');
+  const printed = stdout.trim().split('\n').map(Number);
+  expect(printed.toSorted((a, b) => a - b)).toEqual([...Array(400).keys()]);
+  expect(stderr).toMatch(/donors took \d+ of 400 calls/);
+});
+
 const audited = `
 import lull
 results = lull.map(lambda n: 2 * n, range(60), redundancy="audited", wrongMax=0.2)
