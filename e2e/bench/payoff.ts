@@ -8,11 +8,13 @@ import { join } from 'node:path';
 export async function payoff(site: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'lull-bench-'));
   try {
-    const python = spawn('python3', ['e2e/bench/payoff_work.py', folder], {
-      env: { ...process.env, LULL_URL: site, XDG_CONFIG_HOME: folder, PYTHONPATH: 'web/python' },
-      stdio: 'inherit',
-    });
-    if ((await once(python, 'exit'))[0] !== 0) process.exitCode = 1;
+    for (const script of ['payoff_work.py', 'payoff_model.py']) {
+      const python = spawn('python3', [`e2e/bench/${script}`, folder], {
+        env: { ...process.env, LULL_URL: site, XDG_CONFIG_HOME: folder, PYTHONPATH: 'web/python' },
+        stdio: 'inherit',
+      });
+      if ((await once(python, 'exit'))[0] !== 0) process.exitCode = 1;
+    }
   } finally {
     await rm(folder, { recursive: true });
   }

@@ -6,6 +6,7 @@ that ran natively in each.
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import multiprocessing
 import os
@@ -49,19 +50,37 @@ def timed(work: Callable[[int], float], log: str, seed: int) -> float:
     return value
 
 
+def family_mebibytes() -> float:
+    """The proportional set size of this process and its children. Zero except on Linux."""
+    kibibytes = 0
+    for folder in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError, IndexError):
+            parent = (folder / "stat").read_text().rpartition(")")[2].split()[1]
+            if str(os.getpid()) in (folder.name, parent):
+                kibibytes += int((folder / "smaps_rollup").read_text().split("Pss:")[1].split()[0])
+    return kibibytes / 1024
+
+
 def compare(label: str, function: Any, count: int, log: pathlib.Path) -> None:
     runs = []
     for create in (multiprocessing.Pool, functools.partial(lull.Pool, local=True)):
         log.write_text("")
-        began = time.monotonic()
+        before, began = family_mebibytes(), time.monotonic()
         with create(1) as pool:
             values = pool.map(function, range(count))
+            paused = time.monotonic()
+            memory = family_mebibytes() - before
+            began += time.monotonic() - paused
         seconds, calls = time.monotonic() - began, log.read_text().split()
-        runs.append((values, seconds, statistics.mean(map(float, calls or ["1"]))))
-    (expected, native, native_call), (values, seconds, call) = runs
+        runs.append((values, seconds, statistics.mean(map(float, calls or ["1"])), memory))
+    (expected, native, native_call, native_memory), (values, seconds, call, memory) = runs
     assert values == expected, f"{label}: the answers differ"
     ratio = seconds / native * native_call / call
-    print(f"{label}: {ratio:.2f} of the time ({seconds:.2f} s against {native:.2f} s)", flush=True)
+    print(
+        f"{label}: {ratio:.2f} of the time ({seconds:.2f} s against {native:.2f} s), "
+        f"and {memory - native_memory:.0f} MiB more",
+        flush=True,
+    )
 
 
 def main() -> None:

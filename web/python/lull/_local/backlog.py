@@ -68,7 +68,7 @@ class LocalCall:
     is_accepted: bool = False
     """Whether the `donated` result counts. That can change until it is delivered."""
     spared_seconds: float = 0
-    """What it would have taken here."""
+    """What it would have taken here, less the cost of receiving it."""
 
 
 class Backlog:

@@ -24,6 +24,7 @@ from lull._local.backlog import LocalCall, Workload
 from lull._local.payoff import (
     GATEWAY_SECONDS,
     JOB_SECONDS,
+    OPEN_JOB_SHARE,
     SECONDS_PER_BYTE,
     is_worth_sending,
     sending_cost,
@@ -35,7 +36,8 @@ from lull._shipping.call_bundle import Invocation
 
 _OFFERED_BYTES_MAX = 48 * 2**20
 _CALLS_PER_OFFER_MAX = 4096
-_REPORT_EVERY_SECONDS = 1
+# Each report is a signed event, which costs the gateway about as much as a result.
+_REPORT_EVERY_SECONDS = 3
 
 
 class Offers:
@@ -220,11 +222,12 @@ class Offers:
 
     def _withdraw(self) -> None:
         is_closed = self._is_closed
-        is_recent = time.monotonic() - self._reported_at < _REPORT_EVERY_SECONDS
-        if is_recent and self._backlog.queue:
+        elapsed = time.monotonic() - self._reported_at
+        if elapsed < _REPORT_EVERY_SECONDS and self._backlog.queue:
             return
-        self._reported_at = time.monotonic()
+        self._reported_at += elapsed
         with self._backlog.lock:
+            self._tally.saved_seconds -= OPEN_JOB_SHARE * elapsed if self._offered else 0
             ended = itertools.filterfalse(self._is_wanted, list(self._offered))
             is_used = {self._offered.pop(call): call.is_accepted for call in ended}
         if not self._jobs:

@@ -9,9 +9,14 @@ GATEWAY_SECONDS = 2.5
 JOB_SECONDS = 0.25
 SECONDS_PER_CALL = 0.002
 SECONDS_PER_ROW = 20e-6
+SECONDS_PER_PART = 0.04
+OPEN_JOB_SHARE = 0.02
+"""Of the time for which a job is open."""
 SECONDS_PER_BYTE = 0.25e-6
 SECONDS_PER_REPEATED_BYTE = 0.01e-6
 
+# A part is about a second of a donor's time, or one longer call.
+_PART_SECONDS = 0.4
 _START_PAYBACK = 10
 _CALL_PAYBACK = 4
 # Of the local work, this much may go into calls that no donor returns.
@@ -24,6 +29,11 @@ _DONOR_DELAY_SECONDS = 6
 def sending_cost(rows: int, unique_bytes: float, all_bytes: float) -> float:
     data = unique_bytes * SECONDS_PER_BYTE + all_bytes * SECONDS_PER_REPEATED_BYTE
     return SECONDS_PER_CALL + rows * SECONDS_PER_ROW + data
+
+
+def receiving_cost(seconds: float) -> float:
+    """For the result of a call that would take that long here."""
+    return SECONDS_PER_PART * min(1, seconds / _PART_SECONDS)
 
 
 def is_worth_sending(seconds: float, cost: float) -> bool:

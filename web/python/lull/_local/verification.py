@@ -19,6 +19,7 @@ from lull._checking.comparison import ORDERED, Comparison
 from lull._files.workspace import Workspace
 from lull._jobs.call import Call
 from lull._local.backlog import LocalCall, Workload
+from lull._local.payoff import receiving_cost
 from lull._local.request import LocalParts
 from lull._receiving.result_decoder import Outcome
 from lull._shipping.session import Session
@@ -143,7 +144,8 @@ class Verifier:
             if call not in self._backlog.queue:
                 return False
             call.is_accepted = True
-            call.spared_seconds = call.rows * self._backlog.seconds_per_row(call.workload)
+            seconds = call.rows * self._backlog.seconds_per_row(call.workload)
+            call.spared_seconds = seconds - receiving_cost(seconds)
             self._payoff.donated += call.spared_seconds
             self._tally.count_donated(call.rows, call.spared_seconds)
             if can_wait or not (self._backlog.remove(call) and call.future.begin()):

@@ -155,10 +155,14 @@ class _LocalWorker:
         if kwargs is not None:
             return _awaited(function(*args, **kwargs))
         values: list[Any] = []
+        seeded_rows = self._streams.rows
+        # For trivial functions, each further call per row would show.
         for at, row in enumerate(args):
-            self._streams.begin_row(at)
+            if 0 < at < seeded_rows:
+                self._streams.begin_row(at)
             try:
-                values.append(_awaited(function(*row)))
+                value = function(*row)
+                values.append(_awaited(value) if type(value) is types.CoroutineType else value)
             except Exception as error:
                 if not self._catches_errors:
                     raise

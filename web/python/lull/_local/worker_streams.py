@@ -27,7 +27,8 @@ class LocalStreams:
         self._calls = CallStreams(entropy)
         self._streams: Streams | None = None
         self._older: set[int] | None = None
-        self._rows = 0
+        self.rows = 0
+        """Those of the current chunk that have keys of their own."""
         self._undrawn: set[tuple[str, object]] = set()
         self._drawn: set[str] = set()
         seed = random.Random.seed
@@ -64,15 +65,14 @@ class LocalStreams:
         context = CallContext(b"", [], self._generators, streams)
         self._streams.set_repetition(context.repetition)
         self._calls.begin_item(context, [*default_generators().values(), *self._shared])
-        self._rows = self._calls.rows
+        self.rows = self._calls.rows
         self._calls.begin_row(0)
         self._drawn, self._undrawn = set(), self._states() if notes_draws else set()
 
     def begin_row(self, row: int) -> None:
-        if 0 < row < self._rows:
-            self._drawn = self.drawn()
-            self._calls.begin_row(row)
-            self._undrawn = self._undrawn and self._states()
+        self._drawn = self.drawn()
+        self._calls.begin_row(row)
+        self._undrawn = self._undrawn and self._states()
 
     def drawn(self) -> set[str]:
         """The sources that the call has drawn from, if it was to note them."""
@@ -84,5 +84,5 @@ class LocalStreams:
         return {(ENTROPY, self._entropy.draws), *states}
 
     def end_call(self) -> None:
-        self._rows = 0
+        self.rows = 0
         self._entropy.begin(None)
