@@ -47,8 +47,12 @@ from lull_worker.input_files import InputFiles
 from lull_worker.item_randomness import ItemRandomness
 from lull_worker.linalg_errors import raise_linalg_errors
 from lull_worker.loaded_code import LoadedCode
-from lull_worker.missing_features import name_missing_features, refuse_programs
-from lull_worker.notices import log_once
+from lull_worker.missing_features import (
+    name_missing_features,
+    refuse_programs,
+    watch_missing_features,
+)
+from lull_worker.notices import log_once, raise_difference
 from lull_worker.numerics.adaptation import adapt_numpy
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.placeholders import DonorLoader, forget_swallowed_use, raise_swallowed_use
@@ -58,7 +62,7 @@ from lull_worker.strftime import portable_strftime
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
 __all__ += ["skip_items", "take_contexts", "take_increments", "track_draws", "track_uses"]
-__all__ += ["watch_time_zone"]
+__all__ += ["refuse_differences", "watch_time_zone"]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
@@ -73,7 +77,7 @@ _CHECKPOINT_NOTICE = (
 _loader = DonorLoader()
 _call_files: CallFiles | None = None
 _overflows: OverflowReports | None = None
-_takes_increments = _takes_contexts = False
+_takes_increments = _takes_contexts = _refuses_differences = False
 _changes = ChangedVariables(_loader)
 _output: OutputRecorder | None = None
 _worker: Worker
@@ -118,6 +122,13 @@ def record_effects(**settings: Any) -> EffectRecorder:
     _arrange_files(**settings)
     _output = OutputRecorder(_call_files, _worker.is_checked)
     return _output
+
+
+def refuse_differences() -> None:
+    """For `local=True`: a call that may have gone otherwise here fails, and then runs there."""
+    global _refuses_differences
+    _refuses_differences = True
+    watch_missing_features()
 
 
 def pickle_results() -> None:
@@ -308,6 +319,8 @@ class Worker:
             _overflows.end_call()
         self._local_generators.report_draws()
         drawn, result = self.randomness.end_item(index), self._recorder.end_call(value)
+        if _refuses_differences:
+            raise_difference()
         if drawn:
             result = result if type(result) is ResultWithEffects else ResultWithEffects(result, {})
             result.effects["drawn"] = drawn

@@ -21,7 +21,7 @@ from lull._protocol.effects import NO_EFFECTS, PATH_CHARS_MAX, Effects
 from lull._protocol.use_chain import UseChain
 from lull_worker.memory_maps import replace_mmap, save_mappings
 from lull_worker.name_rules import name_rules
-from lull_worker.notices import log_once
+from lull_worker.notices import log_difference
 
 # In the sandbox. Not all of /tmp, because the user's folders may be mirrored there.
 _SCRATCH = "/tmp/lull-scratch"
@@ -96,7 +96,7 @@ class CallFiles:
             elif not os.path.isdir(path):
                 left_behind.append(path)
             elif not os.listdir(path) and self._reported([path]):
-                log_once(_EMPTY_FOLDER_NOTICE)
+                log_difference(_EMPTY_FOLDER_NOTICE)
         if self.use_chain is not None:
             created = {path for path, *_ in changes}
             absent = [path for path in missing if os.path.realpath(path) not in created]
@@ -196,7 +196,7 @@ def _take(path: str, offset: int | None, is_open: bool) -> bytes | None:
     if os.path.isdir(path):
         return None
     if os.stat(path).st_mode & 0o111:
-        log_once(_EXECUTABLE_NOTICE)
+        log_difference(_EXECUTABLE_NOTICE)
     with open(path, "rb") as file:
         file.seek(offset or 0)
         content = file.read()

@@ -11,10 +11,11 @@ import subprocess
 import sys
 from typing import Any
 
-from lull_worker.notices import is_called_by_user, log_once
+from lull_worker.notices import is_called_by_user, log_difference, note_difference
 
 _NO_PROGRAMS = "os.system() cannot start programs on donors. Use lull.run for a compiled program."
 _NO_SUBPROCESSES = "Donors cannot start subprocesses. Use lull.run for a compiled program."
+_NO_NETWORK = "Donors have no network access."
 _TIMERS = ("alarm", "getitimer", "pause", "setitimer")
 
 
@@ -30,6 +31,27 @@ def refuse_programs() -> None:
     _replace_system(_refused_system)
 
 
+def watch_missing_features() -> None:
+    """Code may catch the errors of these, or look before it tries, and go on without them."""
+    import shutil
+    import socket
+
+    for name in ("connect", "connect_ex", "sendto"):
+        setattr(socket.socket, name, _noting(getattr(socket.socket, name), _NO_NETWORK))
+    for name in ("getaddrinfo", "gethostbyname"):
+        setattr(socket, name, _noting(getattr(socket, name), _NO_NETWORK))
+    vars(shutil)["which"] = _noting(shutil.which, _NO_SUBPROCESSES, includes_libraries=False)
+
+
+def _noting(function: Any, description: str, includes_libraries: bool = True) -> Any:
+    def call(*args: Any, **kwargs: Any) -> Any:
+        if includes_libraries or is_called_by_user():
+            note_difference(description)
+        return function(*args, **kwargs)
+
+    return call
+
+
 def _replace_system(function: Any) -> None:
     if sys.platform == "emscripten":
         vars(os)["system"] = vars(sys.modules["posix"])["system"] = function
@@ -41,13 +63,14 @@ def _system_with_notice(command: Any) -> int:
 
 
 def _refused_system(command: Any) -> int:
+    note_difference(_NO_PROGRAMS)
     raise OSError(errno.ENOTSUP, _NO_PROGRAMS)
 
 
 def _refused_subprocess(*args: Any, **kwargs: Any) -> None:
     # The code may catch the error, and take it for a missing program.
     if is_called_by_user(through="subprocess"):
-        log_once(f"Lull: {_NO_SUBPROCESSES}")
+        log_difference(f"Lull: {_NO_SUBPROCESSES}")
     raise OSError(errno.ENOTSUP, _NO_SUBPROCESSES)
 
 

@@ -6,12 +6,30 @@ import sys
 from types import CodeType, FrameType
 
 _logged_notices: set[str] = set()
+_differences: list[str] = []
 
 
 def log_once(notice: str) -> None:
     if notice not in _logged_notices:
         _logged_notices.add(notice)
         print(notice, file=sys.stderr)
+
+
+def log_difference(notice: str) -> None:
+    """For something that would have gone otherwise on the submitter's machine."""
+    log_once(notice)
+    note_difference(notice.removeprefix("Lull: "))
+
+
+def note_difference(description: str) -> None:
+    if not _differences:
+        _differences.append(description)
+
+
+def raise_difference() -> None:
+    """For every later call too, since the code may have cached what it got instead."""
+    if _differences:
+        raise RuntimeError(_differences[0])
 
 
 def is_called_by_user(through: str = "") -> bool:

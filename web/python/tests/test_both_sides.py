@@ -4,6 +4,7 @@ import math
 import pathlib
 import random
 import re
+import socket
 import threading
 
 import pytest
@@ -96,17 +97,43 @@ def test_a_maps_task_reaches_donors(open_gateway, capsys):
 @pytest.mark.parametrize(
     ("expression", "reason"),
     [
-        ("sys.maxsize", "Donors give other results: result is 2147483647"),
+        ("struct.calcsize('P')", "Donors give other results: result is 4"),
         ("Path(f'out/{n}').write_text(sys.platform) and 0", "'emscripten' on donors"),
         ("Path('main.py').exists()", "looked for main.py"),
         ("ipaddress.ip_address(n)", "IPv4Address"),
     ],
 )
 def test_what_donors_would_get_wrong_runs_here(open_gateway, script, capsys, expression, reason):
-    source = f"import ipaddress, sys\nfrom pathlib import Path\ndef work(n): return {expression}"
+    source = (
+        f"import ipaddress, struct, sys\nfrom pathlib import Path\ndef work(n): return {expression}"
+    )
     work = script(source, {"out/a": ""}).work
     with executor(local=True, processes=1, outputs=["out"]) as map:
         assert map(work, range(6)) == [work(n) for n in range(6)]
+    notices = capsys.readouterr().err
+    assert reason in notices and not taken(notices)
+
+
+@pytest.mark.parametrize(
+    ("effect", "reason"),
+    [
+        ("socket.create_connection(address).close()", "no network access"),
+        ("subprocess.run(['true'])", "cannot start subprocesses"),
+        ("os.mkdir(str(n))", "an empty folder"),
+    ],
+)
+def test_an_effect_that_donors_would_silently_omit_happens_here(
+    open_gateway, script, capsys, effect, reason
+):
+    main = script(f"""
+        import contextlib, os, socket, subprocess
+        def work(n):
+            with contextlib.suppress(OSError): {effect}
+    """)
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        main.address = server.getsockname()
+        with pool(local=True, processes=1) as map:
+            map(main.work, range(6))
     notices = capsys.readouterr().err
     assert reason in notices and not taken(notices)
 

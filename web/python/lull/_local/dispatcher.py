@@ -280,7 +280,9 @@ class LocalDispatcher(BaseDispatcher):
     def _print_donated(self, outcome: Outcome) -> None:
         display = self._tally.display
         for text in outcome.line.get("logs", ()):
-            if not text.startswith("Lull: "):
+            if text.startswith("Lull: "):
+                self._tally.say(printable(text.removeprefix("Lull: ")))
+            else:
                 display.write_own("stderr", f"{printable(text)}\n".encode(errors="replace"))
         display.write_output(outcome.effects.stdout)
 

@@ -76,8 +76,8 @@ class Verifier:
 
     def on_failure(self, call: LocalCall, error: BaseException) -> None:
         """The call stays in the backlog."""
-        is_ours = type(error) in (LullError, ItemError)
-        self._tally.reason = str(error) if is_ours else f"On donors, calls raised {error!r}."
+        reasons: dict[type, str] = {LullError: str(error), ItemError: f"On donors, {error}"}
+        self._tally.reason = reasons.get(type(error), f"On donors, calls raised {error!r}.")
         record = self._record_of(call.workload)
         record.failed += 1
         if record.failed >= _FAILURES_TOLERATED + 2 * record.arrived:

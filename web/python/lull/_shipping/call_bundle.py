@@ -178,15 +178,15 @@ class CallBundle(Bundle):
 
     def prelude(self, calls_max: int | None) -> str:
         """Precedes `code`."""
-        files, code = (
-            self._session.files,
-            revision_check(11 if self._session.options.is_local else 10),
-        )
+        files, is_local = self._session.files, self._session.options.is_local
+        code = revision_check(11 if is_local else 10)
         # Donors who view the code should know that there may be more.
         code += "# Items may bring further functions, which run in the same sandbox.\n"
         code += worker_call("take_contexts") + self._session.result_code()
         if calls_max is not None:
             code += f"_calls_max = {calls_max:d}\n"
+        if is_local:
+            code += worker_call("refuse_differences")
         if files.is_strict:
             code += worker_call("refuse_programs")
         if (settings := files.recorder_settings()) is not None:

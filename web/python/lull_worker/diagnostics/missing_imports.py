@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from types import ModuleType
 
-from lull_worker.notices import log_once
+from lull_worker.notices import log_difference
 
 
 class MissingImports:
@@ -16,7 +16,7 @@ class MissingImports:
     def find_spec(self, name: str, path: object = None, target: object = None) -> None:
         # Declared by lull/_shipping/requirements.py. A pool's later calls may add to it.
         if name in vars(self._job).get("_installed_locally", ()):
-            log_once(
+            log_difference(
                 f"Lull: {name} is installed on your machine but not on this site, so importing "
                 "it fails. Pass its wheel in packages= to get the same results."
             )

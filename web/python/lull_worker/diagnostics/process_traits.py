@@ -9,7 +9,7 @@ import zlib
 from types import ModuleType
 from typing import Any, Callable
 
-from lull_worker.notices import is_called_by_user, log_once
+from lull_worker.notices import is_called_by_user, log_difference
 from lull_worker.placeholders import refuse_use, withheld_variables
 
 # As on Linux. Code multiplies it into 32-bit seeds.
@@ -48,7 +48,7 @@ def _log_reads(module: ModuleType, watched: str, notice: str, includes_libraries
         if name not in hidden:
             raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
         if name == watched and (includes_libraries or is_called_by_user()):
-            log_once(notice)
+            log_difference(notice)
             variables[name] = hidden[name]
         return hidden[name]
 
@@ -61,7 +61,7 @@ class _WatchedVariables(dict[bytes, bytes]):
             refuse_use(withheld_variables[name])
         # Declared by lull/_shipping/requirements.py.
         if zlib.crc32(name) in getattr(sys.modules.get("job"), "_variable_checksums", ()):
-            log_once(
+            log_difference(
                 f"Lull: the code looked for the environment variable {os.fsdecode(name)}, which "
                 "donors do not have. Set it in the function or a pool's initializer."
             )
@@ -77,7 +77,7 @@ def _assign_process_id(is_repeatable: bool) -> None:
 
     def getpid() -> int:
         if is_repeatable and is_called_by_user():
-            log_once(_PROCESS_ID_NOTICE)
+            log_difference(_PROCESS_ID_NOTICE)
         return process_id
 
     vars(os)["getpid"] = vars(sys.modules["posix"])["getpid"] = staticmethod(getpid)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import functools
 from typing import Any, Callable
 
-from lull_worker.notices import is_called_by_user, log_once
+from lull_worker.notices import is_called_by_user, log_difference
 from lull_worker.numerics.native import Native
 
 _DTYPE_NOTICE = (
@@ -30,7 +30,7 @@ def adapt_dtype_tests(native: Native) -> None:
                 other = int64
             # To say yes would skip a conversion such as `if x.dtype != np.int64: x = x.astype(…)`.
             elif dtype is default and is_called_by_user() and is_equal(int64, other) is True:
-                log_once(_DTYPE_NOTICE)
+                log_difference(_DTYPE_NOTICE)
             return original(dtype, other)
 
         return compare

@@ -7,7 +7,7 @@ import sys
 from types import FrameType
 from typing import Any
 
-from lull_worker.notices import is_user_frame, log_once
+from lull_worker.notices import is_user_frame, log_difference, log_once
 from lull_worker.numerics.wrapped_arrays import WrappedArrays
 
 _REFUSAL = (
@@ -43,7 +43,7 @@ class OverflowReports:
         message = _located(_user_frame(), _REFUSAL)
         self._wrapped.add(array, key, message, _user_frame())
         # A library that holds the array could read it unnoticed.
-        log_once(f"Lull: {message}")
+        log_difference(f"Lull: {message}")
 
     def note_operation(self, name: str, a: Any, b: Any, result: Any) -> None:
         self._wrapped.note_operation(name, a, b, result, _user_frame())
@@ -71,7 +71,7 @@ class OverflowReports:
         """The code may have taken it for an error in its own data, and carried on."""
         error, self._last_refusal = self._last_refusal, None
         if error and error.__traceback__ and is_user_frame(error.__traceback__.tb_frame):
-            log_once(f"Lull: {error}")
+            log_difference(f"Lull: {error}")
 
     def note_widening(self) -> None:
         """A few ways to get an int32, such as an image's pixels, look like the default."""

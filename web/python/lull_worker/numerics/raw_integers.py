@@ -8,7 +8,7 @@ from __future__ import annotations
 import functools
 from typing import Any, Callable
 
-from lull_worker.notices import is_called_by_user, log_once
+from lull_worker.notices import is_called_by_user, log_difference
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.native import Native
 
@@ -27,7 +27,7 @@ def watch_raw_integers(native: Native) -> None:
         def read(*args: Any, **kwargs: Any) -> Any:
             given = dtype.value_in(args, kwargs)
             if not isinstance(given, numpy.dtype) and given in defaults and is_called_by_user():
-                log_once(_RAW_INTEGERS_NOTICE.format(name))
+                log_difference(_RAW_INTEGERS_NOTICE.format(name))
             return original(*args, **kwargs)
 
         return read
@@ -35,7 +35,7 @@ def watch_raw_integers(native: Native) -> None:
     def writing(original: Any) -> Callable[..., Any]:
         def write(array: Any, /, *args: Any, **kwargs: Any) -> Any:
             if array.dtype.char == "l" and is_called_by_user():
-                log_once(_RAW_INTEGERS_NOTICE.format(original.__name__))
+                log_difference(_RAW_INTEGERS_NOTICE.format(original.__name__))
             return original(array, *args, **kwargs)
 
         return write
@@ -44,7 +44,7 @@ def watch_raw_integers(native: Native) -> None:
         def view(array: Any, /, *args: Any, **kwargs: Any) -> Any:
             result = original(array, *args, **kwargs)
             if array.dtype.char == "l" and result.itemsize != 4 and is_called_by_user():
-                log_once(_RAW_INTEGERS_NOTICE.format("view"))
+                log_difference(_RAW_INTEGERS_NOTICE.format("view"))
             return result
 
         return view

@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 from typing import Any, Callable
 
-from lull_worker.notices import log_once
+from lull_worker.notices import log_difference
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.native import Native, Wrap
 
@@ -37,7 +37,7 @@ def watch_saturation(native: Native) -> None:
         def zipf(*args: Any, **kwargs: Any) -> Any:
             result = original(*args, **kwargs)
             if numpy.less(Parameter(1, "a").value_in(args, kwargs), _ZIPF_SAFE_EXPONENT).any():
-                log_once(_ZIPF_NOTICE)
+                log_difference(_ZIPF_NOTICE)
             return result
 
         return zipf
