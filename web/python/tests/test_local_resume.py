@@ -1,5 +1,6 @@
 """With local=True and no site, a resumed script ends as an uninterrupted one, or is refused."""
 
+import os
 import pathlib
 import re
 
@@ -8,6 +9,7 @@ from front_ends import FRONT_ENDS, executor, lull_map, pool, restart
 from test_local import no_site, pytestmark, start  # noqa: F401
 
 import lull
+from lull._resume.file_ledger import FileLedger
 
 SOURCE = """
     import collections, functools, os, random, time
@@ -136,6 +138,17 @@ def test_a_half_done_append_is_refused_after_a_kill(start, tmp_path):  # noqa: F
     for _ in range(2):
         _, errors = start(source, "-m", "lull", "--resume", "saved").communicate()
     assert "while it changed log. Cut it to 1 bytes" in errors and text(tmp_path / "log") == "01"
+
+
+def test_the_partial_file_of_a_killed_run_is_removed(main, monkeypatch):
+    # A killed run neither completes its changes nor undoes them.
+    with monkeypatch.context() as patch:
+        patch.setattr(FileLedger, "commit", lambda _, trace, key: trace.changes.clear() or [])
+        run(lambda _: pathlib.Path("out").touch(), [0])
+    (partial := pathlib.Path(".lull-0123456789abcdef")).touch()
+    os.utime(partial, (0, 0))
+    run(main.cached)
+    assert not partial.exists()
 
 
 def test_what_cannot_be_identified_is_refused(script):

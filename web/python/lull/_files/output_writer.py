@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import pathlib
 import re
 import stat
 import sys
@@ -163,6 +164,14 @@ def _append_whole(path: str, data: bytes) -> None:
         with contextlib.suppress(OSError):
             os.truncate(path, size)
         raise
+
+
+def remove_partial_files(before: float, folder: str) -> None:
+    """Those that were about to be renamed when an earlier run was killed."""
+    with contextlib.suppress(OSError):
+        for file in pathlib.Path(folder).glob(".lull-" + "[0-9a-f]" * 16):
+            if file.lstat().st_mtime < before:
+                file.unlink()
 
 
 def _replace_atomically(path: str, data: bytes) -> None:

@@ -10,11 +10,13 @@ import collections
 import contextlib
 import dataclasses
 import os
+import time
 from typing import Callable, NamedTuple
 
 from lull._base.errors import LullError, printable
 from lull._base.interruptible import InterruptSafeCondition
 from lull._base.paths import is_within, relative_path
+from lull._files.output_writer import remove_partial_files
 from lull._resume.file_copies import ABSENT, FileCopies, path_state, range_digest
 from lull._resume.file_state import FOLDER_ENTRY
 from lull._resume.file_uses import size_or_zero
@@ -84,6 +86,7 @@ class FileLedger:
         self._lasting: dict[tuple[str, str], dict[str, list[FileChange]]] = {}
         """By function and context, then by place. Some may have been forgotten."""
         self._half_done: list[FileChange] = []
+        self._opened_at = time.time()
         self._reached: dict[str, CallIdentity] = {}
         self._log_sizes: dict[str, int] = collections.defaultdict(int)
         for fields in filter(None, (journal.get(key) for key in journal.keys(_CHANGE_PREFIX))):
@@ -116,6 +119,8 @@ class FileLedger:
 
     def recover(self) -> None:
         """From a kill. Anyone may have written since, so it undoes only what is safe to."""
+        for change in self._half_done:
+            remove_partial_files(self._opened_at, os.path.dirname(self._path(change.file)))
         left = [change for change in self._half_done if not self._is_undone(change)]
         for change in left:
             is_safe = not change.is_lasting or change.after == self.state_of(change.file)

@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import collections
-import contextlib
 import functools
 import os
-import pathlib
 import time
 from collections.abc import Iterator, Sequence
 from typing import Callable, NamedTuple
 
 from lull._base.digests import content_digest, digest_of
 from lull._base.paths import is_safe_to_look_up, is_within, relative_path
+from lull._files.output_writer import remove_partial_files
 from lull._files.workspace import Workspace
 from lull._protocol.effects import Effects
 from lull._protocol.use_chain import CHAIN_START, link_digest
@@ -39,7 +38,7 @@ class FileUses:
         self._written_by: dict[str, set[str]] = collections.defaultdict(set)
         self._written: set[str] = set()
         self._clock = 0
-        self._tidy_once = functools.cache(functools.partial(_remove_partial_files, time.time()))
+        self._tidy_once = functools.cache(functools.partial(remove_partial_files, time.time()))
         self.compare = functools.lru_cache(256)(self._compare)
         self._holds_own = functools.lru_cache(256)(self._find_own)
         for key in journal.keys(_WRITES_PREFIX):
@@ -202,14 +201,6 @@ def writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, byt
         path = os.path.normpath(os.path.join(top := workspace.outputs[index], below))
         if "\0" not in path and is_within(path, top) and is_within(os.path.realpath(path), top):
             yield path, data, is_appended
-
-
-def _remove_partial_files(before: float, folder: str) -> None:
-    """Those that `OutputWriter` was about to rename when an earlier run was killed."""
-    with contextlib.suppress(OSError):
-        for file in pathlib.Path(folder).glob(".lull-" + "[0-9a-f]" * 16):
-            if file.lstat().st_mtime < before:
-                file.unlink()
 
 
 def size_or_zero(path: str) -> int:
