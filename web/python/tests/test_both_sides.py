@@ -12,7 +12,7 @@ from front_ends import FRONT_ENDS, executor, lull_map, pool
 from open_gateway import sent
 
 import lull
-from lull._local import dispatcher, offers, saved_call, tally, verification
+from lull._local import dispatcher, offers, request, saved_call, tally, verification
 from lull._local.payoff import Payoff
 from lull._resume import saved_results
 
@@ -176,6 +176,17 @@ def test_donors_never_see_other_globals_than_the_forks(manual, script, capsys):
         main.limit = 4
         assert map(main.work, range(12)) == [n > 1 for n in range(12)]
     assert "limit has changed since" in capsys.readouterr().err and not manual.jobs
+
+
+def test_a_variable_that_only_a_late_argument_names_stays_here(
+    open_gateway, script, capsys, monkeypatch
+):
+    monkeypatch.setattr(request, "_SEARCHED_CALLS_MAX", 1)
+    main = script("early = late = 1\ndef work(text): return eval(text)")
+    with pool(local=True, processes=1, cross_check=False) as map:
+        main.late = 2
+        assert map(main.work, ["early", *["late"] * 11]) == [1] * 12
+    assert not taken(capsys.readouterr().err)
 
 
 def test_taking_calls_back_keeps_the_job_open(manual, gate):

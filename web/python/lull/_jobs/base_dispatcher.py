@@ -81,7 +81,8 @@ class BaseDispatcher(abc.ABC):
     def inherit(self) -> Inheritance | None:
         """First called when a process pool would fork."""
         if self._inheritance is None and self.options.front_end.inherits_globals:
-            self._inheritance = Inheritance()
+            # With local processes, that time delays calls that could already run.
+            self._inheritance = Inheritance(0.1 if self.options.is_local else 1)
         return self._inheritance
 
     def encode(self, invocation: Invocation, moment: Moment) -> tuple[CallBundle, bytes, Capture]:

@@ -32,6 +32,7 @@ _HANDOVER_SECONDS = 0.0005
 _HANDOVER_SECONDS_PER_BYTE = 1e-9
 # multiprocessing makes 4.
 _CHUNKS_PER_PROCESS_MIN = 16
+_SEARCHED_CALLS_MAX = 16
 
 
 class LocalParts(NamedTuple):
@@ -184,9 +185,7 @@ class LocalRequest(Request):
             bool(prepared and "numpy" in prepared.bundle.job.requirements.libraries),
             self._dispatcher.options.front_end.catches_errors,
         )
-        inheritance = self._dispatcher.inherit()
-        is_named = bool(inheritance and inheritance.has_code(roots))
-        calls = self._moment.expected_calls
+        is_named, calls = self._is_named(roots), self._moment.expected_calls
         route = self._parts.router.route(roots, scope, prepared, is_named, calls)
         route.obstacle = refusal or route.obstacle
         self._routes[key] = route, prepared, seeds
@@ -199,15 +198,36 @@ class LocalRequest(Request):
             return None, self._parts.refusals[code]
         is_plain = type(call.function) is types.FunctionType
         outline = Invocation(call.function if is_plain else len, tuple(roots), {})
+        key = id(outline.function), *map(id, roots)
+        # Forks have every variable, and keep its first value, so their calls need less care.
+        inheritance = self._dispatcher.inherit() if self._is_for_forks(roots) else None
+        if inheritance and (recent := inheritance.recall(key)):
+            return self._prepare(*recent), ""
         try:
             with held_warnings([]) as held:
                 bundle, _, capture = self._dispatcher.encode(outline, self._moment)
-                if bundle.job.reads_arguments:
+                searches = bundle.job.reads_arguments and not (
+                    inheritance and bundle.searched_calls >= _SEARCHED_CALLS_MAX
+                )
+                if searches:
+                    bundle.searched_calls += 1
                     bundle, _, capture = self._dispatcher.encode(call, self._moment)
         except Exception as error:
             return None, self._parts.refusals.setdefault(code, str(error))
         bundle.warnings += held
+        if inheritance and not searches and self._is_named(roots):
+            inheritance.remember(key, (bundle, capture))
         return self._prepare(bundle, capture), ""
+
+    def _is_named(self, roots: list[Any]) -> bool:
+        """Whether a process pool would find this code by its name."""
+        inheritance = self._dispatcher.inherit()
+        has_modules = any(type(root) is types.ModuleType for root in roots)
+        return bool(inheritance and inheritance.has_code(roots)) and not has_modules
+
+    def _is_for_forks(self, roots: list[Any]) -> bool:
+        is_special = self._receiver.saved or self._moment.pinned or self._moment.mapped_generators
+        return self._parts.router.pool_forks and not is_special and self._is_named(roots)
 
     def _generator_digests(self, roots: list[Any], prepared: Prepared | None) -> dict[int, str]:
         variables = prepared.capture.variables if prepared else []

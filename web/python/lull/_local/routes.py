@@ -15,7 +15,6 @@ import functools
 import linecache
 import pickle
 import sys
-import types
 import weakref
 from collections.abc import Mapping
 from typing import Any
@@ -61,13 +60,14 @@ class Router:
         self._front_end = front_end = dispatcher.options.front_end
         self._initializer, self._processes = dispatcher.initializer, processes
         self._encoding, self._resumes = dispatcher.encoding, bool(dispatcher.options.resume)
-        method = (context or multiprocessing).get_start_method(allow_none=True)
+        context = context or multiprocessing
+        method = context.get_start_method(allow_none=True)
         default = multiprocessing.get_all_start_methods()[0]
-        self._pool_forks = front_end.inherits_globals and (method or default) == "fork"
+        self.pool_forks = front_end.inherits_globals and (method or default) == "fork"
         # Since Python 3.14, Linux has another default, but forks still work there.
         self.can_fork = method == "fork" or (not method and default != "spawn")
-        self._context = multiprocessing.get_context("fork" if self.can_fork else method or default)
-        self._imports_script = front_end.inherits_globals and not self._pool_forks and _has_guard()
+        self._context = context.get_context("fork" if self.can_fork else method or default)
+        self._imports_script = front_end.inherits_globals and not self.pool_forks and _has_guard()
         fresh = FreshInterpreter(processes, self._imports_script)
         self.crews: weakref.WeakSet[Crew] = weakref.WeakSet()
         """Those that end with the dispatcher."""
@@ -82,7 +82,7 @@ class Router:
 
     def fork(self) -> None:
         """When a process pool would."""
-        if self._pool_forks:
+        if self.pool_forks:
             self.pool = self._children({}, self._processes)
             self._witness = Witness(self._context, self._initializer)
             self._own(self._witness.crew)
@@ -102,8 +102,7 @@ class Router:
             route.scope = route.scope._replace(changes=capture.changes, digests={})
             return route
 
-        is_named = is_named and not any(type(root) is types.ModuleType for root in roots)
-        if self._pool_forks and is_named:
+        if self.pool_forks and is_named:
             return through(self.pool, {}, {})
         # Such a pool keeps its processes, with what their initializer has set up.
         forks = self.can_fork and not (self._imports_script and is_named)

@@ -111,6 +111,8 @@ class CallBundle(Bundle):
         self.name = first.name
         self.warnings: list[str] = []
         """Those that wait until it is sent."""
+        self.searched_calls = 0
+        """With `local=True`, those whose arguments were searched for names when they were made."""
         self._is_damaged = False
         is_stable = session.options.resume is not None
         super().__init__(
@@ -161,13 +163,20 @@ class CallBundle(Bundle):
             raise LullError("Another function of this pool cannot be sent.")
         item = self._encode(call, uncopied)
         size, sources = self.job.output.tell(), len(self.job.sources)
+        named = self._dynamic_count()
         try:
             self._define(call)
+            if self._dynamic_count() != named:
+                raise LullError("An argument names a variable that may have changed since.")
             self.variables.record({})
         except Exception:
             self._roll_back(size, sources)
             raise
         return item
+
+    def _dynamic_count(self) -> int:
+        """The number of globals that only strings have named, as for `eval`."""
+        return len(self.job.namespaces.reached.get(None, ()))
 
     def _roll_back(self, size: int, sources: int) -> None:
         """Earlier calls may not have been sent yet, and need the stream as it was."""
@@ -204,8 +213,7 @@ class CallBundle(Bundle):
     def _capture(
         self, roots: list[Any], moment: Moment, inheritance: Inheritance | None
     ) -> Capture:
-        # An argument may have named a further global, for `eval`.
-        key = self, len(self.job.namespaces.reached.get(None, ())), *(id(root) for root in roots)
+        key = self, self._dynamic_count(), *(id(root) for root in roots)
         if key in moment.captures:
             return moment.captures[key]
         base = moment.pinned[1] if moment.pinned and moment.pinned[0] is self else self._initial

@@ -13,22 +13,22 @@ from lull._shipping.captures import Capture
 from lull._shipping.fingerprint import Fingerprint
 from lull._shipping.ordering import DEFINITION_TYPES
 
-# Such calls are fingerprinted only for a warning. After a first second, that gets little time.
-_LOOK_SECONDS_FREE = 1
+# Such calls are fingerprinted only for a warning. After a first allowance, that gets little time.
 _LOOK_TIME_SHARE = 0.05
 
 
 class Inheritance:
     """Created when such a pool would fork."""
 
-    def __init__(self) -> None:
+    def __init__(self, free_seconds: float) -> None:
         main = vars(sys.modules["__main__"]).copy().values()
         self._defined = {id(one): one for one in main if issubclass(type(one), DEFINITION_TYPES)}
         self._called: dict[tuple[str, str], Any] = {}
         self._has_ended = False
         self._reported: dict[str, str] = {}
         self._recent: dict[object, Capture] = {}
-        self._next_look_at = time.monotonic() - _LOOK_SECONDS_FREE / _LOOK_TIME_SHARE
+        self._remembered: dict[object, Any] = {}
+        self._next_look_at = time.monotonic() - free_seconds / _LOOK_TIME_SHARE
 
     def has_code(self, roots: list[Any]) -> bool:
         return not self._has_ended and all(self._has_name(root) for root in roots if callable(root))
@@ -39,11 +39,23 @@ class Inheritance:
             return None
         if (began := time.monotonic()) > self._next_look_at:
             self._recent.clear()
+            self._remembered.clear()
         elif (recent := self._recent.get(key)) and not recent.changes and _is_still_bound(recent):
             return recent
         capture = self._recent[key] = take()
         self._next_look_at += (time.monotonic() - began) / _LOOK_TIME_SHARE
         return capture if self._survives(capture) else None
+
+    def remember(self, key: object, value: Any) -> None:
+        """What was derived from the last capture."""
+        self._remembered[key] = value
+
+    def recall(self, key: object) -> Any:
+        """None once the variables are due to be read again."""
+        captures = self._recent.values()
+        is_current = all(not one.changes and _is_still_bound(one) for one in captures)
+        is_due = time.monotonic() > self._next_look_at or not is_current
+        return None if is_due else self._remembered.get(key)
 
     def report(self, name: str, verb: str, advice: str, version: str = "") -> None:
         if self._reported.get(name) != version:
