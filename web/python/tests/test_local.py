@@ -1,6 +1,7 @@
 """With local=True and no site, every front end finishes as a local pool would."""
 
 import concurrent.futures.process
+import math
 import multiprocessing
 import os
 import pathlib
@@ -239,6 +240,33 @@ def test_an_unchanged_program_gets_such_pools(start, method):
     assert printed == "4 True ['--seed']\n9 [1]\n", notices
     first, second, third = notices.splitlines()
     assert "Donors can then read" in first and "is a queue" in second and "too short" in third
+
+
+def test_the_pools_of_multiprocess_are_replaced_if_they_fork(start):
+    source = """
+        import multiprocess
+        if __name__ == "__main__":
+            for method in ("fork", "spawn"):
+                with multiprocess.get_context(method).Pool(1) as pool:
+                    print(pool.map(lambda n: -n, [1]), type(pool).__module__.partition(".")[0])
+    """
+    printed, notices = start(source, "-m", "lull").communicate(timeout=120)
+    assert printed == "[-1] lull\n[-1] multiprocess\n", notices
+
+
+def test_a_program_without_a_pool_is_told_so(start):
+    assert "created no Pool" in start("", "-m", "lull").communicate()[1]
+
+
+def test_single_calls_of_a_forked_function_share_one_capture(script, monkeypatch):
+    main = script("table = [*range(20_000)]\ndef work(n): return table[n]")
+    encoded, encode = [], LocalDispatcher.encode
+    monkeypatch.setattr(LocalDispatcher, "encode", lambda *args: encoded.append(1) or encode(*args))
+    with lull.Pool(1, local=True) as pool:
+        # As if reading variables had used up its share of the time.
+        pool._dispatcher.inherit()._next_look_at = math.inf
+        assert [pool.apply(main.work, [n]) for n in range(5)] == [*range(5)]
+    assert len(encoded) == 1
 
 
 @pytest.mark.parametrize(

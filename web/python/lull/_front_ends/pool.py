@@ -51,7 +51,8 @@ class Pool:
             not isinstance(maxtasksperchild, int) or maxtasksperchild < 1
         ):
             raise ValueError("maxtasksperchild must be a positive int or None")
-        self._counts_tasks = maxtasksperchild is not None
+        # pathos reads these two to decide whether it can keep a pool.
+        self._maxtasksperchild, self._state = maxtasksperchild, "RUN"
         # Scripts read these two to decide how to split their data.
         self._processes = processes or os.cpu_count() or 1
         self._pool = [None] * self._processes
@@ -61,7 +62,6 @@ class Pool:
         self._callback_lock = threading.RLock()
         self._iterators: list[ResultIterator] = []
         self._latest: tuple[Hashable, ResultIterator] | None = None
-        self._is_running, self._is_terminated = True, False
 
     def apply(
         self, func: _Function, args: Iterable[Any] = (), kwds: Mapping[str, Any] | None = None
@@ -113,10 +113,10 @@ class Pool:
         rows = list(map(tuple, iterable))
         # `chunksize` was chosen for a few cores, and would leave donors idle.
         size = math.ceil(len(rows) / _CALLS_PER_MAP_MAX) or 1
-        if self._counts_tasks:
+        if counts_tasks := self._maxtasksperchild is not None:
             size = min(size, chunksize or size)
         request = self._request(range(0, len(rows), size))
-        count = 0 if self._counts_tasks or chunksize == 1 else len(rows)
+        count = 0 if counts_tasks or chunksize == 1 else len(rows)
         with request.mapping():
             futures = [
                 one for _, one in request.submit_chunks(func, self._guarded(rows), size, count)
@@ -134,19 +134,20 @@ class Pool:
         return self._iterate(func, iterable, chunksize, is_ordered=False)
 
     def close(self) -> None:
-        self._is_running = False
+        if self._state == "RUN":
+            self._state = "CLOSE"
 
     def terminate(self) -> None:
-        self._is_running, self._is_terminated = False, True
+        self._state = "TERMINATE"
         self._dispatcher.close()
         self._dispatcher.cancel_all()
         for iterator in self._iterators:
             iterator.stop_waiting_for_reader()
 
     def join(self) -> None:
-        if self._is_running:
+        if self._state == "RUN":
             raise ValueError("Pool is still running")
-        for iterator in () if self._is_terminated else self._iterators:
+        for iterator in () if self._state == "TERMINATE" else self._iterators:
             iterator.stop_waiting_for_reader()
             with self._dispatcher.blocking():
                 iterator.wait_until_fed()
@@ -165,7 +166,7 @@ class Pool:
         raise NotImplementedError("pool objects cannot be passed between processes or pickled")
 
     def _require_running(self) -> None:
-        if not self._is_running:
+        if self._state != "RUN":
             raise ValueError("Pool not running")
 
     def _request(self, *inputs: Iterable[Any]) -> Request:
@@ -195,7 +196,7 @@ class Pool:
 
     def _guarded(self, items: Iterable[Any]) -> Iterator[Any]:
         for item in items:
-            if self._is_terminated:
+            if self._state == "TERMINATE":
                 raise LullError("The pool was terminated before its input ended.", "job-ended")
             yield item
 

@@ -54,7 +54,10 @@ class LocalPickler(pickle.Pickler):
 
 def _handle_reducer(kind: type) -> Any:
     """For what multiprocessing passes on as a handle, such as a pipe. That loads only once."""
-    reduction = sys.modules.get("multiprocessing.reduction")
+    package = (
+        "multiprocess" if str(kind.__module__).startswith("multiprocess.") else "multiprocessing"
+    )
+    reduction = sys.modules.get(f"{package}.reduction")
     is_code = kind.__module__ in ("builtins", "functools")
     return not is_code and reduction and reduction.ForkingPickler._extra_reducers.get(kind)
 
@@ -130,8 +133,8 @@ def dump_local(value: Any, numbers: Mapping[int, int]) -> bytes:
 
 
 def find_cloudpickle() -> Any:
-    """joblib and Dask bring it, and their own processes accept all that it does."""
-    for name in ("cloudpickle", "joblib.externals.cloudpickle"):
+    """joblib, Dask and multiprocess bring one, and their own processes accept all that it does."""
+    for name in ("cloudpickle", "joblib.externals.cloudpickle", "dill"):
         with contextlib.suppress(ImportError):
             return importlib.import_module(name)
     return None

@@ -145,7 +145,7 @@ def start_child(
         ours, theirs = context.Pipe()
         with theirs:
             # To this process it is always a daemon, or multiprocessing would wait for it at exit.
-            arguments = theirs, initializer, objects, is_daemon, reports_files
+            arguments = context, theirs, initializer, objects, is_daemon, reports_files
             child = context.Process(target=serve_child, args=arguments, daemon=True)
             child.name = child.name.replace("Process", "PoolWorker") if is_daemon else child.name
             child.start()

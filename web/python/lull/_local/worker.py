@@ -231,18 +231,16 @@ def _follow_script(wait_for_its_end: Callable[[], Any]) -> None:
 
 
 def serve_child(
+    context: Any,
     channel: Any,
     initializer: Invocation | None,
     objects: dict[int, Any],
     is_daemon: bool,
     reports_files: bool,
 ) -> None:
-    """In a process that multiprocessing has started."""
-    import multiprocessing
-
-    parent: Any = multiprocessing.parent_process()
-    _follow_script(parent.join)
-    multiprocessing.current_process().daemon = is_daemon
+    """In a process that this context of multiprocessing has started."""
+    _follow_script(context.parent_process().join)
+    context.current_process().daemon = is_daemon
     worker = _LocalWorker(channel, objects)
     worker.report_files(reports_files)
     if initializer is not None:

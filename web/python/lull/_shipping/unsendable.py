@@ -32,7 +32,9 @@ class StaysLocal(UnsupportedValue):
 
 
 def refuse_shared_state(value: Any) -> None:
-    modules = [cls.__module__ for cls in type(value).__mro__]
+    # The package multiprocess is a copy of multiprocessing.
+    kinds = type(value).__mro__
+    modules = [str(cls.__module__).replace("multiprocess.", "multiprocessing.") for cls in kinds]
     if "_ctypes" in modules and hasattr(value, "_wrapper"):
         # A RawValue or a RawArray.
         modules = ["multiprocessing.sharedctypes"]
