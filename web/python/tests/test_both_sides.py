@@ -170,6 +170,18 @@ def test_a_later_difference_revokes_a_maps_accepted_results(
     assert "Donors give other results" in notices and "already" not in notices
 
 
+def test_donors_help_with_a_loop_like_scikit_learns(open_gateway, script, capsys):
+    from joblib import Parallel, delayed, parallel_config
+
+    main = script("""
+        import time
+        def fit(n): return {"score": n, "fit_time": time.time() % 1, "score_time": time.time() % 2}
+    """)
+    with parallel_config(backend="lull", local=True, processes=1):
+        fits = Parallel(2, pre_dispatch="2*n_jobs")(map(delayed(main.fit), range(6)))
+    assert [fit["score"] for fit in fits] == [*range(6)] and taken(capsys.readouterr().err) >= 2
+
+
 def test_donors_never_see_other_globals_than_the_forks(manual, script, capsys):
     main = script("limit = 1\ndef work(n): return n > limit")
     with pool(local=True, processes=1) as map:

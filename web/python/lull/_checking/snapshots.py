@@ -16,6 +16,8 @@ from lull._base.modules import is_own_module
 from lull._values.instances import attributes_of, content_of
 
 # Longer text is often an encoded picture, whose bytes differ.
+# scikit-learn's searches and cross-validations return these with every score.
+_FIT_TIMES = {"fit_time", "score_time"}
 _TEXT_CHARS_MAX = 1000
 _ELEMENTS_PER_PART = 100
 _SNAPSHOT_DEPTH_MAX = 30
@@ -94,6 +96,8 @@ def snapshot(value: Any, parts_max: int = 20_000) -> Any:
                 return part.copy()
         elif library == "scipy" and issubclass(cls, dict):
             part = {"x": dict.get(part, "x"), "...": Omitted("it is a solver's diagnostics")}
+        elif cls is dict and part.keys() >= _FIT_TIMES:
+            part = {**part, **dict.fromkeys(_FIT_TIMES, Omitted("it is the time of a fit"))}
         elif cls not in _LEAF_TYPES and not issubclass(cls, _CONVERTIBLE_TYPES):
             if not _is_plain_class(cls):
                 return Omitted(f"it has the type {cls.__name__:.80}")

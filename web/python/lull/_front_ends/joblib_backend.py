@@ -16,7 +16,7 @@ from lull._options.options import POOL_OPTIONS, Options
 from lull._shipping.call_bundle import Invocation
 from lull._shipping.call_seeds import Seed
 
-_DEFAULT_PRE_DISPATCH = "2 * n_jobs"
+_DEFAULT_PRE_DISPATCH, _SKLEARN_PRE_DISPATCH = "2 * n_jobs", "2*n_jobs"
 _CALLS_IN_FLIGHT = 10_000
 _PROCESS_OPTIONS = ("initargs", "initializer", "max_nbytes", "mmap_mode", "temp_folder")
 
@@ -46,7 +46,9 @@ class _JoblibBackend:
         known = given.keys() & {"initializer", "initargs", *POOL_OPTIONS}
         self._settings = {**self._defaults, **{name: given[name] for name in known}}
         # By default joblib would keep only a few donors busy.
-        if getattr(parallel, "pre_dispatch", None) == _DEFAULT_PRE_DISPATCH:
+        spelling = getattr(parallel, "pre_dispatch", None)
+        is_sklearn_default = self._settings.get("local") and spelling == _SKLEARN_PRE_DISPATCH
+        if spelling == _DEFAULT_PRE_DISPATCH or is_sklearn_default:
             parallel.pre_dispatch = _CALLS_IN_FLIGHT
         self._count = count = self.effective_n_jobs(n_jobs)
         options = {k: v for k, v in {**self._defaults, **given}.items() if k in _PROCESS_OPTIONS}
