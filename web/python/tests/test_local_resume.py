@@ -130,14 +130,16 @@ def test_a_half_done_append_is_refused_after_a_kill(start, tmp_path):  # noqa: F
     source = """
         import multiprocessing, os
         def work(n):
-            with open("log", "a") as log: log.write(str(n))
+            for name in ("log", "other"):
+                with open(name, "a") as log: log.write(str(n))
             if n: os.kill(os.getppid(), 9)
         if __name__ == "__main__":
-            multiprocessing.get_context("fork").Pool(1).map(work, [0, 1])
+            multiprocessing.get_context("fork").Pool(1).map(work, range(9))
     """
     for _ in range(2):
         _, errors = start(source, "-m", "lull", "--resume", "saved").communicate()
-    assert "while it changed log. Cut it to 1 bytes" in errors and text(tmp_path / "log") == "01"
+    assert all(f"it changed {name}. Cut it to 1 bytes" in errors for name in ("log", "other"))
+    assert text(tmp_path / "log") == "01" and errors.count("in _look_up") == 1
 
 
 def test_the_partial_file_of_a_killed_run_is_removed(main, monkeypatch):

@@ -13,7 +13,7 @@ import pytest
 
 HERE = pathlib.Path(__file__).parent
 FIRST_SEED = int(os.environ.get("SEED", 0))
-HALF_DONE = re.compile(r"it changed (\S+)\. (?:Restore it from (\S+),|Cut it to (\d+)|Delete it)")
+HALF_DONE = re.compile(r"it changed (\S+)\. (?:Restore it from (\S+)\. |Cut it to (\d+)|Delete it)")
 
 
 def follow_advice(file, copy, size):
@@ -38,8 +38,9 @@ def run(folder, *arguments):
     sys.stderr.write(done.stderr)
     if done.returncode == 9:
         return None
-    if refusal := HALF_DONE.search(done.stderr):
-        follow_advice(folder / refusal[1], refusal[2], refusal[3])
+    if repairs := HALF_DONE.findall(done.stderr):
+        for file, copy, size in set(repairs):
+            follow_advice(folder / file, copy, size)
         return run(folder, *arguments)
     assert done.returncode == 0, arguments
     files = [*folder.glob("data/*"), *folder.glob("out/*")]

@@ -131,7 +131,8 @@ class LocalRequest(Request):
         if (results := self._receiver.saved) is None:
             return None
         if self._refusal:
-            raise self._refusal
+            # Its traceback would grow with each call of the map.
+            raise self._refusal.with_traceback(None)
         try:
             if obstacle or not prepared or prepared.bundle.job.substitutes:
                 raise LullError(obstacle or "It reaches a value that cannot be copied.")

@@ -122,14 +122,10 @@ class FileLedger:
         for change in self._half_done:
             remove_partial_files(self._opened_at, os.path.dirname(self._path(change.file)))
         left = [change for change in self._half_done if not self._is_undone(change)]
-        for change in left:
-            is_safe = not change.is_lasting or change.after == self.state_of(change.file)
-            if not is_safe or change.command != self._command:
-                remedy = f"Restore it from {self._copies.folder / change.before}"
-                if change.before == ABSENT:
-                    remedy = f"Cut it to {change.start} bytes" if change.start else "Delete it"
-                reason = f"{change.function}() was stopped while it changed {change.file}"
-                raise self._refusal(reason, remedy)
+        if unsafe := [change for change in left if not self._can_undo(change)]:
+            # The earliest change of each file has its original state.
+            firsts = {change.file: change for change in reversed(unsafe)}.values()
+            raise self._refusal(". ".join(map(self._repair_advice, firsts)))
         for change in reversed(left):
             self._undo(change)
         while self._half_done:
@@ -295,8 +291,18 @@ class FileLedger:
         is_ours = change.start is not None or self.state_of(file) in written
         if is_ours and not self._is_undone(change):
             reason = f"a call of {name}() has to run, but {change.function}() has changed {file}"
-            raise self._refusal(f"{reason} already", "Undo that change")
+            raise self._refusal(f"{reason} already. Undo that change")
 
-    def _refusal(self, reason: str, remedy: str) -> LullError:
-        advice = f"{remedy}, or else restore your files and delete {self._journal.folder}."
-        return LullError(printable(f"resume= cannot continue: {reason}. {advice}"), "refused")
+    def _can_undo(self, change: FileChange) -> bool:
+        is_safe = not change.is_lasting or change.after == self.state_of(change.file)
+        return is_safe and change.command == self._command
+
+    def _repair_advice(self, change: FileChange) -> str:
+        remedy = f"Restore it from {self._copies.folder / change.before}"
+        if change.before == ABSENT:
+            remedy = f"Cut it to {change.start} bytes" if change.start else "Delete it"
+        return f"{change.function}() was stopped while it changed {change.file}. {remedy}"
+
+    def _refusal(self, advice: str) -> LullError:
+        otherwise = f"Or else restore your files and delete {self._journal.folder}."
+        return LullError(printable(f"resume= cannot continue: {advice}. {otherwise}"), "refused")
