@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import functools
+import itertools
 import os
 import pathlib
 import sys
 import types
-from collections import Counter
+from collections import defaultdict
+from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._base.errors import notify
@@ -51,7 +53,8 @@ def launch() -> None:
     # The program may change its working folder.
     for name in ("shared", "outputs", "packages"):
         options[name] = [os.path.abspath(path) for path in options[name]]
-    substitute = functools.partial(_substitute_pool, options, created := Counter[type]())
+    created: dict[type, Iterator[int]] = defaultdict(itertools.count)
+    substitute = functools.partial(_substitute_pool, options, created)
     substitute(multiprocessing.pool.Pool, Pool)
     substitute(concurrent.futures.process.ProcessPoolExecutor, Executor)
     # SALib and pathos use this copy of multiprocessing. Except for forks, it has other rules.
@@ -64,7 +67,7 @@ def launch() -> None:
 
 def _substitute_pool(
     options: dict[str, Any],
-    created: Counter[type],
+    created: dict[type, Iterator[int]],
     original: Any,
     ours: type,
     applies: Callable[..., bool] = lambda *_, **__: True,
@@ -78,8 +81,8 @@ def _substitute_pool(
         if cls is not original or os.getpid() != script_id or not applies(*args, **kwargs):
             return object.__new__(cls)
         # A program may open a pool for each round, which must not repeat the last one's numbers.
-        seed = options["seed"] and f"{options['seed']} {ours.__name__} {created[ours]}"
-        created[ours] += 1
+        number = next(created[ours])
+        seed = options["seed"] and f"{options['seed']} {ours.__name__} {number}"
         return disguised(*args, **kwargs, **{**options, "seed": seed}, local=True)
 
     original.__new__ = staticmethod(create)

@@ -184,8 +184,8 @@ class LocalDispatcher(BaseDispatcher):
         try:
             with self._backlog.timing(call):
                 value, error = self._resume(call, call.saved) if call.saved else self._compute(call)
-            if call.donated:
-                self._verifier.compare(call, value, error)
+            if donated := call.donated:
+                self._verifier.compare(call, donated, value, error)
             return value, error
         except BaseException as failure:
             self._has_failure |= not call.future.cancelled()
@@ -281,7 +281,7 @@ class LocalDispatcher(BaseDispatcher):
         display = self._tally.display
         for text in outcome.line.get("logs", ()):
             if text.startswith("Lull: "):
-                self._tally.say(printable(text.removeprefix("Lull: ")))
+                self._tally.say(f"a donor reports: {printable(text.removeprefix('Lull: '))}")
             else:
                 display.write_own("stderr", f"{printable(text)}\n".encode(errors="replace"))
         display.write_output(outcome.effects.stdout)

@@ -83,14 +83,16 @@ class Verifier:
         if record.failed >= _FAILURES_TOLERATED + 2 * record.arrived:
             self.keep_local(call.workload, self._tally.reason)
 
-    def compare(self, call: LocalCall, value: Any, error: BaseException | None) -> None:
+    def compare(
+        self, call: LocalCall, donated: Outcome, value: Any, error: BaseException | None
+    ) -> None:
         """With the outcome of a call that a donor has returned too."""
-        assert call.donated and call.offer
+        assert call.offer
         record = self._record_of(call.workload)
         if not self._is_on:
             return
         omitted: set[str] = set()
-        difference = _difference(call.donated, call.offer, value, error, omitted)
+        difference = _difference(donated, call.offer, value, error, omitted)
         for reason in omitted:
             self._tally.say(f"a part of {call.workload.name}()'s result is not compared: {reason}.")
         if difference:
