@@ -1,5 +1,6 @@
 """With local=True, it does not matter whether a call ran here or on a donor."""
 
+import logging
 import math
 import pathlib
 import random
@@ -168,6 +169,19 @@ def test_a_later_difference_revokes_a_maps_accepted_results(
     printed, notices = capsys.readouterr()
     assert sorted(printed.split()) == [*"012345"]
     assert "Donors give other results" in notices and "already" not in notices
+
+
+def test_a_log_handler_that_cannot_travel_gets_every_line(manual, script, monkeypatch):
+    main = script("""
+        import logging.handlers
+        handler = logging.handlers.RotatingFileHandler("log")
+        def work(n): logging.getLogger("rotated").warning(n)
+    """)
+    monkeypatch.setattr(logging.getLogger("rotated"), "handlers", [main.handler])
+    with pool(local=True, processes=1) as map:
+        map(main.work, range(6))
+    main.handler.close()
+    assert pathlib.Path("log").read_text().split() == [*"012345"] and not manual.jobs
 
 
 def test_donors_help_with_a_loop_like_scikit_learns(open_gateway, script, capsys):

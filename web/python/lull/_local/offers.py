@@ -14,7 +14,7 @@ import weakref
 from collections.abc import Iterator
 from typing import Any, Callable
 
-from lull._base.errors import LullError
+from lull._base.errors import LullError, held_warnings
 from lull._base.generators import is_generator
 from lull._jobs.base_dispatcher import BaseDispatcher
 from lull._jobs.call import Call, CallFuture, CallGroup, CallThread
@@ -32,7 +32,8 @@ from lull._local.payoff import (
 from lull._local.pickles import load_local
 from lull._local.request import LocalParts
 from lull._local.verification import Verifier
-from lull._shipping.call_bundle import Invocation
+from lull._shipping.call_bundle import CallBundle, Invocation
+from lull._shipping.logging_config import export_logging
 
 _OFFERED_BYTES_MAX = 48 * 2**20
 _CALLS_PER_OFFER_MAX = 4096
@@ -198,6 +199,7 @@ class Offers:
         if not (batch := {call: offer for call, offer in batch.items() if self._is_wanted(call)}):
             return
         try:
+            _require_log_handlers(next(iter(batch.values())).bundle)
             workspace = self._session.files.current_workspace()
             for call, offer in batch.items():
                 call.offer, offer.workspace = offer, workspace
@@ -239,6 +241,15 @@ class Offers:
         if is_closed:
             job_registry.park(current) if self._shares_jobs else current.close()
         self._jobs = [] if is_closed else [*(job for job in former if job.has_undecided), current]
+
+
+def _require_log_handlers(bundle: CallBundle) -> None:
+    """What calls log on donors would otherwise be missing from a handler that cannot travel."""
+    with held_warnings([]) as omissions:
+        if "logging" in bundle.job.requirements.modules:
+            export_logging()
+    if omissions:
+        raise LullError(omissions[0])
 
 
 def _resolve_offer(offer: Call, job: str, line: dict[str, Any], keeps_line: bool) -> None:
