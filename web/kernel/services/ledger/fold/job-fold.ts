@@ -9,6 +9,7 @@ import {
   subtract,
   type RangeList,
 } from '../../../lib/collections/range-list.ts';
+import { partitionPoint } from '../../../lib/collections/partition-point.ts';
 import { RangeSet } from '../../../lib/collections/range-map.ts';
 import { unreachable } from '../../../lib/unreachable.ts';
 import { itemAttemptsMax } from '../../../limits.ts';
@@ -89,6 +90,8 @@ export class JobFold {
   /** Undefined for a job whose results are not voted on. */
   readonly votes: Votes | undefined;
   #closing: ClosingCheck[] | undefined;
+  /** Sums over the batches, until the next event. */
+  #counts: { decided: number; failed: number; withdrawn: number } | undefined;
   #okEvents = 0;
   #sampled = 0;
   /** Undefined in a shard, whose items are only some of the job's. */
@@ -171,7 +174,7 @@ export class JobFold {
         unreachable(body);
     }
     this.#followChain(changes);
-    this.#closing = undefined;
+    this.#closing = this.#counts = undefined;
     return changes.decided.length + changes.reopened.length === 0 ? unchanged : netChanges(changes);
   }
 
@@ -189,7 +192,7 @@ export class JobFold {
   }
 
   get withdrawn(): number {
-    return this.#live.reduce((sum, batch) => sum + batch.withdrawn, 0);
+    return this.#count().withdrawn;
   }
 
   withdrawnRanges([first, end]: Range = [0, this.items]): RangeList {
@@ -202,7 +205,7 @@ export class JobFold {
 
   /** Items that have failed permanently. */
   get failed(): number {
-    return this.#live.reduce((sum, batch) => sum + batch.failed, 0);
+    return this.#count().failed;
   }
 
   /**
@@ -275,6 +278,11 @@ export class JobFold {
     return this.#chain.batches;
   }
 
+  /** The append that brought the item; undefined for the manifest's own input. */
+  batchAt(item: number): EventId | undefined {
+    return this.#liveIn(item, item + 1)[0]?.id ?? undefined;
+  }
+
   /** Why this append or close conflicts with the current chain; undefined if it does not. */
   conflictWith(body: EventBody): string | undefined {
     if (body.kind !== 'setting' || (body.append === undefined && body.close === undefined))
@@ -299,11 +307,8 @@ export class JobFold {
   /** Whether every item of [first, end) has an outcome, or is withdrawn. */
   isDecided(first: number, end: number): boolean {
     if (end > this.items) return false;
-    return this.#live.every(
-      (batch) =>
-        batch.end <= first ||
-        batch.first >= end ||
-        batch.decided.covers(Math.max(first, batch.first), Math.min(end, batch.end)),
+    return this.#liveIn(first, end).every((batch) =>
+      batch.decided.covers(Math.max(first, batch.first), Math.min(end, batch.end)),
     );
   }
 
@@ -312,8 +317,7 @@ export class JobFold {
     const spans: DecidedSpan[] = [];
     let last: DecidedRun | undefined;
     const job = { ended: this.votes !== undefined && this.ended, open: this.open };
-    for (const batch of this.#live) {
-      if (batch.end <= from) continue;
+    for (const batch of this.#liveIn(from, end)) {
       for (const run of batch.decidedRuns(Math.max(from, batch.first), Math.min(end, batch.end))) {
         const previous = spans.at(-1);
         if (previous !== undefined && previous.range[1] === run.first && sameDecision(last!, run)) {
@@ -402,8 +406,7 @@ export class JobFold {
       }
       return at === last || put(at, last, round, by);
     };
-    for (const batch of this.#live) {
-      if (batch.end <= from || batch.first >= end) continue;
+    for (const batch of this.#liveIn(from, end)) {
       joins = false;
       for (const [first, last] of batch.decided.gaps(
         Math.max(from, batch.first),
@@ -474,8 +477,26 @@ export class JobFold {
       };
   }
 
+  /** The batches with items in [from, end). Calls that are submitted singly make thousands. */
+  #liveIn(from: number, end: number): BatchFold[] {
+    return this.#live.slice(
+      partitionPoint(this.#live, (batch) => batch.end <= from),
+      partitionPoint(this.#live, (batch) => batch.first < end),
+    );
+  }
+
   get #decided(): number {
-    return this.#live.reduce((sum, batch) => sum + batch.decided.size, 0);
+    return this.#count().decided;
+  }
+
+  #count(): { decided: number; failed: number; withdrawn: number } {
+    const total = (of: (batch: BatchFold) => number) =>
+      this.#live.reduce((sum, batch) => sum + of(batch), 0);
+    return (this.#counts ??= {
+      decided: total(({ decided }) => decided.size),
+      failed: total(({ failed }) => failed),
+      withdrawn: total(({ withdrawn }) => withdrawn),
+    });
   }
 
   /**
