@@ -195,8 +195,9 @@ export const holdersLostMs = 5_000;
 export const claimRetryMsMax = 120;
 export const recordsPerJobMax = 100_000;
 export const recordItemsMax = 1_000_000;
-/** The target duration of a part. */
+/** The target duration of a part on one worker, and on many. Longer ones make small jobs wait. */
 export const partTargetMs = 1_000;
+export const partTargetMsMax = 8_000;
 export const partBytesMax = 8 * 1024 * 1024;
 
 // Ledger
@@ -277,7 +278,7 @@ export const priorityMax = 100;
  */
 export const directEventsMax = Math.min(eventsPerJobMax / 20, manifestsMax / 5);
 export const directActorsMax = actorsPerJobMax / 4;
-/** The target duration of a part of a sharded job. Longer parts would make small jobs wait. */
+/** The least target duration of a part in a shard, whose results are delivered together anyway. */
 export const shardPartTargetMs = 5_000;
 /** A group loses its leases after this long without a heartbeat. */
 export const heartbeatTimeoutMs = 30_000;

@@ -5,11 +5,12 @@ import { partTargetMs } from '../../../limits.ts';
 import { failedRangesMax } from '../../../protocol/jobs/ledger-event.ts';
 import type { JobInput } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
+import { manifestOf, someJob, summaryOf } from '../../../testing/fake-jobs.ts';
 import { planComputedEvents } from '../commit/commit-plan.ts';
 import { deadlineMsOf } from '../load/deadlines.ts';
 import { timingsMax, type PartTiming } from '../load/item-times.ts';
 import { rangesOf } from '../spans.ts';
-import { nextPartSize, inputEnd, batchEnd } from './part-sizing.ts';
+import { nextPartSize, inputEnd, batchEnd, partMsOf } from './part-sizing.ts';
 import { partsAhead, planAppends, type AppendPlanInputs } from './append-plan.ts';
 import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
 
@@ -45,6 +46,20 @@ describe('the size of a part', () => {
       expect(took).toBeGreaterThan(partTargetMs * 0.49);
     },
   );
+
+  const inShard = { sharding: { active: true, here: 1, version: 1 } };
+  const betweenShards = { sharding: { active: false, here: 0, version: 2 } };
+  it.each([
+    ['a second for one worker', 1, {}, {}, 1_000],
+    ['a second for each of a few workers', 4, {}, {}, 4_000],
+    ['limited for many workers', 150, {}, {}, 8_000],
+    ['longer in a shard', 2, {}, inShard, 5_000],
+    ['short while other groups stand by', 150, {}, betweenShards, 1_000],
+    ['short if it is voted on', 150, { redundancy: 2 }, {}, 1_000],
+  ])('is %s', (_name, workers, options, state, ms) => {
+    const summary = summaryOf(someJob, manifestOf(1, options), { items: 1, ...state });
+    expect(partMsOf(summary, workers)).toBe(ms);
+  });
 
   it('reaches tens of thousands within four parts where items do nothing', () => {
     const recent: PartTiming[] = [];

@@ -1,6 +1,14 @@
-// Sizes parts so that each takes about `partTargetMs`. Pure.
-import { partBytesMax, partTargetMs, recordItemsMax, segmentBytes } from '../../../limits.ts';
-import type { InputBatch, JobInput } from '../../../protocol/jobs/job-manifest.ts';
+// Sizes parts: long enough to repay their cost, and shorter towards the end of a job. Pure.
+import {
+  partBytesMax,
+  partTargetMs,
+  partTargetMsMax,
+  recordItemsMax,
+  segmentBytes,
+  shardPartTargetMs,
+} from '../../../limits.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { isVoted, type InputBatch, type JobInput } from '../../../protocol/jobs/job-manifest.ts';
 import { meanItemMs, totalOf, type PartTiming } from '../load/item-times.ts';
 
 /**
@@ -20,6 +28,19 @@ const normalGrowth = 3;
 const tailRoundTrips = 2;
 const recentTimings = 3;
 const growthTimings = 4;
+
+/**
+ * How long the job's parts should take. Every part costs the submitter and each store the same
+ * processor time, so more workers get longer ones.
+ */
+export function partMsOf({ manifest, sharding }: JobSummary, workers: number): number {
+  // Other groups may join in at any moment, and can take only what has not begun.
+  if (sharding?.here === 0) return partTargetMs;
+  const leastMs = sharding === undefined ? partTargetMs : shardPartTargetMs;
+  // A part that is voted on cannot be split, and is lost whole if it is interrupted.
+  if (isVoted(manifest)) return leastMs;
+  return Math.max(leastMs, Math.min(workers * partTargetMs, partTargetMsMax));
+}
 
 /**
  * How many items the next part should have, at least 1.

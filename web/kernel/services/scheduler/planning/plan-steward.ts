@@ -4,7 +4,7 @@ import { assert } from '../../../lib/assert.ts';
 import { countItems, intersect, subtract, union } from '../../../lib/collections/range-list.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
-import { shardPartTargetMs, stewardDelayMs } from '../../../limits.ts';
+import { stewardDelayMs } from '../../../limits.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -14,6 +14,7 @@ import { propagationMs } from '../timing.ts';
 import { allocateMembers } from './allocation.ts';
 import { planAppends } from './append-plan.ts';
 import { planCopies, type LeadingRun } from './copies.ts';
+import { partMsOf } from './part-sizing.ts';
 
 export interface StewardState {
   readonly summary: JobSummary;
@@ -82,7 +83,7 @@ function missingParts(load: GroupLoad, { summary, batches }: StewardState): Appe
     rttMs: load.rttMs,
     recent: job.times.recent,
     partItemsMin: job.partItemsMin,
-    ...(summary.sharding !== undefined && { partMs: shardPartTargetMs }),
+    partMs: partMsOf(summary, load.workers),
   });
   const ranges = rangesOf(parts);
   assert(
