@@ -61,6 +61,8 @@ const memoryStateSchema = v.strictObject({
   /** The donor's limit, less what apps hold. */
   forJobsMiB: natural,
   needs: listOf(memoryNeedSchema, memoryNeedsMax),
+  /** The job of each open sandbox. */
+  open: v.array(jobIdSchema),
 });
 export type MemoryState = v.InferOutput<typeof memoryStateSchema>;
 

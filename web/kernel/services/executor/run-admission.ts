@@ -1,4 +1,4 @@
-// Decides which runs get a worker: as many as the donor allows, first come first served. A run
+// Decides which runs get a worker: as many as the donor allows, in the queue's order. A run
 // suspected of crashing its process runs alone, because a site's frames share one process and die
 // together. That way no run is blamed for another's memory use.
 
@@ -11,7 +11,7 @@ export interface AdmissionState {
   readonly allowed: number;
   /** The one with the most to lose first. */
   readonly running: readonly RunTicket[];
-  /** In order of arrival. */
+  /** The next one first. */
   readonly waiting: readonly RunTicket[];
 }
 

@@ -2,6 +2,7 @@
 // front of the queue.
 import { assert } from '../../lib/assert.ts';
 import type { RecordId } from '../../lib/ids.ts';
+import { staysWarm } from '../../lib/jobs/runtimes.ts';
 import type { Run } from './run.ts';
 import { SharedCores } from './shared-cores.ts';
 import type { SharedMemory } from './shared-memory.ts';
@@ -110,7 +111,7 @@ export class RunQueue {
     for (const ticket of runsToAdmit({
       allowed: Math.min(this.cores.forJobs, this.#softLimit),
       running: this.#running,
-      waiting: this.#waiting,
+      waiting: this.#byAffinity(),
     })) {
       if (!this.#hasMemoryFor(ticket)) break;
       this.#waiting = this.#waiting.filter(({ id }) => id !== ticket.id);
@@ -160,6 +161,25 @@ export class RunQueue {
   stopWaiting(reason: string): void {
     const begun = new Set(this.#running.map(({ id }) => id));
     for (const { run } of this.#entries.values()) if (!begun.has(run.id)) run.stop(reason);
+  }
+
+  /**
+   * The waiting runs, ordered so that a core keeps its interpreter. First come those that have one,
+   * then those of other jobs, and last those that can wait for a busy one.
+   */
+  #byAffinity(): RunTicket[] {
+    const runOf = ({ id }: RunTicket) => this.#entries.get(id)!.run;
+    const idle = this.memory.idleInterpreters;
+    const busy = this.#running.flatMap((ticket) => {
+      const { tenant } = runOf(ticket);
+      return tenant !== undefined && staysWarm(tenant.job) ? [tenant.key] : [];
+    });
+    const rankOf = (ticket: RunTicket) => {
+      const { isPaused, request } = runOf(ticket);
+      if (isPaused || ticket.alone || idle.includes(request.job)) return 0;
+      return busy.includes(request.job) ? 2 : 1;
+    };
+    return this.#waiting.toSorted((a, b) => rankOf(a) - rankOf(b));
   }
 
   /** The runs that hold a core, the highest score first, and then the oldest. */

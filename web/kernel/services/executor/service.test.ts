@@ -393,6 +393,23 @@ test.each<[string, string, World, string]>([
 });
 
 test.each([
+  ['its own job first', '1231', '12'],
+  ["a new job rather than one that can wait for another core's", '1223', '123'],
+])('a core whose Python run has ended takes %s', async (_, arrivals, started) => {
+  const script = (index: number) => ({ ms: index === 1 ? 5_000 : 100, value: index });
+  const { clock, submit, allow, sandbox } = await setUp({
+    script,
+    runtime: 'python',
+    itemMs: 9_000,
+  });
+  allow(2);
+  for (const [n, digit] of arrivals.split('').entries())
+    void submit([[n, n + 1]], jobId(id(digit)));
+  await clock.advance(200);
+  expect(sandbox.opened.map(({ seed }) => seed[0]).join('')).toBe(started);
+});
+
+test.each([
   ['returns', 0, 2_048],
   ['lowers the memory limit', 1, 100],
 ])('idle interpreters die when the donor %s', async (_, workers, memoryMiB) => {

@@ -79,6 +79,7 @@ export class SharedMemory {
       usedMiB: this.#appsMiB + this.#totalMiB(staying),
       forJobsMiB: this.#forJobsMiB,
       needs: this.#needs.list(),
+      open: staying.map(({ tenant }) => tenant.key).toSorted(),
     };
   }
 
@@ -100,6 +101,13 @@ export class SharedMemory {
     const expectedMiB = ({ request, tenant }: MemoryRun) =>
       Math.max(this.#needs.of(request.job).expectedMiB, tenant ? this.heldMiB(tenant) : 0);
     return runs.length === 1 || sumOf(runs, expectedMiB) <= this.#forJobsMiB;
+  }
+
+  /** The jobs of the idle interpreters. */
+  get idleInterpreters(): JobId[] {
+    return [...this.#accounts.keys()].flatMap(({ key, job, isIdle }) =>
+      isIdle && staysWarm(job) ? [key] : [],
+    );
   }
 
   heldMiB(tenant: MemoryTenant): number {

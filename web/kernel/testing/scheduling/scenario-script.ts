@@ -1,6 +1,4 @@
-// Runs a scripted scenario, as etcd's Raft tests do. Each line is a command: a method of `Script`,
-// with words and `name=value` options. The planners' actions follow their command, after "> ".
-// Items are written as 3 or 0-9, and times as 300ms or 20s. Commands concern the last named job.
+// The commands of the scheduler's scenarios. They concern the last named job.
 import { jobId, type PeerId } from '../../lib/ids.ts';
 import { itemMsDefault } from '../../limits.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
@@ -16,36 +14,17 @@ import {
   type StewardAction,
 } from '../../services/scheduler/planning/plan-steward.ts';
 import { propagationMs } from '../../services/scheduler/timing.ts';
+import { msOf, rangeOf, Script, textOf, timeOf, type Options } from './run-scenario.ts';
 import { ScenarioWorld, type Job, type Part, type Tab } from './scenario-world.ts';
 
-type Options = Readonly<Record<string, string | undefined>>;
-
-/** Returns the script with the actions that it leads to, in place of those that it had. */
-export function runScenario(text: string): string {
-  let script = new Script();
-  const lines = text.split('\n').filter((line) => !line.startsWith('>'));
-  return lines
-    .flatMap((line) => {
-      if (line.startsWith('## ')) script = new Script();
-      return line === '' || line.startsWith('#') ? [line] : [line, ...script.execute(line)];
-    })
-    .join('\n');
-}
-
-class Script {
+export class SchedulerScript extends Script {
   readonly #world = new ScenarioWorld();
   #job!: Job;
-  #output: string[] = [];
 
-  execute(line: string): string[] {
-    const [command = '', ...tokens] = line.split(/ +/);
-    const words = tokens.filter((token) => !token.includes('='));
-    const options = Object.fromEntries(tokens.map((token) => token.split('=')));
-    this.#output = [];
-    const method = Reflect.get(this, command) as (words: string[], options: Options) => void;
-    method.call(this, words, options);
+  override execute(line: string): string[] {
+    const output = super.execute(line);
     this.#world.survey();
-    return this.#output.map((action) => `> ${action}`);
+    return output;
   }
 
   /** Members that have been there for a while. */
@@ -112,6 +91,11 @@ class Script {
     }
   }
 
+  /** Its run has ended, and its results are not stored yet. */
+  commit([name, ...ranges]: string[]): void {
+    for (const items of ranges) this.#own(name, items).phase = 'committing';
+  }
+
   /** The owner returns to the machine. */
   pause([name, items]: string[]): void {
     this.#own(name, items).phase = 'paused';
@@ -143,9 +127,16 @@ class Script {
     Object.assign(renamed, { ...part, record: renamed.record });
   }
 
-  /** How the job stands with a donor: one of `standings`, or `fits=N` parts in its memory. */
-  on([name, standing]: string[], { fits }: Options): void {
-    const change = fits === undefined ? standings[standing!]! : { partsMax: Number(fits) };
+  /**
+   * How the job stands with a donor: one of `standings`, `fits=N` parts in its memory, or `turns=N`
+   * on its cores.
+   */
+  on([name, standing]: string[], { fits, turns }: Options): void {
+    const change = {
+      ...standings[standing ?? ''],
+      ...(fits !== undefined && { partsMax: Number(fits) }),
+      ...(turns !== undefined && { turns: Number(turns) }),
+    };
     const tab = this.#tab(name);
     tab.jobs.set(this.#job.summary.id, change);
     if (standing === 'excluded') this.#job.declined = new Set([tab.member.peer]);
@@ -170,7 +161,7 @@ class Script {
 
   allocation(): void {
     this.#planSteward(this.#firstSteward(), false);
-    this.#output = [`allocated: ${this.#namesOf([...this.#job.allocated])}`];
+    this.output = [`allocated: ${this.#namesOf([...this.#job.allocated])}`];
   }
 
   /** What the group tells the job's coordinator. */
@@ -178,8 +169,8 @@ class Script {
     const load = this.#firstSteward().tracker.read();
     const { stragglers, spareMs } = planCopies(load, this.#job.summary).tail;
     const runs = stragglers.map(({ range, itemMs }) => `${textOf(range)} at ${timeOf(itemMs)}`);
-    this.#output.push(`stragglers: ${runs.join(', ') || 'none'}`);
-    this.#output.push(`spare workers: ${spareMs.map(timeOf).join(', ') || 'none'}`);
+    this.output.push(`stragglers: ${runs.join(', ') || 'none'}`);
+    this.output.push(`spare workers: ${spareMs.map(timeOf).join(', ') || 'none'}`);
   }
 
   /** The named members plan as donors. Their claims are shown, but not carried out. */
@@ -227,7 +218,8 @@ class Script {
       const wanted = [...action.delaysMs].map(
         ([id, ms]) => nameOf(id) + (ms > 0 ? ` after ${timeOf(ms)}` : ''),
       );
-      return `claims ${wanted.join(' or ')}: ${action.reason}`;
+      const first = action.continues === undefined ? '' : `, ${nameOf(action.continues)} first`;
+      return `claims ${wanted.join(' or ')}${first}: ${action.reason}`;
     }
     const part = parts.find(({ record }) => record === action.record)!;
     const items = textOf(part.range);
@@ -248,7 +240,7 @@ class Script {
 
   #print({ name }: Tab, lines: readonly string[]): void {
     for (const line of lines.length > 0 ? lines : ['does nothing'])
-      this.#output.push(`${name} ${line}`);
+      this.output.push(`${name} ${line}`);
   }
 
   #measure(name: string | undefined, items: number, took: string): void {
@@ -298,17 +290,10 @@ class Script {
 const jobKinds: Record<string, Partial<JobManifest>> = {
   checkpoints: { v: 2, checkpoints: true },
   checked: { redundancy: 2 },
+  'checked-checkpoints': { v: 2, checkpoints: true, redundancy: 2 },
 };
 const standings: Record<string, Partial<DonorJob>> = {
   excluded: { refusal: { kind: 'excluded', code: 'not-chosen' } },
   unallocated: { isAllocated: false },
   'had-long-runs': { hasLongRuns: true },
 };
-
-function rangeOf(items = ''): Range {
-  const [first, last = first] = items.split('-').map(Number);
-  return [first!, last! + 1];
-}
-const textOf = ([first, end]: Range) => (end - first > 1 ? `${first}-${end - 1}` : `${first}`);
-const msOf = (time: string) => Number.parseFloat(time) * (time.endsWith('ms') ? 1 : 1_000);
-const timeOf = (ms: number) => `${Math.round(ms) / 1_000}s`;

@@ -47,7 +47,7 @@ export interface Part {
   readonly job: Job;
   range: Range;
   owner: Tab | null;
-  phase: 'waiting' | 'lost' | 'queued' | 'running' | 'paused';
+  phase: 'waiting' | 'lost' | 'queued' | 'running' | 'paused' | 'committing';
   startedAt: number;
   finished: number;
   isRecorded: boolean;
@@ -133,7 +133,13 @@ export class ScenarioWorld {
   }
 
   donorStateOf(tab: Tab): DonorState {
-    const usual = { refusal: undefined, partsMax: Infinity, isAllocated: true, hasLongRuns: false };
+    const usual = {
+      refusal: undefined,
+      partsMax: Infinity,
+      isAllocated: true,
+      hasLongRuns: false,
+      turns: 0,
+    };
     return {
       workers: tab.workers,
       parts: this.parts.filter(({ owner }) => owner === tab).map((part) => this.#ownPartOf(part)),
@@ -141,7 +147,7 @@ export class ScenarioWorld {
         .filter(({ summary }) => isJobActive(summary))
         .map(({ summary }) => ({ summary, ...usual, ...tab.jobs.get(summary.id) })),
       mayClaim: tab.tracker.waiting > 0,
-      claimsInFlight: 0,
+      claimsInFlight: [],
       waitedMs: tab.waits.donor.elapsedMs(this.now),
       sinceShedMs: this.now - tab.shedAt,
       sinceMoveMs: this.now - tab.movedAt,

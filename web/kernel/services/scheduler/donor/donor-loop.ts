@@ -1,6 +1,8 @@
 // The donor's loop: after each event, carries out what `planDonor` decides. It hands claimed parts to
 // the part runner, and ends their claims. Claiming continues while other parts run and commit.
+import { hash53 } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
+import { staysWarm } from '../../../lib/jobs/runtimes.ts';
 import { unreachable } from '../../../lib/unreachable.ts';
 import { pacedEvery } from '../../../pace.ts';
 import type { MemoryState, Running } from '../../../protocol/contracts/executor.ts';
@@ -17,8 +19,10 @@ import { isJobActive } from '../job-predicates.ts';
 import type { LoadTracker } from '../load/load-tracker.ts';
 import { needsCore, type DonorAction } from '../planning/donor-state.ts';
 import { planDonor } from '../planning/plan-donor.ts';
-import { FairShare, type FairShareDebit } from '../selection/fair-share.ts';
+import { CoreTurns } from '../selection/core-turns.ts';
+import { FairShare, type BackloggedJob, type FairShareDebit } from '../selection/fair-share.ts';
 import { JobBackoff } from '../selection/job-backoff.ts';
+import { countSpanItems } from '../spans.ts';
 import { Stopwatch } from '../stopwatch.ts';
 import { queueTimeoutMs, tickMs } from '../timing.ts';
 import { Verifier } from '../verification/verifier.ts';
@@ -38,6 +42,8 @@ import { ReceiptStore } from './receipt-store.ts';
 import { RunSupervisor } from './run-supervisor.ts';
 import { UnloadableReporter } from './unloadable-reporter.ts';
 
+type ClaimAction = Extract<DonorAction, { kind: 'claim' }>;
+
 export class DonorLoop {
   readonly contribution = new ContributionCounter();
   readonly receipts: ReceiptStore;
@@ -50,6 +56,7 @@ export class DonorLoop {
   readonly #parts: ClaimedParts;
   readonly #memory: MemoryBudget;
   readonly #fairShare: FairShare;
+  readonly #turns = new CoreTurns();
   readonly #splitter: PartSplitter;
   readonly #backoff: JobBackoff;
   readonly #pacer: ClaimPacer;
@@ -58,7 +65,7 @@ export class DonorLoop {
   readonly #unloadable: UnloadableReporter;
   readonly #waitingToShed = new Stopwatch();
   #shedAt = -Infinity;
-  #claimsInFlight = 0;
+  readonly #claimsInFlight = new Set<ClaimAction>();
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
@@ -71,7 +78,7 @@ export class DonorLoop {
     this.supervisor = new RunSupervisor(context, parts);
     this.#memory = new MemoryBudget(parts);
     this.#backoff = new JobBackoff(context.platform.clock);
-    this.gate = new JobGate(context, view, parts, this.#memory, this.#backoff);
+    this.gate = new JobGate(context, view, parts, this.#memory, this.#backoff, this.#turns);
     this.#committer = new Committer(
       context,
       this.#backoff,
@@ -127,6 +134,7 @@ export class DonorLoop {
       onRunEnded: (part, blobs) => {
         this.#memory.measure(part.job.id, blobs);
         this.gate.onRunEnded(part, part.ranMs(clock.now()));
+        this.#leaveTurn(part, countSpanItems(part.items));
         this.#pacer.onQueueChanged(this.tracker.waiting);
         this.#plan();
       },
@@ -231,7 +239,7 @@ export class DonorLoop {
         .map((part) => part.snapshot(now)),
       jobs: this.gate.jobs(),
       mayClaim: workers > 0 && this.#pacer.ready(),
-      claimsInFlight: this.#claimsInFlight,
+      claimsInFlight: [...this.#claimsInFlight].map(({ continues }) => continues),
       waitedMs: this.#waitingToShed.elapsedMs(now),
       sinceShedMs: now - this.#shedAt,
       sinceMoveMs: this.migrator.sinceMoveMs,
@@ -254,9 +262,9 @@ export class DonorLoop {
       case 'skip':
         return this.log.add(action.job, { reason: action.reason });
       case 'claim':
-        this.#claimsInFlight++;
+        this.#claimsInFlight.add(action);
         return void this.#claim(action).finally(() => {
-          this.#claimsInFlight--;
+          this.#claimsInFlight.delete(action);
           this.#plan();
         });
       case 'wait':
@@ -266,13 +274,33 @@ export class DonorLoop {
     }
   }
 
-  async #claim({ reason, delaysMs }: Extract<DonorAction, { kind: 'claim' }>): Promise<void> {
-    const preference = this.#fairShare.order(
-      [...delaysMs.keys()].map((id) => this.view.jobs.get(id)!),
-    );
+  /**
+   * Of submitters with equal claims on this tab, the one that the group serves least comes first.
+   * Each donor draws its own lots among the rest, so that they do not all choose the same.
+   */
+  #preferenceOf({ delaysMs, continues }: ClaimAction): BackloggedJob[] {
+    const load = this.tracker.read();
+    const jobs = [...delaysMs.keys()]
+      .map((id) => ({
+        id,
+        served: load.job(id).parts.filter(({ state }) => state === 'claimed').length,
+        lot: hash53(`${load.self} ${id}`),
+      }))
+      .toSorted((a, b) => a.served - b.served || a.lot - b.lot)
+      .map(({ id }) => this.view.jobs.get(id)!);
+    return this.#fairShare
+      .order(jobs)
+      .toSorted((a, b) => Number(b.id === continues) - Number(a.id === continues));
+  }
+
+  async #claim(action: ClaimAction): Promise<void> {
+    const { reason, delaysMs, continues } = action;
+    const preference = this.#preferenceOf(action);
+    const refund = this.#fairShare.reserve(preference[0]!.manifest.submitter);
     const jobs = preference.map(({ id }) => id);
     const request = { jobs, delaysMs: jobs.map((id) => delaysMs.get(id)!) };
     const reply = await queueClient.claim(this.context, request, { timeoutMs: queueTimeoutMs });
+    refund();
     const claim = reply.ok ? reply.value.body.claim : null;
     this.tracker.waiting = reply.ok ? reply.value.body.waiting : 0;
     if (claim === null) {
@@ -292,11 +320,30 @@ export class DonorLoop {
       preference.slice(0, jobs.indexOf(claim.job)).map(({ manifest }) => manifest.submitter),
     );
     skipped.delete(submitter);
-    const debit = this.#fairShare.onPartClaimed(submitter, skipped);
+    const isContinued = job.id === continues;
+    const debit = isContinued
+      ? this.#fairShare.onTurnContinued(submitter)
+      : this.#fairShare.onPartClaimed(submitter, skipped);
+    if (!isContinued && this.#needsInterpreter(job))
+      this.#turns.begin(job.id, claim.record, this.context.scope.now());
     const part = new ClaimedPart(claim, job);
     this.#parts.add(part);
     this.changed();
     void this.#run(part, debit);
+  }
+
+  /** Whether another part of the job may have to start one. */
+  #needsInterpreter({ id, manifest }: JobSummary): boolean {
+    const open = this.#memory.sandboxes.open.filter((job) => job === id).length;
+    const running = this.#parts.ofJob(id).filter(({ hasStarted }) => hasStarted).length;
+    return staysWarm(manifest) && open < this.view.workers && open <= running;
+  }
+
+  #leaveTurn(part: ClaimedPart, finished: number): void {
+    const now = this.context.scope.now();
+    const { record, job, stopCause } = part;
+    const items = stopCause === undefined ? finished : 0;
+    this.#turns.onEnded({ record, job: job.id, items, ranMs: part.ranMs(now) }, now);
   }
 
   async #run(part: ClaimedPart, debit: FairShareDebit): Promise<void> {
@@ -305,6 +352,7 @@ export class DonorLoop {
       outcome = await this.#runner.run(part);
     } finally {
       this.#parts.delete(part);
+      this.#leaveTurn(part, 0);
       this.supervisor.forget(part);
       this.#endClaim(part.claim, outcome, part.successor);
       this.#fairShare.onPartEnded(debit, part.ranMs(this.context.scope.now()));

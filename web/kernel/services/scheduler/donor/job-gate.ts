@@ -8,6 +8,7 @@ import { commitsMax } from '../planning/claims.ts';
 import type { DonorJob } from '../planning/donor-state.ts';
 import { refusalOf, type Refusal } from '../selection/eligibility.ts';
 import type { JobBackoff } from '../selection/job-backoff.ts';
+import type { CoreTurns } from '../selection/core-turns.ts';
 import { patienceMs } from '../timing.ts';
 import type { ClaimedPart } from './claimed-part.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
@@ -27,6 +28,7 @@ export class JobGate {
     private readonly parts: ClaimedParts,
     private readonly memory: MemoryBudget,
     private readonly backoff: JobBackoff,
+    private readonly turns: CoreTurns,
   ) {}
 
   onRunEnded({ job: { manifest }, stopCause }: ClaimedPart, workerMs: number): void {
@@ -46,6 +48,7 @@ export class JobGate {
       partsMax: this.memory.partsMax(summary.id, this.view.workers),
       isAllocated: this.view.allocated(summary.id) !== false,
       hasLongRuns: this.#longRunners.has(summary.manifest.submitter),
+      turns: this.turns.countOf(summary.id, this.bus.scope.now()),
     }));
   }
 

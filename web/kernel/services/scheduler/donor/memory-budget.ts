@@ -18,7 +18,7 @@ const measuredJobsMax = 256;
 const slowCommitMsMin = 10_000;
 
 export class MemoryBudget {
-  sandboxes: MemoryState = { usedMiB: 0, forJobsMiB: 0, needs: [] };
+  sandboxes: MemoryState = { usedMiB: 0, forJobsMiB: 0, needs: [], open: [] };
   /** The largest item of each job's latest part, with its result. */
   readonly #measuredBytes = new Map<JobId, number>();
 

@@ -1,9 +1,15 @@
 // Which parts a donor requests: one to run on each core, and one ahead. Pure.
-import type { IdentityId } from '../../../lib/ids.ts';
+import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import { favoursFastDonors, mayHaveWork } from '../job-predicates.ts';
 import { otherMembers, type GroupLoad } from '../load/group-load.ts';
 import { headStartMsMax, propagationMs } from '../timing.ts';
-import { busyMsOf, type DonorAction, type DonorJob, type DonorState } from './donor-state.ts';
+import {
+  busyMsOf,
+  needsCore,
+  type DonorAction,
+  type DonorJob,
+  type DonorState,
+} from './donor-state.ts';
 import { handoffMs } from './shedding.ts';
 
 const claimsInFlightMax = 4;
@@ -23,8 +29,8 @@ export function planClaims(
 ): DonorAction[] {
   const { workers, parts, claimsInFlight } = donor;
   const committing = parts.filter(({ phase }) => phase === 'committing').length;
-  const held = parts.length - committing + claimsInFlight;
-  const length = Math.min(partsMax - held, claimsInFlightMax - claimsInFlight);
+  const held = parts.length - committing + claimsInFlight.length;
+  const length = Math.min(partsMax - held, claimsInFlightMax - claimsInFlight.length);
   if (!donor.mayClaim || committing > commitsMax(workers) || length <= 0) return [];
   const skips: DonorAction[] = [];
   const wanted: DonorJob[] = [];
@@ -39,6 +45,7 @@ export function planClaims(
   }
   // Behind long runs a part would only be shed again.
   const isBlocked = busyMsOf(donor) >= handoffMs;
+  const unfed = unfedTurns(donor, wanted);
   const claims = Array.from({ length }, (_, n): DonorAction[] => {
     const isAhead = held + n >= workers;
     const jobs = wanted.filter(({ isAllocated }) => isAllocated || !isAhead);
@@ -46,9 +53,29 @@ export function planClaims(
       Math.max(isAhead && isBlocked ? propagationMs : 0, headStartMs(load, job, isAhead));
     const delaysMs = new Map(jobs.map((job) => [job.summary.id, delayMsOf(job)]));
     const reason = isAhead ? 'ahead' : 'free-worker';
-    return jobs.length > 0 ? [{ kind: 'claim', reason, delaysMs }] : [];
+    // A free core would have to start another interpreter, which is for fair queueing to decide.
+    const continues = unfed.find(({ isIdle }) => isAhead || isIdle);
+    if (continues !== undefined) unfed.splice(unfed.indexOf(continues), 1);
+    const job = continues !== undefined && delaysMs.has(continues.job) ? continues.job : undefined;
+    return jobs.length > 0 ? [{ kind: 'claim', reason, delaysMs, continues: job }] : [];
   });
   return [...skips, ...claims.flat()];
+}
+
+/** Each turn needs a part to run and one ahead. `isIdle`: it has neither. */
+function unfedTurns(
+  { parts, claimsInFlight }: DonorState,
+  jobs: readonly DonorJob[],
+): { readonly job: JobId; readonly isIdle: boolean }[] {
+  return jobs.flatMap(({ summary: { id }, turns }) => {
+    const held =
+      parts.filter((part) => part.job.id === id && needsCore(part)).length +
+      claimsInFlight.filter((job) => job === id).length;
+    return Array.from({ length: 2 * turns - held }, (_, n) => ({
+      job: id,
+      isIdle: held + n < turns,
+    }));
+  });
 }
 
 /**

@@ -25,6 +25,8 @@ export interface DonorJob {
   readonly isAllocated: boolean;
   /** Whether its submitter's latest run here was long. */
   readonly hasLongRuns: boolean;
+  /** On how many cores it has a turn that has yet to repay its interpreter. */
+  readonly turns: number;
 }
 
 export interface DonorState {
@@ -35,7 +37,8 @@ export interface DonorState {
   readonly jobs: readonly DonorJob[];
   /** False during the pause after a failed claim. */
   readonly mayClaim: boolean;
-  readonly claimsInFlight: number;
+  /** For each, the job whose turn it continues, if any. */
+  readonly claimsInFlight: readonly (JobId | undefined)[];
   /** How long its plans have included a wait. */
   readonly waitedMs: number;
   readonly sinceShedMs: number;
@@ -59,11 +62,15 @@ export type DonorAction =
   | { readonly kind: 'move'; readonly record: RecordId; readonly targets: readonly PeerId[] }
   /** Workers are idle, but perhaps only between two parts, or until another donor has shed. */
   | { readonly kind: 'wait' }
-  /** Requests one part. `delaysMs`: the jobs, and how long a newly free part is left to others. */
+  /**
+   * Requests one part. `delaysMs`: the jobs, and how long a newly free part is left to others. Fair
+   * queueing orders them, after the one whose turn it `continues`.
+   */
   | {
       readonly kind: 'claim';
       readonly reason: 'free-worker' | 'ahead';
       readonly delaysMs: ReadonlyMap<JobId, number>;
+      readonly continues: JobId | undefined;
     }
   | { readonly kind: 'skip'; readonly job: JobId; readonly reason: 'at-share' | 'unallocated' };
 

@@ -1,7 +1,8 @@
 // The planners assert their own invariants. Random scripts try to break them.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runScenario } from '../../../testing/scheduling/scenario-script.ts';
+import { runScenario } from '../../../testing/scheduling/run-scenario.ts';
+import { SchedulerScript } from '../../../testing/scheduling/scenario-script.ts';
 
 const name = fc.constantFrom('ann', 'bob', 'cy');
 const items = fc
@@ -18,7 +19,11 @@ const command = fc.oneof(
   line(fc.constantFrom('claim ', 'run ', 'pause '), name, ' ', items),
   line(fc.constantFrom('queue ', 'drop '), items),
   line('done ', name, ' ', items, ' took=', time),
-  line('on ', name, fc.constantFrom(' excluded', ' unallocated', ' fits=1', ' had-long-runs')),
+  line(
+    'on ',
+    name,
+    fc.constantFrom(' excluded', ' unallocated', ' fits=1', ' had-long-runs', ' turns=2'),
+  ),
   line('wait ', time),
   line(fc.constantFrom('steward ', 'donor '), name),
 );
@@ -33,7 +38,7 @@ test('whatever has happened, a steward that has just appended has nothing more t
   fc.assert(
     fc.property(fc.array(command, { maxLength: 30, size: 'max' }), (commands) => {
       const ending = ['donor ann bob cy', 'submit ann', 'submit ann', 'submit ann'];
-      const output = runScenario([...start, ...commands, ...ending].join('\n'));
+      const output = runScenario([...start, ...commands, ...ending].join('\n'), SchedulerScript);
       expect(output.split('\n').at(-1)).toBe('> ann does nothing');
     }),
     { numRuns: 60 },

@@ -60,7 +60,7 @@ export class FairShare {
 
   /**
    * Jobs in order of preference: all jobs of the submitter to serve first, then those of the next,
-   * in case the first have nothing to claim.
+   * in case the first have nothing to claim. Of equal submitters, the one named first wins.
    */
   order(jobs: readonly BackloggedJob[]): BackloggedJob[] {
     const bySubmitter = new Map<IdentityId, BackloggedJob[]>();
@@ -71,11 +71,24 @@ export class FairShare {
     }
     const unfollowed = [...bySubmitter.keys()].filter((submitter) => !this.follows(submitter));
     const followed = [...bySubmitter.keys()].filter((submitter) => this.follows(submitter));
-    markBacklogged(this.#top, [...followed, ...(unfollowed.length > 0 ? [othersFlow] : [])]);
+    const top = [...followed, ...(unfollowed.length > 0 ? [othersFlow] : [])];
+    markBacklogged(this.#top, top);
     markBacklogged(this.#unfollowed, unfollowed);
-    return serviceOrder(this.#top)
-      .flatMap((name) => (name === othersFlow ? serviceOrder(this.#unfollowed) : [name]))
+    return serviceOrder(this.#top, top)
+      .flatMap((name) =>
+        name === othersFlow ? serviceOrder(this.#unfollowed, unfollowed) : [name],
+      )
       .flatMap((submitter) => bySubmitter.get(submitter as IdentityId)!.toSorted(byUrgency));
+  }
+
+  /** Charges a claim in flight, so that concurrent ones go to others. Returns its refund. */
+  reserve(submitter: IdentityId): () => void {
+    const { partMs } = this.#account(submitter);
+    const flows = this.#path(submitter).map(({ flow }) => flow);
+    for (const flow of flows) flow.virtualMs += partMs;
+    return () => {
+      for (const flow of flows) flow.virtualMs -= partMs;
+    };
   }
 
   /**
@@ -83,9 +96,6 @@ export class FairShare {
    * not for this donor, so they save up no time.
    */
   onPartClaimed(submitter: IdentityId, skipped: Iterable<IdentityId> = []): FairShareDebit {
-    const account = this.#account(submitter);
-    account.claimed++;
-    const expectedMs = account.partMs;
     const turn = ++this.#turn;
     for (const { level, flow } of this.#path(submitter)) {
       level.virtualMs = Math.max(level.virtualMs, flow.virtualMs);
@@ -97,6 +107,14 @@ export class FairShare {
         if (!served.has(flow)) flow.virtualMs = Math.max(flow.virtualMs, level.virtualMs);
       }
     }
+    return this.onTurnContinued(submitter);
+  }
+
+  /** Such a part is claimed out of order, so it does not advance the virtual time of its level. */
+  onTurnContinued(submitter: IdentityId): FairShareDebit {
+    const account = this.#account(submitter);
+    account.claimed++;
+    const expectedMs = account.partMs;
     this.#charge(submitter, expectedMs);
     this.#evictIdle();
     return { submitter, expectedMs };
@@ -167,13 +185,11 @@ function markBacklogged(level: Level, names: readonly string[]): void {
   }
 }
 
-const serviceOrder = (level: Level) =>
-  [...level.flows]
-    .filter(([, { isBacklogged }]) => isBacklogged)
-    .toSorted(
-      ([a, x], [b, y]) => x.virtualMs - y.virtualMs || x.lastTurn - y.lastTurn || compare(a, b),
-    )
-    .map(([name]) => name);
+const serviceOrder = ({ flows }: Level, names: readonly string[]) =>
+  names.toSorted((a, b) => {
+    const [x, y] = [flows.get(a)!, flows.get(b)!];
+    return x.virtualMs - y.virtualMs || x.lastTurn - y.lastTurn;
+  });
 
 const compare = <T extends string>(a: T, b: T) => (a < b ? -1 : a > b ? 1 : 0);
 

@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { recordId } from '../../../lib/ids.ts';
+import { hexNumber, someJob as job } from '../../../testing/fake-jobs.ts';
+import { patienceMs } from '../timing.ts';
+import { CoreTurns, turnMsMax } from './core-turns.ts';
+
+/** Runs parts of one item, the first after `startMs`, and returns when the turn was over. */
+function turnMsOf(startMs: number, itemMs: number): number {
+  const turns = new CoreTurns();
+  turns.begin(job, recordId(hexNumber(0)), 0);
+  let now = 0;
+  for (let n = 0; turns.countOf(job, now) > 0; n++) {
+    const ranMs = itemMs + (n === 0 ? startMs : 0);
+    turns.onEnded({ record: recordId(hexNumber(n)), job, items: 1, ranMs }, (now += ranMs));
+  }
+  return now;
+}
+
+test.each([
+  ['five times its start', 13_000, 1_000, 65_000],
+  ['until a second part shows that the start was quick', 0, 8_000, 16_000],
+  ['a limited time, however slow the start', 50_000, 1_000, turnMsMax],
+])('a turn lasts %s', (_name, startMs, itemMs, turnMs) => {
+  expect(turnMsOf(startMs, itemMs)).toBe(turnMs);
+});
+
+test('a turn ends if its first part is cut short, or is a long run', () => {
+  const turns = new CoreTurns();
+  const [stopped, long] = [recordId(hexNumber(1)), recordId(hexNumber(2))];
+  for (const record of [stopped, long]) turns.begin(job, record, 0);
+  turns.onEnded({ record: stopped, job, items: 0, ranMs: 9_000 }, 9_000);
+  expect([turns.countOf(job, 9_000), turns.countOf(job, patienceMs)]).toEqual([1, 0]);
+});
