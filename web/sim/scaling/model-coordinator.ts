@@ -9,8 +9,7 @@ import {
 import { eventsPerIdentityMax } from '../../kernel/limits.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import type { ShardReport } from '../../kernel/protocol/contracts/shards.ts';
-import { shardsPerGroupMax } from '../../kernel/protocol/jobs/shard.ts';
-import { planShard, type LeaseLoad } from '../../kernel/services/shards/planner.ts';
+import { planShards, type LeaseLoad } from '../../kernel/services/shards/planner.ts';
 
 class Lease implements LeaseLoad {
   readonly round = 0;
@@ -81,7 +80,7 @@ export class ModelCoordinator {
     for (const report of reports)
       account.leases.find(({ lease }) => lease === report.lease)?.update(report);
     const others = this.#accounts.filter((other) => other !== account && other.leases.length > 0);
-    if (wantsMore && account.leases.length < shardsPerGroupMax) this.#lease(account, others);
+    if (wantsMore) this.#lease(account, others);
     return {
       shards: new Map(account.leases.map(({ lease, open }) => [lease, open])),
       itemMs: this.#itemMs,
@@ -113,7 +112,7 @@ export class ModelCoordinator {
       maySpeculate: true,
       others,
     };
-    const plan = planShard(job, account);
+    const [plan] = planShards(job, account);
     if (plan === undefined) return;
     account.leases.push(
       new Lease(this.clock, eventId(String(this.events++).padStart(64, '0')), plan.ranges),

@@ -53,6 +53,8 @@ const rootStatusSchema = v.strictObject({
   /** The lowest items that are undecided and not leased, and how many identities have voted. */
   free: listOf(v.strictObject({ ...aboutPart, voted: v.boolean(), voters: natural }), freeSpansMax),
   isMarkedSharded: v.optional(v.boolean()),
+  /** Whether the home computes the free items without a lease. */
+  queuesDirectly: v.boolean(),
   leasedItems: natural,
   undecidedItems: natural,
   eventsLeft: natural,

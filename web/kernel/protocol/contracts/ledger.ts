@@ -114,7 +114,7 @@ const jobSummarySchema = v.strictObject({
    */
   partial: v.optional(v.literal(true)),
   /**
-   * `active`: all work is distributed by leases. `here` counts this group's shards, and `version`
+   * `active`: the job has leases, or needs them. `here` counts this group's shards, and `version`
    * changes with any lease.
    */
   sharding: v.optional(v.strictObject({ active: v.boolean(), here: natural, version: natural })),
@@ -124,6 +124,8 @@ const jobSummarySchema = v.strictObject({
   layers: v.optional(listOf(layerSchema, layersMax)),
   /** Items per second over the last few parts, as they arrived here. */
   ratePerSecond: amount,
+  /** A moving average of the time that donors take for an item. */
+  itemMs: v.optional(amount),
   /** Results have just arrived. */
   isAdvancing: v.optional(v.literal(true)),
   /** When the last item was decided, by its donor's clock; null before that. */

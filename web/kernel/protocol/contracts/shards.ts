@@ -38,6 +38,8 @@ const jobOfferSchema = v.strictObject({
   submitter: identityIdSchema,
   priority: v.number(),
   createdAt: amount,
+  /** How long its items have waited without a result or a lease. */
+  waitedMs: amount,
 });
 export type JobOffer = v.InferOutput<typeof jobOfferSchema>;
 const offersSchema = v.strictObject({ offers: listOf(jobOfferSchema, offersMax) });
@@ -97,7 +99,8 @@ export const shardsContract = contract({
       /**
        * Renews the caller's leases and may add one. `clock` is that of the caller's copy of the
        * job, or null if it has none; the reply has the manifest and settings that it lacks. Fault:
-       * 'conflict' if this group is not the job's home.
+       * 'conflict' if this group is not the job's home. If an open job has nothing for a group that
+       * wants more, the reply waits until it has, or the next heartbeat is due.
        */
       update: operation(
         'member',

@@ -16,7 +16,8 @@ import {
 export const shardRangesMax = 512;
 /** Deliveries and revocations split a lease's ranges further. */
 export const shardFragmentsMax = 32_768;
-export const shardsPerGroupMax = 64;
+/** Calls that are submitted singly take a shard each, so this is about the cores of a full group. */
+export const shardsPerGroupMax = 256;
 export const standbysMax = 2;
 export const previousGroupsMax = 4;
 

@@ -203,6 +203,7 @@ function summaryOf(log: JobLog, nowMs: number): JobSummary {
     ratePerSecond:
       isAdvancing || !(log.ended || fold.settings.paused) ? log.rate.perSecond(nowMs) : 0,
     ...(isAdvancing && { isAdvancing }),
+    ...(fold.work.itemMs !== null && { itemMs: fold.work.itemMs }),
     endedAt: log.endedAt,
     events: log.size,
     ...(log.isArchived && { archived: true }),

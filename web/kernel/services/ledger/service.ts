@@ -2,7 +2,7 @@
 // turns them into the job's state (rules 1, 6, 9, 10, 12). This file wires the components together:
 // the store persists events, the writer creates them, anti-entropy fetches missing ones, and the
 // publisher notifies the rest of the tab.
-import type { JobId, PeerId } from '../../lib/ids.ts';
+import type { EventId, JobId, PeerId } from '../../lib/ids.ts';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { FaultError, success, type Outcome } from '../../lib/outcome.ts';
 import { ackWaitMs, eventBytesMax, storeReadMsMax } from '../../limits.ts';
@@ -21,6 +21,7 @@ import { Restrictions } from '../../protocol/operator/restrictions.ts';
 import type { SignedJob } from '../../protocol/jobs/job-manifest.ts';
 import type { Call, Handlers, ServiceFactory } from '../../service.ts';
 import { AntiEntropy } from './sync/anti-entropy.ts';
+import { chunksOf } from './sync/clock-exchange.ts';
 import { LedgerStore } from './storage/ledger-store.ts';
 import { BundleReader } from './sharding/bundle-reader.ts';
 import { LeaderElection } from './replication/leader-election.ts';
@@ -115,6 +116,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     relations,
     antiEntropy,
     send,
+    (log, ids) => roles.standbyRank(log) !== undefined && passOn(log, ids),
     (job) => void releases.lookUp(job),
   );
   const locator = new ObjectLocator(context, roles, groups, shards);
@@ -168,6 +170,10 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     publisher.changed(log, [], false);
   }
 
+  /**
+   * Sends events to a peer, and first the job if the peer lacks it. Succeeds only if the peer then
+   * holds all of them.
+   */
   async function send(peer: PeerId, log: JobLog, events: EventChunk): Promise<Outcome<void>> {
     const insert = () =>
       ledgerClient.storeEvents(context, { job: log.id, ...events }, { peer, timeoutMs: ackWaitMs });
@@ -183,6 +189,11 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     return refused === undefined
       ? success(undefined)
       : { ok: false, fault: { code: 'refused', message: refused.why } };
+  }
+
+  function passOn(log: JobLog, ids: readonly EventId[]): void {
+    for (const chunk of chunksOf(log, log.rowsOf(ids)))
+      void members.broadcast((peer) => send(peer, log, chunk));
   }
 
   /** Drops the jobs that the operator has denied, with their code, inputs and results. */
@@ -274,14 +285,14 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     isOutsider,
     roleChanged,
     sendJob,
-    send,
+    passOn,
   };
   const handlers: Handlers<typeof ledgerContract> = {
     ...jobHandlers(deps),
     ...decisionHandlers(deps),
     ...voteHandlers(deps),
     ...eventHandlers(deps),
-    ...shardHandlers(context, { members, election, shards, bundles, logOf }),
+    ...shardHandlers(context, { members, election, shards, router, bundles, logOf }),
   };
 
   return {

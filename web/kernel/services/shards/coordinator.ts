@@ -14,7 +14,7 @@ import {
   hull,
   intersect,
   subtract,
-  takeFirst,
+  union,
   type RangeList,
 } from '../../lib/collections/range-list.ts';
 import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
@@ -37,21 +37,18 @@ import {
   quorumOf,
   type JobManifest,
 } from '../../protocol/jobs/job-manifest.ts';
-import {
-  previousGroupsMax,
-  shardRangesMax,
-  shardsPerGroupMax,
-  type Delivery,
-} from '../../protocol/jobs/shard.ts';
+import { previousGroupsMax, shardRangesMax, type Delivery } from '../../protocol/jobs/shard.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { takeCensus, type WorkerCensus } from './worker-census.ts';
 import { isRunning, type ShardsContext } from './shards-context.ts';
 import { LeaseMonitor } from './lease-monitor.ts';
 import {
   adoptedItemsMax,
-  planShard,
+  firstItemsOf,
+  planShards,
   smallestShard,
   type GroupLeases,
+  type HomeLoad,
   type JobBacklog,
   type ShardPlan,
 } from './planner.ts';
@@ -61,13 +58,20 @@ import { isComputing, itemsAllowed } from './speed-limit.ts';
 const workersMax = 64 * groupPeersMax;
 const censusEveryMs = 2_000;
 
+interface HomeCensus extends WorkerCensus {
+  /** The items from here on are so new that the census may have missed their runs. */
+  readonly newFrom: number;
+}
+
 export class ShardCoordinator {
   readonly #monitor: LeaseMonitor;
   readonly #startedAt: number;
   /** Changes are serialised, so that concurrent requests get different items. */
   #lock: Promise<unknown> = Promise.resolve();
   #isLocked = false;
-  #census: { readonly at: number; readonly taking: Promise<WorkerCensus> } | undefined;
+  #census:
+    | { readonly at: number; readonly items: number; readonly taking: Promise<HomeCensus> }
+    | undefined;
   #activeGroups = 0;
   /** Whether an idle and very fast group would get a shard. */
   hasWork = true;
@@ -88,15 +92,15 @@ export class ShardCoordinator {
       const status = await this.#status();
       const expired = this.#monitor.expired(status);
       for (const { shard } of expired) await this.#revoke(shard.lease, shard.open);
-      const groups = [...this.#monitor.loads(status.leases).values()];
-      this.#activeGroups = groups.length;
+      const loads = this.#monitor.loads(status.leases);
+      this.#activeGroups = loads.size;
       this.hasWork =
-        planShard(this.#loadOf(status, groups, census), {
+        planShards(this.#loadOf(status, [...loads.values()], census), {
           workers: 1,
           leases: [],
           deliveredItems: 0,
           tail: { stragglers: [], spareMs: [1] },
-        }) !== undefined;
+        }).length > 0;
     });
   }
 
@@ -106,9 +110,9 @@ export class ShardCoordinator {
     const workers = Math.min(heartbeat.workers, workersMax);
     this.#monitor.onCapacity(groups[0]!, { workers, identities });
     this.#monitor.group(groups[0]!).tail = heartbeat.tail;
-    const isEligible =
-      mayLease && wantsMore && workers > 0 && identities >= quorumOf(this.manifest);
-    const census = isEligible ? await this.#homeCensus() : undefined;
+    const isEligible = wantsMore && workers > 0 && identities >= quorumOf(this.manifest);
+    if (isEligible) this.#monitor.onRequest(groups[0]!);
+    const census = mayLease && isEligible ? await this.#homeCensus() : undefined;
     return this.#exclusively(async () => {
       if (!hasEnded(this.#summary)) await this.#renew(heartbeat, workers);
       if (heartbeat.unloadable !== '') await this.#reportUnloadable(heartbeat.unloadable);
@@ -122,7 +126,7 @@ export class ShardCoordinator {
         homes: status.homes,
         itemMs: status.itemMs,
         deliveryItemsMin: smallestShard(status),
-        activeGroups: this.#activeGroups,
+        activeGroups: Math.max(this.#activeGroups, this.#monitor.requesters().size),
         isRacing: this.#monitor.group(groups[0]!).isRacing,
       };
     });
@@ -217,15 +221,21 @@ export class ShardCoordinator {
     }
   }
 
-  async #lease(groups: readonly GroupId[], workers: number, census: WorkerCensus): Promise<void> {
+  async #lease(groups: readonly GroupId[], workers: number, census: HomeCensus): Promise<void> {
     const to = groups[0]!;
     const { deliveredItems, barredUntil, tail } = this.#monitor.group(to);
     if (this.host.context.platform.clock.now() < barredUntil) return;
     const status = await this.#status();
+    const isHome = this.#isHome(to);
+    if (isHome && status.queuesDirectly) return;
     const loads = [...this.#monitor.loads(status.leases)];
     const leases = loads.flatMap(([group, load]) => (groups.includes(group) ? load.leases : []));
     const others = new Map(loads.filter(([group]) => !groups.includes(group)));
-    const load = this.#loadOf(status, [...others.values()], census);
+    const load = {
+      ...this.#loadOf(status, [...others.values()], census),
+      ...(!isHome && { home: this.#homeLoad(status, others, census) }),
+      ...(this.#summary.open && { rivalWorkers: this.#rivalWorkers(groups, others, census) }),
+    };
     const requester = {
       workers,
       leases,
@@ -233,16 +243,17 @@ export class ShardCoordinator {
       tail,
       failed: this.#monitor.failedIn(to, others.size > 0),
     };
-    const plan = leases.length < shardsPerGroupMax ? planShard(load, requester) : undefined;
+    const wanted = planShards(load, requester);
+    if (wanted.length === 0) return;
+    const plans = firstItemsOf(wanted, this.#itemsAllowed(to, others, census));
+    const [plan] = plans;
     if (plan === undefined) return;
-    const allowed = this.#itemsAllowed(to, others, census);
-    if (allowed <= 0) return;
-    const ranges = takeFirst(plan.ranges, allowed);
+    const { ranges } = plan;
     assert(
       leases.every(({ lease }) => lease !== plan.stolenFrom),
       'no group steals from itself',
     );
-    await this.#grant({ ...plan, ranges }, to, workers, status);
+    await this.#grant(plans, to, workers, status);
     if (plan.stolenFrom !== undefined) await this.#revoke(plan.stolenFrom, ranges);
     const isCopy = plan.reason === 'stalled' || plan.reason === 'outpaced';
     this.#monitor.group(to).isRacing = isCopy;
@@ -271,7 +282,7 @@ export class ShardCoordinator {
     const { batches } = unwrap(await ledgerClient.listBatches(context, { job, from, end })).body;
     if (batches.length !== 1) return;
     await this.#grant(
-      { batch: batches[0]!.batch ?? undefined, round, ranges: [range] },
+      [{ batch: batches[0]!.batch ?? undefined, round, ranges: [range] }],
       to,
       1,
       status,
@@ -281,11 +292,16 @@ export class ShardCoordinator {
   }
 
   async #grant(
-    { batch, round, ranges }: ShardPlan,
+    plans: readonly ShardPlan[],
     to: GroupId,
     workers: number,
     status: RootStatus,
   ): Promise<void> {
+    for (const plan of plans) await this.#writeLease(plan, to, workers);
+    if (!status.isMarkedSharded) await this.#write({ kind: 'sharded' });
+  }
+
+  async #writeLease({ batch, round, ranges }: ShardPlan, to: GroupId, workers: number) {
     assert(
       ranges.length > 0 && ranges.length <= shardRangesMax,
       'a shard has items, and fits in one event',
@@ -303,7 +319,6 @@ export class ShardCoordinator {
       previous,
     });
     this.#monitor.onLease(to, ranges);
-    if (!status.isMarkedSharded) await this.#write({ kind: 'sharded' });
   }
 
   async #undecided([from, end]: Range, round: number): Promise<Range[]> {
@@ -333,6 +348,36 @@ export class ShardCoordinator {
       { items: this.#summary.items, itemMsMax: this.manifest.itemMs },
       scope.now(),
     );
+  }
+
+  #isHome(group: GroupId): boolean {
+    return this.host.view.answersFor.includes(group);
+  }
+
+  #homeLoad(
+    { free }: RootStatus,
+    loads: ReadonlyMap<GroupId, GroupLeases>,
+    { workers, started, newFrom }: HomeCensus,
+  ): HomeLoad {
+    const leased = [...loads].flatMap(([group, { leases }]) =>
+      this.#isHome(group) ? leases.flatMap(({ pending }) => pending) : [],
+    );
+    const direct = intersect(union(free.map(({ range }) => range)), started);
+    return { workers, heldItems: countItems([...leased, ...direct]), newFrom };
+  }
+
+  #rivalWorkers(
+    requester: readonly GroupId[],
+    loads: ReadonlyMap<GroupId, GroupLeases>,
+    home: WorkerCensus,
+  ): number {
+    const rivals = new Map<GroupId, { readonly workers: number }>([
+      ...loads,
+      ...this.#monitor.requesters(),
+      [this.host.context.self.group(), home],
+    ]);
+    for (const group of requester) rivals.delete(group);
+    return [...rivals.values()].reduce((sum, { workers }) => sum + workers, 0);
   }
 
   #loadOf(status: RootStatus, others: readonly GroupLeases[], home: WorkerCensus): JobBacklog {
@@ -397,11 +442,15 @@ export class ShardCoordinator {
       await this.#write({ kind: 'unloadable', message });
   }
 
-  #homeCensus(): Promise<WorkerCensus> {
+  #homeCensus(): Promise<HomeCensus> {
     const { context, members } = this.host;
     const now = context.platform.clock.now();
-    if (this.#census === undefined || now - this.#census.at >= censusEveryMs)
-      this.#census = { at: now, taking: takeCensus(context, this.job, members) };
+    if (this.#census === undefined || now - this.#census.at >= censusEveryMs) {
+      const { items } = this.#summary;
+      const newFrom = this.#census?.items ?? items;
+      const taking = takeCensus(context, this.job, members).then((one) => ({ ...one, newFrom }));
+      this.#census = { at: now, items, taking };
+    }
     return this.#census.taking;
   }
 

@@ -1,6 +1,7 @@
 // The home group's side of sharding. Any member serves other groups, which spreads links and
 // verification; the coordinator decides.
 import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { hasEnded, takesDeliveries } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
@@ -9,23 +10,34 @@ import { durabilityClient } from '../../clients/durability.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { shardsClient } from '../../clients/shards.ts';
-import { offersMax, type shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
+import {
+  offersMax,
+  type Grant,
+  type Heartbeat,
+  type JobOffer,
+  type shardsContract,
+} from '../../protocol/contracts/shards.ts';
 import { trackerClient } from '../../clients/tracker.ts';
 import type { Delivery } from '../../protocol/jobs/shard.ts';
 import type { Call, Handlers } from '../../service.ts';
 import { ShardCoordinator } from './coordinator.ts';
 import { JobDemand } from './job-demand.ts';
+import { heartbeatMsMin } from './job-session.ts';
 import { leaderOf, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
 import { inFairOrder } from './offer-order.ts';
 
 const callersMax = 64;
 const verificationsMax = 32;
+/** Each change of a job has its held heartbeats planned again. Further groups poll. */
+const heldHeartbeatsMax = 32;
 
 export class HomeGroup {
   readonly demand: JobDemand;
   readonly #coordinators = new Map<JobId, ShardCoordinator>();
   /** Groups that have a link to this tab, and when each last called. */
   readonly #callers = new Map<GroupId, { readonly peer: PeerId; readonly at: number }>();
+  /** Called after each change of the jobs. */
+  readonly #heldHeartbeats = new Set<() => void>();
   #announced = '';
   #verifications = 0;
 
@@ -54,14 +66,7 @@ export class HomeGroup {
           ).body.events,
         };
       },
-      insert: async (heartbeat, call) => {
-        const job = this.#requireHomeJob(heartbeat.job, call);
-        const isOwnGroup = this.host.view.answersFor.includes(heartbeat.groups[0]!);
-        return this.#coordinatorOf(job).heartbeat(
-          heartbeat,
-          isOwnGroup ? job.sharding?.active === true : await this.demand.needsWorkers(job),
-        );
-      },
+      insert: (heartbeat, call) => this.#answer(heartbeat, call),
     },
     leases: {
       create: async (adoption) => {
@@ -98,6 +103,11 @@ export class HomeGroup {
     return this.#announced === '' && this.#coordinators.size === 0;
   }
 
+  onJobsChanged(): void {
+    this.demand.update();
+    for (const check of this.#heldHeartbeats) check();
+  }
+
   /**
    * Ticks the jobs that this tab coordinates, and announces to the tracker which of them need
    * workers.
@@ -120,8 +130,9 @@ export class HomeGroup {
       if (!isLeader && !this.demand.isNeglected(job)) continue;
       coordinated.add(job.id);
       if (isSharded) await this.#coordinatorOf(job).tick();
-      if ((await this.demand.needsWorkers(job)) && (!isSharded || this.#coordinatorOf(job).hasWork))
-        needingWorkers.push(job.id);
+      const hasWork =
+        (await this.demand.needsWorkers(job)) && (!isSharded || this.#coordinatorOf(job).hasWork);
+      if (hasWork || this.demand.expectsRounds(job)) needingWorkers.push(job.id);
     }
     for (const job of this.#coordinators.keys())
       if (!coordinated.has(job)) this.#coordinators.delete(job);
@@ -136,15 +147,49 @@ export class HomeGroup {
 
   async #offers(): Promise<JobOffer[]> {
     const offers: JobOffer[] = [];
-    for (const job of this.host.jobs.values()) {
-      const { submitter, createdAt } = job.manifest;
-      if (await this.demand.needsWorkers(job))
-        offers.push({ job: job.id, submitter, priority: job.priority, createdAt });
-    }
+    for (const job of this.host.jobs.values())
+      if (this.demand.expectsRounds(job) || (await this.demand.needsWorkers(job)))
+        offers.push(this.demand.offerOf(job));
     return inFairOrder(offers, String(this.host.context.platform.random.fraction())).slice(
       0,
       offersMax,
     );
+  }
+
+  /**
+   * An open job's next items may come at any moment, so a request that gets none is held, as in
+   * long polling.
+   * @throws FaultError
+   */
+  async #answer(heartbeat: Heartbeat, call: Call): Promise<Grant> {
+    const until = this.host.context.scope.now() + heartbeatMsMin;
+    const isOwnGroup = this.host.view.answersFor.includes(heartbeat.groups[0]!);
+    const known = new Set(heartbeat.shards.map(({ lease }) => lease));
+    for (;;) {
+      const job = this.#requireHomeJob(heartbeat.job, call);
+      const grant = await this.#coordinatorOf(job).heartbeat(
+        heartbeat,
+        isOwnGroup ? job.sharding?.active === true : await this.demand.needsWorkers(job),
+      );
+      const isUnmet = heartbeat.wantsMore && grant.shards.every(({ lease }) => known.has(lease));
+      if (!isUnmet || !job.open || !(await this.#changes(job, until))) return grant;
+    }
+  }
+
+  /** Whether the job gets items, results or leases before `until`. */
+  async #changes(job: JobSummary, until: number): Promise<boolean> {
+    const { scope } = this.host.context;
+    if (scope.now() >= until || this.#heldHeartbeats.size >= heldHeartbeatsMax) return false;
+    const hasChanged = () => this.host.jobs.get(job.id)?.events !== job.events;
+    let check = () => {};
+    const changed = new Promise<void>(
+      (resolve) => (check = () => void (hasChanged() && resolve())),
+    );
+    check();
+    this.#heldHeartbeats.add(check);
+    await waitAtMost(scope, until - scope.now(), changed);
+    this.#heldHeartbeats.delete(check);
+    return hasChanged();
   }
 
   async #receive(job: JobId, delivery: Delivery): Promise<void> {

@@ -16,7 +16,7 @@ import type { Shard } from '../../protocol/jobs/shard.ts';
 import { assumeWilling, takeCensus, type WorkerCensus } from './worker-census.ts';
 import { ShardDeliverer, type CallHome } from './shard-delivery.ts';
 import { isRunning, remoteTimeoutMs, retryLater, type ShardsContext } from './shards-context.ts';
-import { needsShard } from './planner.ts';
+import { needsShard, shardLatencyMs } from './planner.ts';
 import { callHome } from './call-home.ts';
 
 export const heartbeatMsMin = 2_000;
@@ -35,6 +35,9 @@ const backoffMsMax = 600_000;
 /** Undelivered results are dropped when home has been unreachable for this long. */
 const abandonAfterMs = 6 * 3_600_000;
 
+/** Unchanged shards are sent to all members again, and less often if there are many. */
+const confirmEveryMs = (shards: number) => Math.min(40 * shards, heartbeatTimeoutMs / 4);
+
 type LocalStatus = ReplyOf<typeof ledgerContract, 'shards', 'query'>;
 
 const decidedOf = ({ shard, pending }: ShardStatus) => subtract(shard.open, pending);
@@ -46,6 +49,8 @@ export class ShardSession {
   #pending = 0;
   /** Whether home had nothing for the last request, or the group cannot take more. */
   #isStarved = false;
+  /** Whether all that home has granted is too little for the workers. */
+  #isUnderfed = false;
   #homes: GroupId[] = [];
   #grant: Grant | undefined;
   #census: WorkerCensus | undefined;
@@ -57,6 +62,7 @@ export class ShardSession {
   #repliedAt: number;
   #heartbeatAt = 0;
   #censusAt = 0;
+  #confirmAt = 0;
   #wantedMore = false;
   readonly #deliveries = new Map<
     EventId,
@@ -75,7 +81,8 @@ export class ShardSession {
    * jobs, whatever it has leased.
    */
   get demand(): number {
-    return Math.min(this.#capacity.workers, this.#isStarved ? this.#pending : Infinity);
+    const isLimited = this.#isStarved || this.#isUnderfed;
+    return Math.min(this.#capacity.workers, isLimited ? this.#pending : Infinity);
   }
 
   /** Neither side holds a lease that it must report to the other. */
@@ -170,6 +177,7 @@ export class ShardSession {
     this.#heartbeatAt = Infinity;
     this.#wantedMore = wantsMore;
     this.#failures++;
+    const sentAt = this.#now;
     try {
       const gotShard = await this.#exchange(wantsMore);
       this.#failures = 0;
@@ -183,8 +191,9 @@ export class ShardSession {
         backoffMs(Math.max(1, this.#failures), heartbeatMsMin),
         (this.#grant?.activeGroups ?? 0) * heartbeatMsPerGroup,
       );
-      this.#heartbeatAt =
-        this.#now + Math.min(isNeeded ? everyMs : Infinity, heartbeatTimeoutMs / 3);
+      // Home may have held the request for all of that time.
+      const from = this.#failures > 0 ? this.#now : sentAt;
+      this.#heartbeatAt = from + Math.min(isNeeded ? everyMs : Infinity, heartbeatTimeoutMs / 3);
     }
   }
 
@@ -202,9 +211,8 @@ export class ShardSession {
       // Without a census anything may have started.
       unstarted: this.#census === undefined ? [] : subtract(pending, [...started, ...voted]),
     }));
-    const closed = (this.#grant?.shards ?? []).filter(
-      ({ lease }) => !held.some((report) => report.lease === lease),
-    );
+    const heldLeases = new Set(held.map(({ lease }) => lease));
+    const closed = (this.#grant?.shards ?? []).filter(({ lease }) => !heldLeases.has(lease));
     const shards = [
       ...held,
       ...closed.map(({ lease }) => ({ lease, open: [], pending: [], unstarted: [] })),
@@ -233,6 +241,7 @@ export class ShardSession {
     const { grant, manifest, settings } = unwrap(reply).body;
     this.#grant = grant;
     this.#homes = grant.homes;
+    this.#isUnderfed = countItems(grant.shards.flatMap(({ open }) => open)) < workers;
     if (heartbeat.unloadable !== '') this.#unloadable = '';
     if (before === undefined && grant.shards.length === 0) return false;
     if (manifest !== null) {
@@ -246,14 +255,19 @@ export class ShardSession {
       ({ lease }) => !shards.some((report) => report.lease === lease),
     );
     const reported = ((await this.#status())?.shards ?? []).filter(({ shard }) =>
-      held.some(({ lease }) => lease === shard.lease),
+      heldLeases.has(shard.lease),
     );
     // Finished items stay even if their lease is gone, because home may still want them.
     const renewed = reported.map((local) => {
       const open = grant.shards.find(({ lease }) => lease === local.shard.lease)?.open ?? [];
       return { ...local.shard, open: union([...open, ...decidedOf(local)]) };
     });
-    await this.#publish([...renewed, ...fresh].slice(0, reportsMax));
+    const isSame = ({ open }: Shard, n: number) =>
+      countItems(open) === countItems(reported[n]!.shard.open);
+    const isConfirming = this.#now >= this.#confirmAt;
+    if (isConfirming) this.#confirmAt = this.#now + confirmEveryMs(renewed.length);
+    const changed = renewed.filter((shard, n) => isConfirming || !isSame(shard, n));
+    await this.#publish([...fresh, ...changed].slice(0, reportsMax));
     return fresh.length > 0;
   }
 
@@ -307,16 +321,9 @@ export class ShardSession {
         triedAt: Infinity,
       };
       this.#deliveries.set(shard.lease, entry);
-      // Home sizes shards by the first results, and failures may end the job.
-      const isAwaited = this.#grant?.itemMs === null || failed > summary.manifest.failuresMax;
-      // In a race, the last items are finished in several groups, and no shard may ever be complete.
-      const waitMs = this.#grant?.isRacing
-        ? heartbeatMsMin
-        : isAwaited
-          ? stallMs / 4
-          : flushAfterMs;
       const isDue =
-        this.#now - entry.since >= waitMs && decided >= (this.#grant?.deliveryItemsMin ?? 1);
+        this.#now - entry.since >= this.#flushDelayMs(summary, failed) &&
+        decided >= (this.#grant?.deliveryItemsMin ?? 1);
       if (this.#now < entry.dueAt || !(pending.length === 0 || isDue || !isRunning(summary)))
         continue;
       entry.dueAt = Infinity;
@@ -325,6 +332,17 @@ export class ShardSession {
         () => (entry.dueAt = this.#now + redeliverAfterMs * (1 + Math.min(10, this.#failures))),
       );
     }
+  }
+
+  /** How long results wait for the rest of their shard. */
+  #flushDelayMs({ open, manifest }: JobSummary, failed: number): number {
+    // The caller may be waiting for them before it adds items for the idle workers.
+    if (open && this.#pending < this.#capacity.workers) return shardLatencyMs / 2;
+    // In a race, the last items are finished in several groups, and no shard may ever be complete.
+    if (this.#grant?.isRacing) return heartbeatMsMin;
+    // Home sizes shards by the first results, and failures may end the job.
+    const isAwaited = this.#grant?.itemMs === null || failed > manifest.failuresMax;
+    return isAwaited ? stallMs / 4 : flushAfterMs;
   }
 
   async #deliver(deliverer: ShardDeliverer, shard: Shard): Promise<void> {

@@ -37,6 +37,7 @@ interface LeaseState {
 }
 
 export interface GroupState {
+  requestedAt: number;
   leasedItems: number;
   leasedAt: number;
   deliveredItems: number;
@@ -87,6 +88,16 @@ export class LeaseMonitor {
   onCapacity(id: GroupId, { workers, identities }: { workers: number; identities: number }): void {
     const donors = Math.max(1, Math.min(identities, groupPeersMax));
     Object.assign(this.group(id), { workers, donors });
+  }
+
+  onRequest(id: GroupId): void {
+    this.group(id).requestedAt = this.clock.now();
+  }
+
+  /** The groups that want work. Their heartbeats are never further apart than this. */
+  requesters(): Map<GroupId, GroupState> {
+    const since = this.clock.now() - heartbeatTimeoutMs / 3;
+    return new Map([...this.#groups].filter(([, { requestedAt }]) => requestedAt >= since));
   }
 
   /** The groups that have delivered within the duration of a shard. */
@@ -192,6 +203,7 @@ export class LeaseMonitor {
 
   group(id: GroupId): GroupState {
     const state = this.#groups.get(id) ?? {
+      requestedAt: -Infinity,
       leasedItems: 0,
       leasedAt: -Infinity,
       deliveredItems: 0,

@@ -1,8 +1,13 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { eventId } from '../../lib/ids.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
+import { shardsPerGroupMax } from '../../protocol/jobs/shard.ts';
+import { runScenario } from '../../testing/scheduling/run-scenario.ts';
+import { ShardScript } from '../../testing/scheduling/shard-script.ts';
 import {
-  planShard,
+  planShards,
   type GroupLeases,
   type JobBacklog,
   type LeaseLoad,
@@ -11,6 +16,8 @@ import {
 
 const lease = eventId('1'.repeat(64));
 const idle: Requester = { workers: 10, leases: [], deliveredItems: 1e6 };
+
+const planShard = (job: JobBacklog, requester: Requester) => planShards(job, requester)[0];
 
 const jobWith = (items: number, changes: Partial<JobBacklog> = {}): JobBacklog => ({
   free: items === 0 ? [] : [{ range: [0, items], round: 0 }],
@@ -123,4 +130,18 @@ test.each<[string, GroupLeases[], number[], [number, number][]]>([
 ])('at the end of a job, an idle group copies %s', (_name, others, seconds, ranges) => {
   const tail = { stragglers: [], spareMs: seconds.map((each) => 1_000 * each) };
   expect(planShard(jobWith(0, { others }), { ...idle, tail })?.ranges ?? []).toEqual(ranges);
+});
+
+test('a group holds a limited number of shards', () => {
+  const free = Array.from({ length: 300 }, (_, round) => ({
+    range: [round, round + 1] as const,
+    round,
+  }));
+  const plans = planShards(jobWith(300, { free }), { ...idle, ...holding(1), workers: 400 });
+  expect(plans).toHaveLength(shardsPerGroupMax - 1);
+});
+
+test('open jobs are sharded as open-jobs.txt says', async () => {
+  const path = join(import.meta.dirname, 'open-jobs.txt');
+  await expect(runScenario(readFileSync(path, 'utf8'), ShardScript)).toMatchFileSnapshot(path);
 });

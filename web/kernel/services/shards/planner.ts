@@ -1,9 +1,13 @@
-// Chooses the next shard for a group. Pure.
+// Chooses the next shards for a group. Pure.
 //
 // Sizes follow factoring (Hummel, Schonberg and Flynn 1992): a group's share of half the remaining
 // work. When nothing is left, an idle group steals unstarted items, and after that repeats
 // those of a stalled group, or of donors that are slower than its idle workers.
+//
+// An open job may be a series of short rounds, each of which is over before stealing could even it
+// out. So there a group never gets more than its share of the undecided items.
 import type { EventId } from '../../lib/ids.ts';
+import { groupBy } from '../../lib/collections/group-by.ts';
 import {
   countItems,
   intersect,
@@ -14,9 +18,10 @@ import {
   union,
   type RangeList,
 } from '../../lib/collections/range-list.ts';
+import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
 import { recordItemsMax } from '../../limits.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import { shardRangesMax } from '../../protocol/jobs/shard.ts';
+import { shardRangesMax, shardsPerGroupMax } from '../../protocol/jobs/shard.ts';
 import {
   isWorthCopying,
   noTail,
@@ -24,6 +29,8 @@ import {
   type Tail,
 } from '../../protocol/jobs/stragglers.ts';
 
+/** What a shard adds to the time of its items: a lease, claims, a bundle and its delivery. */
+export const shardLatencyMs = 1_000;
 const shardMsMin = 10_000;
 export const shardMsMax = 60_000;
 /** A group asks for its next shard while it still has this much work, so that it never runs dry. */
@@ -77,6 +84,18 @@ export interface JobBacklog {
   /** False for items with checkpoints, which move instead of starting over. */
   readonly maySpeculate: boolean;
   readonly others: readonly GroupLeases[];
+  /** Only for an open job: the workers of all other groups that want its items. */
+  readonly rivalWorkers?: number;
+  /** Absent if the home itself asks. */
+  readonly home?: HomeLoad;
+}
+
+export interface HomeLoad {
+  readonly workers: number;
+  /** The items that it runs or has leased. */
+  readonly heldItems: number;
+  /** The items from here on are so new that it may run them unnoticed. */
+  readonly newFrom: number;
 }
 
 export interface Requester extends GroupLeases {
@@ -103,6 +122,10 @@ const itemsIn = (ms: number, workers: number, itemMs: number | null): number =>
 export const needsShard = (pending: number, workers: number, itemMs: number | null): boolean =>
   pending < workers + itemsIn(prefetchMs, workers, itemMs);
 
+/** How many items `workers` finish before a further group could deliver one. */
+export const capacityOf = (workers: number, itemMs: number | null): number =>
+  workers * (1 + (itemMs === null ? 0 : Math.floor(shardLatencyMs / (itemMs + itemOverheadMs))));
+
 /** No honest part is larger, so a group cannot take over a job by claiming to run it. */
 export const adoptedItemsMax = (itemMs: number | null): number =>
   Math.max(64, itemsIn(shardMsMax, 1, itemMs));
@@ -119,56 +142,75 @@ export const smallestShard = ({
     ),
   );
 
-export function planShard(job: JobBacklog, requester: Requester): ShardPlan | undefined {
+export function planShards(job: JobBacklog, requester: Requester): ShardPlan[] {
   const pending = pendingItems(requester);
-  if (!needsShard(pending, requester.workers, job.itemMs)) return undefined;
-  const free = firstScope(job.free, requester);
-  if (free !== undefined) return fresh(job, requester, free);
+  const room = shardsPerGroupMax - requester.leases.length;
+  if (room <= 0 || !needsShard(pending, requester.workers, job.itemMs)) return [];
+  const free = scopesOf(uncovered(job.free, reservedForHome(job)), requester);
+  if (free.length > 0) return firstItemsOf(free.slice(0, room), freshItems(job, requester));
   const idle = requester.workers - pending;
-  if (idle <= 0 || job.eventsLeft < 2 * reservedEventsPerShard) return undefined;
-  return (
-    steal(job, requester, idle) ?? repeatStalled(job, requester, idle) ?? outpace(job, requester)
-  );
+  if (idle <= 0 || job.eventsLeft < 2 * reservedEventsPerShard) return [];
+  const plan =
+    steal(job, requester, idle) ?? repeatStalled(job, requester, idle) ?? outpace(job, requester);
+  return plan === undefined ? [] : [plan];
+}
+
+/** Cuts the plans off after `items` items. */
+export function firstItemsOf(plans: readonly ShardPlan[], items: number): ShardPlan[] {
+  const kept: ShardPlan[] = [];
+  for (const plan of plans) {
+    if (items < 1) break;
+    const ranges = takeFirst(plan.ranges, items);
+    kept.push({ ...plan, ranges: ranges.slice(0, shardRangesMax) });
+    items -= countItems(ranges);
+  }
+  return kept;
 }
 
 const allowedFor = ({ failed }: Requester, round: number, ranges: readonly Range[]): RangeList =>
   subtract(ranges, failed?.get(round) ?? []);
 
-/** The free items of the first batch and round that has any for this group. */
-function firstScope(free: JobBacklog['free'], requester: Requester): ShardPlan | undefined {
-  if (free.length === 0) return undefined;
-  const { batch, round } = free[0]!;
-  const isAlike = (span: Scope) => span.batch === batch && span.round === round;
-  const ranges = allowedFor(
-    requester,
-    round,
-    union(free.filter(isAlike).map(({ range }) => range)),
-  );
-  return ranges.length > 0
-    ? { batch, round, ranges }
-    : firstScope(
-        free.filter((span) => !isAlike(span)),
-        requester,
-      );
+/** The home starts new items at once, so it keeps as many as it finishes before others could. */
+function reservedForHome({ home, free, itemMs }: JobBacklog): RangeList {
+  if (home === undefined) return [];
+  const unseen = subtract(union(free.map(({ range }) => range)), [[0, home.newFrom]]);
+  return takeFirst(unseen, capacityOf(home.workers, itemMs) - home.heldItems);
 }
 
-function fresh(
-  job: JobBacklog,
-  { workers, deliveredItems }: Requester,
-  free: ShardPlan,
-): ShardPlan | undefined {
+/** The free items that this group may have, by batch and round, because a shard has one of each. */
+const scopesOf = (free: JobBacklog['free'], requester: Requester): ShardPlan[] =>
+  [...groupBy(free, ({ batch, round }) => `${batch} ${round}`).values()]
+    .map((spans) => {
+      const { batch, round } = spans[0]!;
+      const ranges = allowedFor(requester, round, union(spans.map(({ range }) => range)));
+      return { batch, round, ranges };
+    })
+    .filter(({ ranges }) => ranges.length > 0);
+
+function freshItems(job: JobBacklog, requester: Requester): number {
+  const { workers, deliveredItems } = requester;
   const allWorkers = job.others.reduce((sum, other) => sum + other.workers, workers);
   const share = Math.ceil((job.freeItems * workers) / (2 * allWorkers));
   // Slow start: a group is trusted with more only as it delivers.
   const target = Math.min(share, itemsIn(shardMsMax, workers, job.itemMs), 2 * deliveredItems);
   const items = Math.min(
-    Math.max(target, itemsIn(shardMsMin, workers, job.itemMs), smallestShard(job)),
-    recordItemsMax,
-    job.affordableItems,
+    Math.max(target, itemsIn(shardMsMin, workers, job.itemMs)),
+    shortOfShare(job, requester),
   );
   return items < 1
-    ? undefined
-    : { ...free, ranges: takeFirst(free.ranges, items).slice(0, shardRangesMax) };
+    ? 0
+    : Math.min(Math.max(items, smallestShard(job)), recordItemsMax, job.affordableItems);
+}
+
+/** How many more items the group needs to finish together with the others. */
+function shortOfShare({ rivalWorkers, undecidedItems }: JobBacklog, requester: Requester): number {
+  if (rivalWorkers === undefined) return Infinity;
+  const { workers } = requester;
+  const share = Math.ceil((undecidedItems * workers) / (workers + rivalWorkers));
+  const pending = pendingItems(requester);
+  const items = Math.max(share, workers) - pending;
+  // A group whose workers are all busy is not worth a shard for a few items.
+  return pending < workers || items >= workers ? items : 0;
 }
 
 function steal(

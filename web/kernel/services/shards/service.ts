@@ -29,7 +29,7 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
     view,
   };
   const home = new HomeGroup(host);
-  const agent = new ShardAgent(host);
+  const agent = new ShardAgent(host, home.demand);
   let shardable: readonly JobSummary[] = [];
   let isDormant = false;
   let orphans: readonly AnnouncedRun[] = [];
@@ -72,7 +72,7 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
   /** A dormant tab is alone, so it would elect itself and end the leases of working groups. */
   function updateJobs(): void {
     host.jobs = new Map(isDormant ? [] : shardable.map((job) => [job.id, job]));
-    home.demand.update();
+    home.onJobsChanged();
     if (hasJobs()) for (const wake of [wakeHome, wakeAgent]) void wake(busyTickMs);
   }
 

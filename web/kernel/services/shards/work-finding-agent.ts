@@ -1,6 +1,6 @@
 // The agent is the one member that finds work for its group: it learns from the tracker which
 // groups need workers, and chooses among their jobs.
-import type { GroupId, JobId } from '../../lib/ids.ts';
+import type { GroupId, IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
 import { shardsClient } from '../../clients/shards.ts';
@@ -9,7 +9,8 @@ import { trackerClient } from '../../clients/tracker.ts';
 import type { GroupDemand } from '../../protocol/contracts/tracker.ts';
 import { assumeWilling } from './worker-census.ts';
 import { isRunning, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
-import { inFairOrder } from './offer-order.ts';
+import type { JobDemand } from './job-demand.ts';
+import { SubmitterTurns } from './offer-order.ts';
 import { ShardSession } from './job-session.ts';
 import { undecidedCount } from '../../lib/jobs/item-counts.ts';
 
@@ -18,8 +19,7 @@ import { undecidedCount } from '../../lib/jobs/item-counts.ts';
  * rotate among them.
  */
 const submittersMax = 4;
-const rotateEveryMs = 120_000;
-const sessionsMax = 16;
+const sessionsMax = 32;
 const offersEveryMs = 10_000;
 /**
  * A shard that the agent has not confirmed for this long is unknown to it, so its holder sends a
@@ -35,12 +35,16 @@ interface OfferSource {
 
 export class ShardAgent {
   readonly #sessions = new Map<JobId, ShardSession>();
+  readonly #turns = new SubmitterTurns();
   #sources = new Map<GroupId, OfferSource>();
   #isAgent = false;
   #isSubscribed = false;
   #remindAt = 0;
 
-  constructor(private readonly host: ShardsContext) {}
+  constructor(
+    private readonly host: ShardsContext,
+    private readonly demand: JobDemand,
+  ) {}
 
   get isBusy(): boolean {
     return this.#sessions.size > 0 || (this.#isSubscribed && this.#sources.size > 0);
@@ -108,22 +112,15 @@ export class ShardAgent {
         (job) =>
           !job.away && job.sharding?.active === true && isRunning(job) && undecidedCount(job) > 0,
       )
-      .map(({ id, priority, manifest }) => ({
-        job: id,
-        submitter: manifest.submitter,
-        priority,
-        createdAt: manifest.createdAt,
-        group: context.self.group(),
-      }));
-    const foreign = [...this.#sources].flatMap(([group, { offers }]) =>
-      offers.map((offer) => ({ ...offer, group })),
+      .map((job) => ({ ...this.demand.offerOf(job), group: context.self.group() }));
+    const foreign = [...this.#sources].flatMap(([group, source]) =>
+      source.offers.map((offer) => ({ ...offer, group })),
     );
-    const seed = `${context.self.group()} ${Math.floor(context.platform.clock.now() / rotateEveryMs)}`;
+    const offers = workers > 0 ? [...own, ...foreign] : [];
+    const now = context.platform.clock.now();
     const chosen = new Set<ShardSession>();
-    const demands = new Map<string, number>();
-    for (const { job, submitter, group } of workers > 0
-      ? inFairOrder([...own, ...foreign], seed)
-      : []) {
+    const demands = new Map<IdentityId, number>();
+    for (const { job, submitter, group } of this.#turns.order(offers, context.self.group(), now)) {
       const demand = demands.get(submitter) ?? 0;
       if (
         chosen.size >= sessionsMax ||
@@ -137,6 +134,7 @@ export class ShardAgent {
       chosen.add(session);
       demands.set(submitter, demand + session.demand);
     }
+    this.#turns.onChosen(offers, (submitter) => demands.has(submitter), now);
     for (const session of this.#sessions.values()) session.isChosen = chosen.has(session);
   }
 

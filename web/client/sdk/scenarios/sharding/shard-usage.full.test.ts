@@ -24,6 +24,12 @@ test('donors in every group agree with the submitter, and each item counts once,
   await net.eventually(() => job.progress.running >= donors.length);
   const results = await net.settle(job.results());
   expect((await Promise.all(donors.map(summaryAt))).some((summary) => summary?.partial)).toBe(true);
+  // A standby learns of the last delivery a moment after the submitter.
+  await net.eventually(async () =>
+    (await Promise.all(donors.map(summaryAt))).every(
+      (one) => one?.partial || one?.state === 'done',
+    ),
+  );
 
   const { spans, contributors, unattributed } = await net.settle(job.overview());
   expect([contributors.length, itemsIn(contributors), unattributed]).toEqual([

@@ -48,6 +48,11 @@ export class ShardLeases {
     return this.#open.size;
   }
 
+  isAnyHeldBy(isHolder: (group: GroupId) => boolean): boolean {
+    for (const { to } of this.#open.values()) if (isHolder(to)) return true;
+    return false;
+  }
+
   list(groups?: readonly GroupId[]): Shard[] {
     return [...this.#open.values()]
       .filter(({ to }) => groups?.includes(to) ?? true)

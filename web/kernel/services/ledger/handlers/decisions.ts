@@ -44,7 +44,7 @@ export function decisionHandlers(
       lookup: async ({ job, from, end, max, scope = 'job' }) => {
         const root = await logOf(job);
         const until = end ?? root.fold.items;
-        const folds = router.logsOf(root).map(({ fold }) => fold);
+        const folds = router.logsOf(root, [from, until]).map(({ fold }) => fold);
         const long = folds.flatMap((fold) => fold.longItems(from, until, longItemsPerReplyMax));
         const undecided = router.undecided(root, [from, until], Math.min(max, spansMax), scope);
         return {

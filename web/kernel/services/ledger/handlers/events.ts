@@ -8,7 +8,6 @@ import {
   replyToClocks,
   forkedActors,
   forkedEvents,
-  chunksOf,
   type ClocksRequest,
 } from '../sync/clock-exchange.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
@@ -33,7 +32,7 @@ export function eventHandlers(
     whenLoaded,
     logOf,
     isOutsider,
-    send,
+    passOn,
   } = deps;
   const { platform, self } = deps.context;
 
@@ -74,10 +73,8 @@ export function eventHandlers(
         const { held, fresh, freshIds, refused } = unwrap(
           await store.events.storeChunk(log, chunk, call.from),
         );
-        if (fresh > 0 && (isOutsider(call) || (call.local && roles.isPartial(log)))) {
-          for (const forwarded of chunksOf(log, log.rowsOf(freshIds)))
-            void members.broadcast((peer) => send(peer, log, forwarded));
-        }
+        const isForGroup = roles.isPartial(log) || roles.standbyRank(log) !== undefined;
+        if (fresh > 0 && (isOutsider(call) || (call.local && isForGroup))) passOn(log, freshIds);
         return { held, refused: refused.map(({ at, why }) => ({ at, why: why.slice(0, 200) })) };
       },
     },

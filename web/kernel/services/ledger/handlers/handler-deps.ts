@@ -1,5 +1,5 @@
 // The components and helpers that the ledger service passes to its request handlers.
-import type { JobId, PeerId } from '../../../lib/ids.ts';
+import type { EventId, JobId, PeerId } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import type { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
@@ -7,7 +7,6 @@ import type { Call, Handlers, ServiceContext } from '../../../service.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { BundleReader } from '../sharding/bundle-reader.ts';
-import type { EventChunk } from '../events/event-table.ts';
 import type { JobFinder } from '../replication/job-finder.ts';
 import type { GroupSync } from '../replication/group-sync.ts';
 import type { LedgerMerkleTree } from '../sync/merkle-tree.ts';
@@ -64,9 +63,6 @@ export interface LedgerHandlerDeps {
   /** Republishes and re-announces a job after this group's role for it has changed. */
   readonly roleChanged: (log: JobLog) => void;
   readonly sendJob: (peer: PeerId, signed: SignedJob) => Promise<Outcome<unknown>>;
-  /**
-   * Sends events to a member, and first the job if the member lacks it. Succeeds only if the member
-   * then holds all of them.
-   */
-  readonly send: (peer: PeerId, log: JobLog, events: EventChunk) => Promise<Outcome<void>>;
+  /** Sends events that came from another group to all members. */
+  readonly passOn: (log: JobLog, ids: readonly EventId[]) => void;
 }

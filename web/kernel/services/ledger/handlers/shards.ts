@@ -20,7 +20,7 @@ import type { BundleReader } from '../sharding/bundle-reader.ts';
 import type { LeaderElection } from '../replication/leader-election.ts';
 import { batchSignedEvents } from '../sync/clock-exchange.ts';
 import type { JobLog } from '../storage/job-log.ts';
-import { spanRanges, undecidedIn } from '../sharding/job-router.ts';
+import { spanRanges, undecidedIn, type JobRouter } from '../sharding/job-router.ts';
 import type { LocalShard, LocalShards } from '../sharding/local-shards.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import { countedDeliveries, leaseChanges, readDelivery } from '../sharding/shard-history.ts';
@@ -32,6 +32,7 @@ interface ShardHandlerDeps {
   readonly members: LedgerMembers;
   readonly election: LeaderElection;
   readonly shards: LocalShards;
+  readonly router: JobRouter;
   readonly bundles: BundleReader;
   readonly logOf: (job: JobId, call?: Call) => Promise<JobLog>;
 }
@@ -40,23 +41,21 @@ function rootStatus(
   root: JobLog,
   writer: IdentityId,
   groups: readonly GroupId[] | undefined,
-): RootStatus {
+): Omit<RootStatus, 'queuesDirectly'> {
   const { fold } = root;
   const free =
     groups === undefined
       ? undecidedIn(root, subtract([[0, fold.items]], fold.leases.leased), freeSpansMax)
       : [];
-  const batchAt = (item: number) =>
-    fold.batches.findLast(({ first }) => first <= item)?.batch ?? undefined;
   return {
     leases: fold.leases.list(groups).map((shard) => {
       const current = undecidedIn(root, shard.open).filter(
-        ({ range, round }) => round === shard.round && batchAt(range[0]) === shard.batch,
+        ({ range, round }) => round === shard.round && fold.batchAt(range[0]) === shard.batch,
       );
       return { shard, needed: spanRanges(current).slice(0, shardFragmentsMax) };
     }),
     free: free.map(({ range, round, votes }) => ({
-      batch: batchAt(range[0]),
+      batch: fold.batchAt(range[0]),
       range,
       round,
       voted: votes !== undefined,
@@ -87,7 +86,7 @@ function shardStatus({ log, shard, confirmedAt }: LocalShard, now: number): Shar
 
 export function shardHandlers(
   context: ServiceContext<Ledger>,
-  { members, election, shards, bundles, logOf }: ShardHandlerDeps,
+  { members, election, shards, router, bundles, logOf }: ShardHandlerDeps,
 ): Pick<Handlers<Ledger>, keyof typeof shardResources | 'deliveries'> {
   async function forward(
     peer: PeerId,
@@ -124,7 +123,11 @@ export function shardHandlers(
       lookup: () => ({ peer: election.agent() }),
     },
     leases: {
-      query: async ({ job, groups }) => rootStatus(await logOf(job), context.self.identity, groups),
+      query: async ({ job, groups }) => {
+        const root = await logOf(job);
+        const status = rootStatus(root, context.self.identity, groups);
+        return { ...status, queuesDirectly: router.queuesDirectly(root) };
+      },
       lookup: async ({ job, ranges }) => {
         const root = await logOf(job);
         const named = shards

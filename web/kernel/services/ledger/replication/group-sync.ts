@@ -1,6 +1,6 @@
 // Push-pull anti-entropy for one job between this tab and another group, by vector clocks (rule 9).
 import { GroupCaller } from '../../../group-caller.ts';
-import type { GroupId, JobId, PeerId } from '../../../lib/ids.ts';
+import type { EventId, GroupId, JobId, PeerId } from '../../../lib/ids.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { ledgerClient } from '../../../clients/ledger.ts';
@@ -31,6 +31,7 @@ export class GroupSync {
       log: JobLog,
       events: EventChunk,
     ) => Promise<Outcome<void>>,
+    private readonly onPulled: (log: JobLog, fresh: readonly EventId[]) => void,
     /** The other group has dropped the job. */
     private readonly onOver: (job: JobId) => void,
   ) {
@@ -100,6 +101,7 @@ export class GroupSync {
       const stored = await this.store.events.storeChunk(log, events[0] ?? { events: [] }, peer);
       if (!stored.ok) return stored;
       this.relations.record(group, log, theirs, stored.value.fresh);
+      this.onPulled(log, stored.value.freshIds);
       if (more && stored.value.fresh > 0) continue;
       if (entry.digest !== log.digest && log.clock.relation(theirs) === 'equal')
         await this.antiEntropy.findForks(peer, log);

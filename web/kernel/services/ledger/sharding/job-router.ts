@@ -6,6 +6,7 @@ import {
   countItems,
   hull,
   intersect,
+  overlap,
   subtract,
   union,
 } from '../../../lib/collections/range-list.ts';
@@ -28,7 +29,7 @@ import type { Range } from '../../../protocol/schemas.ts';
 import { DonorTallies } from '../fold/donor-tallies.ts';
 import type { UndecidedSpan } from '../fold/fold-types.ts';
 import type { JobLog } from '../storage/job-log.ts';
-import type { LocalShards } from './local-shards.ts';
+import type { LocalShard, LocalShards } from './local-shards.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
 import type { JobRoles } from '../job-roles.ts';
 import { isShardable } from '../../../formats/job-rules.ts';
@@ -63,6 +64,10 @@ function smallestPart(log: JobLog, items: number): number {
   return Math.max(1, Math.ceil((items * eventsPerPart) / Math.max(1, eventsLeft)));
 }
 
+/** Whether the root ledger must be spared. Callers of an open job wait for each result, so it lasts longer. */
+const isFilling = ({ fold, size, clock }: JobLog): boolean =>
+  size >= directEventsMax * (fold.open ? 4 : 1) || clock.actorCount >= directActorsMax;
+
 export class JobRouter {
   constructor(
     private readonly identity: IdentityId,
@@ -70,8 +75,9 @@ export class JobRouter {
     private readonly shards: LocalShards,
   ) {}
 
-  logsOf(root: JobLog): JobLog[] {
-    return [root, ...this.shards.of(root).map(({ log }) => log)];
+  /** The root, and this group's shards that reach into `range`. */
+  logsOf(root: JobLog, range: Range = [0, Infinity]): JobLog[] {
+    return [root, ...this.#shardsIn(root, range).map(({ log }) => log)];
   }
 
   /** Each donor's record in what this group computes, and how many items that is. */
@@ -88,17 +94,16 @@ export class JobRouter {
 
   undecided(root: JobLog, range: Range, max: number, scope: LookupScope): UndecidedSpan[] {
     if (scope === 'root') return undecidedIn(root, [range], max);
-    const locals = this.shards.of(root);
     const spans: UndecidedSpan[] = [];
     const covered: Range[] = [];
-    for (const { log, shard } of locals) {
+    for (const { log, shard } of this.#shardsIn(root, range)) {
       const own = subtract(intersect(shard.open, [range]), covered);
       covered.push(...own);
       for (const span of undecidedIn(log, own, max)) spans.push({ ...span, shard: shard.lease });
     }
     if (
       scope === 'job' ||
-      (scope === 'runnable' ? this.#runsDirectly(root) : this.#queuesDirectly(root))
+      (scope === 'runnable' ? this.#runsDirectly(root) : this.queuesDirectly(root))
     ) {
       const excluded = scope === 'job' ? covered : [...covered, ...root.fold.leases.leased];
       for (const span of undecidedIn(root, subtract([range], excluded), max)) spans.push(span);
@@ -148,7 +153,9 @@ export class JobRouter {
     if (!this.#runsDirectly(root)) return undefined;
     const { leases, votes } = root.fold;
     if (leases.version === 0 || votes?.voteStatusOf(position) !== undefined) return root;
-    return undecidedIn(root, subtract([range], leases.leased), 1).length > 0 ? root : undefined;
+    // A lease may have cut through a run that had just begun. Its result counts, but no lone vote.
+    const wanted = subtract([range], votes === undefined ? [] : leases.leased);
+    return undecidedIn(root, wanted, 1).length > 0 ? root : undefined;
   }
 
   /** The log to which this tab writes the event. */
@@ -187,22 +194,27 @@ export class JobRouter {
     };
   }
 
+  #shardsIn(root: JobLog, range: Range): LocalShard[] {
+    return this.shards.of(root).filter(({ shard }) => overlap(hull(shard.ranges), range));
+  }
+
   /** Parts that were queued before the first lease may still finish in the root ledger. */
   #runsDirectly(root: JobLog): boolean {
     return !isShardable(root.manifest) || this.roles.isHome(root);
   }
 
-  #queuesDirectly(root: JobLog): boolean {
-    return this.roles.isHome(root) && !this.#isSharding(root);
+  /**
+   * Whether this group is the job's home, and needs no lease for its items. An open job returns to
+   * that as soon as no other group helps, because shards delay its results.
+   */
+  queuesDirectly(root: JobLog): boolean {
+    if (!this.roles.isHome(root)) return false;
+    if (!this.#isSharding(root)) return true;
+    const { open, leases } = root.fold;
+    return open && !isFilling(root) && !leases.isAnyHeldBy((to) => !this.roles.answersFor(to));
   }
 
-  /** Whether the home group, too, gets its work by leases. */
-  #isSharding({ manifest, fold, size, clock }: JobLog): boolean {
-    // Callers of an open job wait for each result, which a shard would delay.
-    const eventsMax = directEventsMax * (fold.open ? 4 : 1);
-    return (
-      isShardable(manifest) &&
-      (fold.leases.size > 0 || size >= eventsMax || clock.actorCount >= directActorsMax)
-    );
+  #isSharding(root: JobLog): boolean {
+    return isShardable(root.manifest) && (root.fold.leases.size > 0 || isFilling(root));
   }
 }

@@ -73,8 +73,12 @@ export class StewardLoop {
   }
 
   setJobs(jobs: ReadonlyMap<JobId, JobSummary>): void {
-    for (const { id, sharding } of jobs.values())
-      if ((sharding?.here ?? 0) > (this.#jobs.get(id)?.sharding?.here ?? 0)) this.#checkSoon(id);
+    for (const { id, items, sharding } of jobs.values()) {
+      const before = this.#jobs.get(id);
+      // A new shard and the append that it refers to arrive in any order.
+      const hasChanged = sharding?.version !== before?.sharding?.version || items !== before?.items;
+      if (hasChanged && (sharding?.here ?? 0) > 0) this.#checkSoon(id);
+    }
     this.#jobs = new Map(jobs);
     this.#jobsLoadedAt = Math.min(this.#jobsLoadedAt, this.context.scope.now());
     for (const id of this.#stewarded.keys()) {
