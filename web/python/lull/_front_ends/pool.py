@@ -110,7 +110,7 @@ class Pool:
         error_callback: Callback | None = None,
     ) -> AsyncResult:
         self._require_running()
-        rows = list(map(tuple, iterable))
+        rows = [tuple(row) for row in iterable]
         # `chunksize` was chosen for a few cores, and would leave donors idle.
         size = math.ceil(len(rows) / _CALLS_PER_MAP_MAX) or 1
         if counts_tasks := self._maxtasksperchild is not None:

@@ -199,7 +199,7 @@ class LocalRequest(Request):
             return None, self._parts.refusals[code]
         is_plain = type(call.function) is types.FunctionType
         outline = Invocation(call.function if is_plain else len, tuple(roots), {})
-        key = id(outline.function), *map(id, roots)
+        key = id(outline.function), *(id(root) for root in roots)
         # Forks have every variable, and keep its first value, so their calls need less care.
         inheritance = self._dispatcher.inherit() if self._is_for_forks(roots) else None
         if inheritance and (recent := inheritance.recall(key)):

@@ -125,7 +125,7 @@ class FileLedger:
         if unsafe := [change for change in left if not self._can_undo(change)]:
             # The earliest change of each file has its original state.
             firsts = {change.file: change for change in reversed(unsafe)}.values()
-            raise self._refusal(". ".join(map(self._repair_advice, firsts)))
+            raise self._refusal(". ".join(self._repair_advice(first) for first in firsts))
         for change in reversed(left):
             self._undo(change)
         while self._half_done:
