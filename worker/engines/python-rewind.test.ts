@@ -2,7 +2,8 @@
 // realm need the real sandbox: e2e/specs/sandbox/attacks.spec.ts.
 import { setFlagsFromString } from 'node:v8';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { compiledWheel, fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
+import { compiledWheelName, fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
+import { fastExtension } from '../../web/client/sdk/testing/side-modules.ts';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
 import { spentInterpreter } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
@@ -16,13 +17,15 @@ beforeAll(async () => {
     pythonAssets().then(unpacked),
     EngineInNode.start('engines/python.ts'),
   ]);
-  const library = fakeWheel('library-1.0-py3-none-any.whl', {
-    'library.py': 'value = 1',
+  // Only known wheels are preloaded.
+  const library = fakeWheel(compiledWheelName('pandas'), {
+    'library.py': 'import sys\nvalue = 1\nis_preloaded = "job" not in sys.modules',
+    'fast.cpython-314-wasm32-emscripten.so': fastExtension(),
     'texts/a.txt': 'first',
     'texts/b.txt': 'second',
     'texts/c.txt': 'third',
   });
-  wheels = await Promise.all([library, compiledWheel()].map(asPackage));
+  wheels = [await asPackage(library)];
 });
 afterAll(() => python.end());
 
@@ -71,6 +74,7 @@ def run(item):
     texts = pathlib.Path(library.__file__).with_name("texts")
     os.write(1, b"a line\\n")
     return {
+        "preloaded": library.is_preloaded,
         "load": at_load,
         "random": random.random(),
         "modules": [library.value, fast.pi(10), hasattr(builtins, "left")],
@@ -108,21 +112,25 @@ def run(item):
     os.chdir("/tmp")
     return "done"`;
 
-test('nothing of a job reaches the next', async () => {
-  const observed = async () => {
-    await open(observer);
-    return [await python.run(0), python.logs];
-  };
-  const inNew = await observed();
-  for (let round = 0; round < 3; round++) {
-    expect(await python.rewind()).toBe(true);
-    const data = { role: 'data', path: 'data/a', content: new Uint8Array(1) } as const;
-    await open(vandal, { shared: [...wheels, data] }, '2');
-    expect(await python.run(0)).toBe('done');
-    expect(await python.rewind()).toBe(true);
-    expect(await observed()).toEqual(inNew);
-  }
-});
+test.each(['', '_preload = "library fast"'])(
+  'nothing of a job reaches the next %s',
+  async (head) => {
+    const observed = async () => {
+      await open(head + observer);
+      return [await python.run(0), python.logs];
+    };
+    const inNew = await observed();
+    expect(inNew[0]).toMatchObject({ preloaded: head !== '' });
+    for (let round = 0; round < 3; round++) {
+      expect(await python.rewind()).toBe(true);
+      const data = { role: 'data', path: 'data/a', content: new Uint8Array(1) } as const;
+      await open(head + vandal, { shared: [...wheels, data] }, '2');
+      expect(await python.run(0)).toBe('done');
+      expect(await python.rewind()).toBe(true);
+      expect(await observed()).toEqual(inNew);
+    }
+  },
+);
 
 test('a job draws the same numbers at load as where interpreters are not reused', async () => {
   const code = 'import random\ndrawn = random.random()\ndef run(item): return drawn';

@@ -12,8 +12,10 @@ import {
   type AttackEnvironment,
 } from '../../fixtures/attacks/attempt.ts';
 import {
+  heir,
   inspector,
   lingerer,
+  preloadedWheel,
   saboteur,
   smuggler,
   tamperer,
@@ -340,27 +342,30 @@ test('no escape works in a job, an app or a layer module on the real site', asyn
   }
 });
 
+/** The value of a Python job with one item. */
+const valueWith = async (wheel: File, { page }: Peer, code: string, options: { seed?: number }) =>
+  page.evaluate(
+    async ([spec, name, content]) => {
+      const job = await globalThis.lull.submit({
+        ...spec,
+        name: 'Traces',
+        runtime: 'python',
+        inputs: { range: [0, 1] },
+        packages: [new File([Uint8Array.from(content)], name)],
+      });
+      const [result] = await job.results();
+      return 'value' in result! ? result.value : result;
+    },
+    [{ code, ...options }, wheel.name, [...new Uint8Array(await wheel.arrayBuffer())]] as const,
+  );
+
 test("no cache or reused interpreter carries anything from one submitter's job to another's", async () => {
   const { cluster, close } = await openCluster();
   try {
     const { donors, submitter: attacker } = await cluster.donorsAndSubmitter(1);
     const wheel = victimWheel();
-    const bytes = [...new Uint8Array(await wheel.arrayBuffer())];
-    const tracesSeenBy = ({ page }: Peer, code: string, options: { seed?: number } = {}) =>
-      page.evaluate(
-        async ([spec, name, content]) => {
-          const job = await globalThis.lull.submit({
-            ...spec,
-            name: 'Traces',
-            runtime: 'python',
-            inputs: { range: [0, 1] },
-            packages: [new File([Uint8Array.from(content)], name)],
-          });
-          const [result] = await job.results();
-          return 'value' in result! ? result.value : result;
-        },
-        [{ code: code + traces, ...options }, wheel.name, bytes] as const,
-      );
+    const tracesSeenBy = (peer: Peer, code: string, options = {}) =>
+      valueWith(wheel, peer, code + traces, options);
     expect(await tracesSeenBy(attacker, tamperer)).toHaveLength(6);
     expect(await tracesSeenBy(attacker, smuggler)).toBe('planted');
     expect(await tracesSeenBy(donors[0]!, inspector)).toEqual([]);
@@ -372,6 +377,16 @@ test("no cache or reused interpreter carries anything from one submitter's job t
     // A sandbox that does not finish its rewind is replaced.
     expect(await tracesSeenBy(attacker, saboteur)).toBe('planted');
     expect(await tracesSeenBy(attacker, inspector)).toEqual(['bytecode']);
+
+    const preloaded = preloadedWheel();
+    const heirs: { importedAt: number; isMarked: boolean; drawn: unknown[] }[] = [];
+    for (const peer of [attacker, attacker, donors[0]!])
+      heirs.push((await valueWith(preloaded, peer, heir, {})) as (typeof heirs)[0]);
+    // The control: the same submitter's second job starts from the first one's import.
+    const [first, second, other] = heirs.map(({ importedAt }) => importedAt);
+    expect([second === first, other === first]).toEqual([true, false]);
+    expect(heirs.filter(({ isMarked }) => isMarked)).toEqual([]);
+    expect(new Set(heirs.flatMap(({ drawn }) => drawn)).size).toBe(3 * 4);
   } finally {
     await close();
   }

@@ -34,7 +34,12 @@ from lull_worker.calls import CallRunner, CallTask
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
 from lull_worker.diagnostics.local_generators import LocalGenerators
 from lull_worker.diagnostics.missing_imports import MissingImports
-from lull_worker.diagnostics.process_traits import watch_process, watch_time_zone
+from lull_worker.diagnostics.process_traits import (
+    assign_process_id,
+    repeat_early_lookups,
+    watch_process,
+    watch_time_zone,
+)
 from lull_worker.effect_recorder import (
     EffectLogger,
     EffectRecorder,
@@ -56,6 +61,7 @@ from lull_worker.notices import log_once, raise_difference
 from lull_worker.numerics.adaptation import adapt_numpy
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.placeholders import DonorLoader, forget_swallowed_use, raise_swallowed_use
+from lull_worker.preloading import import_for_reuse, renew_authentication_key
 from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.strftime import portable_strftime
 
@@ -89,6 +95,7 @@ def load(
 ) -> Any:
     """Called by the module that lull.py generates. Returns its `run`."""
     global _code
+    repeat_early_lookups()
     sources = [source[1:-1] for source in sources]
     if _takes_increments:
         path = None if file is None else pathlib.Path(file).absolute()
@@ -191,6 +198,12 @@ def _arrange_files(outputs: Iterable[str] = (), reports_reads: bool = False, **l
         _call_files.configure(list(outputs), reports_reads)
 
 
+def _seed_default_generators() -> None:
+    random.seed()
+    if "numpy.random" in sys.modules:
+        sys.modules["numpy.random"].seed()
+
+
 def _item_recorder(inputs: InputFiles) -> EffectRecorder:
     if (description := take_job_file(WORKSPACE_FILE)) is None:
         return EffectLogger(_call_files, inputs.folders)
@@ -202,6 +215,8 @@ def _item_recorder(inputs: InputFiles) -> EffectRecorder:
 
 class Worker:
     """Created before the job's module runs. `seeded` and `checked` describe the job.
+
+    Several jobs may start from one, so all that depends on their files belongs in `begin_job`.
 
     `sandbox` has the functions of program.ts.
     """
@@ -235,11 +250,21 @@ class Worker:
         watch_process(is_repeatable=seeded or checked)
         # Imported in the middle of an item, these would seed themselves differently in each worker.
         sys.modules["random"] = random
-        random.seed()
-        if "numpy.random" in sys.modules:
-            sys.modules["numpy.random"].seed()
+        _seed_default_generators()
         _overflows = import_numpy(former_integers) if is_installed("numpy") else None
         self.randomness = ItemRandomness(_loader, seeded, checked)
+
+    def preload(self, modules: Iterable[str]) -> bool:
+        """Returns whether other jobs may start from the resulting state."""
+        return import_for_reuse(modules, self.randomness.entropy)
+
+    def renew(self) -> None:
+        """For each job that starts from a copy of this, as after a fork."""
+        assign_process_id()
+        _seed_default_generators()
+        renew_authentication_key()
+
+    def begin_job(self) -> None:
         self._recorder = _item_recorder(self._files)
         self._recorder.begin()
 

@@ -28,14 +28,14 @@ class ItemRandomness:
 
     def __init__(self, loader: Loader, seeded: bool, checked: bool) -> None:
         self._loader, self._seeded, self._is_repeatable = loader, seeded, seeded or checked
-        self._entropy = Entropy()
-        self._seedings, self._calls = Seedings(self._entropy.seed), CallStreams(self._entropy)
+        self.entropy = Entropy()
+        self._seedings, self._calls = Seedings(self.entropy.seed), CallStreams(self.entropy)
         self._draws: Draws | None = None
         self._has_keys, self._root_count = False, 0
         self.streams: Streams
 
     def track_draws(self) -> None:
-        self._draws = Draws(self._entropy)
+        self._draws = Draws(self.entropy)
 
     def discover(self, roots: list[Any], engine: dict[str, Any]) -> None:
         """Whenever code or variables have been loaded."""
@@ -60,7 +60,7 @@ class ItemRandomness:
         streams, self._has_keys = self.streams, context is not None
         if self._draws:
             self._draws.take()
-        self._entropy.begin(None)
+        self.entropy.begin(None)
         streams.begin_item(index)
         if context is None:
             streams.seed_by_index(index)
@@ -94,14 +94,14 @@ class ItemRandomness:
         ]
 
     def snapshot(self) -> Any:
-        entropy = [self._entropy.draws] if self._draws or self._has_keys else []
+        entropy = [self.entropy.draws] if self._draws or self._has_keys else []
         return (*self.streams.snapshot(), *entropy)
 
     def restore(self, snapshot: Any) -> None:
         # The draws before the checkpoint count too, so this is no seeding.
         draws, self._draws = self._draws, None
         self.streams.restore(snapshot[:2])
-        self._draws, self._entropy.draws = draws, sum(snapshot[2:])
+        self._draws, self.entropy.draws = draws, sum(snapshot[2:])
         for generator in self.streams.shared_generators:
             self._one_time_seeds.record(generator, None)
 

@@ -5,6 +5,7 @@ import type { EngineContext } from '../engine.ts';
 import { allowAnyFileName } from './allow-any-file-name.ts';
 import type { BytecodeCache } from './bytecode-cache.ts';
 import { explainInstallError } from './explain-install-error.ts';
+import { FileJournal } from './file-journal.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { RestorePoint } from './restore-point.ts';
 import { speedUpLinking } from './speed-up-linking.ts';
@@ -25,6 +26,14 @@ interface Internals {
   };
 }
 
+/** A later state than the one to rewind to, in which these modules have been imported. */
+interface Preloaded {
+  readonly modules: string;
+  readonly point: RestorePoint;
+  /** That state's `Worker` keeps it. */
+  readonly journal: FileJournal;
+}
+
 /** The most memory that a rewind may leave allocated and unneeded. */
 const leftoverBytesMax = 64 * 2 ** 20;
 
@@ -35,6 +44,7 @@ export class Interpreter {
   startDraws = 0;
   readonly #internals: Internals;
   #restorePoint: RestorePoint | undefined;
+  #preloaded: Preloaded | undefined;
 
   /** `switcher` is undefined if the browser cannot suspend Python. */
   constructor(
@@ -81,15 +91,35 @@ export class Interpreter {
     this.#restorePoint = new RestorePoint(this.python);
   }
 
-  /** How much its memory has grown since the state to rewind to. */
+  /**
+   * Call it in the state to rewind to. Imports the modules, which takes milliseconds if the previous
+   * job had the same ones.
+   */
+  async preload(modules: readonly string[]): Promise<void> {
+    if (this.#preloaded?.modules === modules.join() && this.#preloaded.point.rewind()) return;
+    this.#preloaded = undefined;
+    if (modules.length === 0) return;
+    const journal = new FileJournal(this.python);
+    // The state outlives this job, so it must not refer to its log.
+    const functions = { fileJournal: () => journal, windowsPaths: null, log: () => undefined };
+    const preload = this.suspendable(this.#function('lull_program.preload'));
+    if ((await preload(functions, ...modules)) !== true) return;
+    const point = new RestorePoint(this.python, this.#restorePoint);
+    this.#preloaded = { modules: modules.join(), point, journal };
+  }
+
+  /** How much its memory has grown since the state to rewind to, other than for preloading. */
   get grownBytes(): number {
-    return this.#restorePoint?.grownBytes ?? 0;
+    const first = this.#restorePoint;
+    if (first === undefined) return 0;
+    return first.grownBytes - ((this.#preloaded?.point ?? first).heapEnd - first.heapEnd);
   }
 
   /** Returns whether it is as before the job's code ran. */
   rewind(leftoverBytes: number): boolean {
     const point = this.#restorePoint;
     if (point === undefined || this.fatalError !== undefined || this.switcher?.isBusy) return false;
+    this.#preloaded?.journal.take();
     return leftoverBytes <= leftoverBytesMax && point.rewind();
   }
 

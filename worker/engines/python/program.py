@@ -81,7 +81,7 @@ class FormerWorker:
     def ignore(self, *_):
         pass
 
-    prepare = placeholder = resume_generators = abandon_item = ignore
+    begin_job = prepare = placeholder = resume_generators = abandon_item = ignore
 
 
 worker = FormerWorker()
@@ -479,6 +479,18 @@ def prepare_for_reuse(on_javascript_import: Callable[[], None]) -> None:
     jsfinder.find_spec = watched_find
 
 
+def preload(functions: JsProxy, *modules: str) -> bool:
+    """Imports them with the hooks of an unrepeatable job in place. Returns whether other jobs may start from this state."""
+    global outside, worker
+    outside = functions
+    sys.stdout = sys.stderr = printed
+    try:
+        worker = Worker(reduce_foreign, False, False, outside)
+        return worker.preload(modules)
+    except BaseException:
+        return False  # The job's own import reports it.
+
+
 def open_job(source, functions, version, checked, seeded, former_integers):
     """Runs the user's module and finds its function. Returns how many items one interpreter may run, if that is limited."""
     global outside, worker, entry, takes_task
@@ -492,8 +504,11 @@ def open_job(source, functions, version, checked, seeded, former_integers):
     try:
         if preparation_error:
             raise preparation_error
-        if version >= 3:
+        if isinstance(worker, Worker):
+            worker.renew()
+        elif version >= 3:
             worker = Worker(reduce_foreign, seeded, checked, outside, former_integers)
+        worker.begin_job()
         if checked:
             report_sleeps()
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)

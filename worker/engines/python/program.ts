@@ -16,6 +16,7 @@ import { FileJournal } from './file-journal.ts';
 import { Environment } from './redirect-time-and-entropy.ts';
 import type { Interpreter } from './interpreter.ts';
 import { PackedMount } from './packed-mount.ts';
+import { preloadsOf } from './preloads.ts';
 import { encodedInputOf, forPython } from './values.ts';
 import { WindowsPaths } from './windows-paths.ts';
 import { Meter } from '../../item/usage-meter.ts';
@@ -101,6 +102,7 @@ export async function openProgram(
       interpreter.startDraws = environment.loadDraws;
       if (mayRewind) await interpreter.prepareForReuse();
     }
+    await interpreter.preload(preloadsOf(context));
     // The job must load with the same random numbers in all its interpreters, new or rewound.
     if (mayRewind) environment = environmentAfter(interpreter.startDraws);
     const { python, switcher } = interpreter;

@@ -5,6 +5,7 @@
 // What cannot be put back is refused. This guards against accidents only: code that wants to can
 // reach the Worker's realm unnoticed.
 import type { PyodideAPI } from 'pyodide';
+import { equalBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
 import { ObjectSnapshot } from './object-snapshot.ts';
 
 interface FileNode {
@@ -30,6 +31,9 @@ interface EmscriptenModule {
 /** The index of the Map from JavaScript values to their numbers, among hiwire's immortal values. */
 const numbersIndex = 1;
 
+/** The Worker's memory meter would miss smaller ones (watch-allocations.ts). */
+const blockBytes = 2 ** 18;
+
 /** A finalizer frees an address, which has another owner after a rewind. */
 let rewinds = 0;
 
@@ -47,24 +51,25 @@ export function rewindableRegistry(Registry: FinalizationRegistryConstructor): u
 
 export class RestorePoint {
   readonly #module: EmscriptenModule;
-  /** The unused stack lies between these two. */
-  readonly #staticData: Uint8Array;
-  readonly #heap: Uint8Array;
+  /** The static data and the heap, by address. The unused stack lies between them. */
+  readonly #blocks = new Map<number, Uint8Array>();
   readonly #stackPointer: number;
+  readonly heapEnd: number;
   readonly #memoryBytes: number;
   readonly #references: readonly unknown[];
   readonly #numbers: ReadonlyMap<unknown, unknown>;
   readonly #system: ObjectSnapshot;
   readonly #libraries: string;
 
-  /** Python must not be running. */
-  constructor(python: PyodideAPI) {
+  /** Python must not be running. Memory that has not changed since `earlier` is not copied again. */
+  constructor(python: PyodideAPI, earlier?: RestorePoint) {
     const module = (python as unknown as { readonly _module: EmscriptenModule })._module;
     const { HEAPU8, MEMFS } = module;
     this.#module = module;
     this.#stackPointer = module.stackSave();
-    this.#staticData = HEAPU8.slice(0, module._emscripten_stack_get_end());
-    this.#heap = HEAPU8.slice(this.#stackPointer, module._sbrk(0));
+    this.heapEnd = module._sbrk(0);
+    this.#copy(0, module._emscripten_stack_get_end(), earlier);
+    this.#copy(this.#stackPointer, this.heapEnd, earlier);
     this.#memoryBytes = HEAPU8.length;
     this.#references = referencesOf(module);
     this.#numbers = new Map(numbersOf(module));
@@ -92,9 +97,8 @@ export class RestorePoint {
     if (librariesOf(module) !== this.#libraries || module.stackSave() !== this.#stackPointer)
       return false;
     rewinds++;
-    module.HEAPU8.fill(0, this.#stackPointer + this.#heap.length, module._sbrk(0));
-    module.HEAPU8.set(this.#staticData);
-    module.HEAPU8.set(this.#heap, this.#stackPointer);
+    module.HEAPU8.fill(0, this.heapEnd, module._sbrk(0));
+    for (const [address, block] of this.#blocks) module.HEAPU8.set(block, address);
     for (const index of referencesOf(module).keys())
       module.__hiwire_set(index, index < this.#references.length ? this.#references[index] : null);
     const numbers = numbersOf(module);
@@ -102,6 +106,14 @@ export class RestorePoint {
     for (const [value, number] of this.#numbers) numbers.set(value, number);
     this.#system.restore();
     return true;
+  }
+
+  #copy(from: number, end: number, earlier: RestorePoint | undefined): void {
+    for (let address = from; address < end; address += blockBytes) {
+      const now = this.#module.HEAPU8.subarray(address, Math.min(address + blockBytes, end));
+      const before = earlier && earlier.#blocks.get(address);
+      this.#blocks.set(address, before && equalBytes(before, now) ? before : now.slice());
+    }
   }
 }
 

@@ -23,13 +23,17 @@ _TIME_ZONE_NOTICE = (
     "Lull: the code used local time, which is UTC on donors. For yours, pass a zoneinfo.ZoneInfo."
 )
 
+_process_id = os.getpid()
+_early_lookups: list[bytes] = []
+"""The environment variables that preloaded modules have missed."""
+
 
 def watch_process(is_repeatable: bool) -> None:
     if sys.platform == "emscripten":
         # It keeps its value, because code passes it to C functions such as csv.field_size_limit.
         _log_reads(sys, "maxsize", _MAXSIZE_NOTICE, includes_libraries=False)
         vars(os.environ)["_data"] = vars(os.environb)["_data"] = _WatchedVariables(os.environb)
-        _assign_process_id(is_repeatable)
+        _replace_getpid(is_repeatable)
 
 
 def watch_time_zone(job: ModuleType, log_at_conversion: Callable[[str], None]) -> None:
@@ -37,6 +41,12 @@ def watch_time_zone(job: ModuleType, log_at_conversion: Callable[[str], None]) -
     if vars(job).get("_has_time_zone"):
         log_at_conversion(_TIME_ZONE_NOTICE)
         _log_reads(time, "timezone", _TIME_ZONE_NOTICE, includes_libraries=True)
+
+
+def repeat_early_lookups() -> None:
+    """Once the job has declared which variables its caller has."""
+    for name in _early_lookups:
+        os.environb.get(name)
 
 
 def _log_reads(module: ModuleType, watched: str, notice: str, includes_libraries: bool) -> None:
@@ -57,6 +67,8 @@ def _log_reads(module: ModuleType, watched: str, notice: str, includes_libraries
 
 class _WatchedVariables(dict[bytes, bytes]):
     def __missing__(self, name: bytes) -> bytes:
+        if "job" not in sys.modules:
+            _early_lookups.append(name)
         if name in withheld_variables:
             refuse_use(withheld_variables[name])
         # Declared by lull/_shipping/requirements.py.
@@ -68,16 +80,20 @@ class _WatchedVariables(dict[bytes, bytes]):
         raise KeyError(name)
 
 
-def _assign_process_id(is_repeatable: bool) -> None:
+def assign_process_id() -> None:
     """Emscripten has one id for all, so seeds and file names made from it would collide."""
-    process_id = os.getpid()
+    global _process_id
+    # While a job loads, os.urandom is the same in every interpreter.
+    _process_id = 2 + hash(f"{time.time_ns()} {time.monotonic_ns()}") % (_PROCESS_ID_MAX - 2)
+
+
+def _replace_getpid(is_repeatable: bool) -> None:
     if not is_repeatable:
-        # While a job loads, os.urandom is the same in every interpreter.
-        process_id = 2 + hash(f"{time.time_ns()} {time.monotonic_ns()}") % (_PROCESS_ID_MAX - 2)
+        assign_process_id()
 
     def getpid() -> int:
         if is_repeatable and is_called_by_user():
             log_difference(_PROCESS_ID_NOTICE)
-        return process_id
+        return _process_id
 
     vars(os)["getpid"] = vars(sys.modules["posix"])["getpid"] = staticmethod(getpid)
