@@ -99,7 +99,8 @@ def measure(package: str, prepare: Callable[[], Task]) -> tuple[str, float]:
 def compare(package: str, name: str, prepare: Callable[[], Task]) -> str:
     [(version, there)] = lull.map(lambda _: measure(package, prepare), [0])
     ratio = there / measure(package, prepare)[1]
-    again = seconds_of(lambda: lull.map(lambda _: callable(prepare()), [0]))
+    # Only the second follows a job that is certain to import the package.
+    _, again = (seconds_of(lambda: lull.map(lambda _: callable(prepare()), [0])) for _ in range(2))
     return f"{package} {version}, {name}: {ratio:.1f} times native; another job takes {again:.1f} s"
 
 

@@ -46,9 +46,7 @@ async function open({ withWheels, ...job }: Omit<Job, 'items'>): Promise<void> {
   // The test gateway's site serves empty files in their place.
   const others = job.shared.filter(({ path }) => !wheels.some((wheel) => wheel.path === path));
   const { seeded, checked } = job.semantics ?? {};
-  // With more than NumPy, a job often leaves too much memory behind to be rewound.
-  const isLight = wheels.length <= 1 && others.every(({ role }) => role !== 'package');
-  const isRewindable = isLight && !seeded && !checked;
+  const isRewindable = others.every(({ role }) => role !== 'package') && !seeded && !checked;
   const key = isRewindable ? wheels.map(({ path }) => path).join() : undefined;
   const isRewound = key !== undefined && key === reuseKey && (await engine.rewind());
   reuseKey = undefined;

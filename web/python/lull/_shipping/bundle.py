@@ -24,6 +24,7 @@ from lull._shipping.map_seeds import MapSeeds
 from lull._shipping.mutations import method_behind
 from lull._shipping.ordering import Variable
 from lull._shipping.pickler import JobPickler
+from lull._shipping.preloads import preload_declaration
 from lull._shipping.steps import Step
 from lull._values.registry import UnsupportedValue
 
@@ -60,6 +61,7 @@ class Bundle:
         files: FileSession | None = None,
         is_stable: bool = False,
     ) -> None:
+        self._has_own_wheels = bool(wheels)
         self.may_send_file = lambda path: not (files and files.covers(path))
         self.filters = export_filters()
         self._revision_check = ""
@@ -157,6 +159,9 @@ class Bundle:
         sources = "".join(f'"""\n{_escaped(source)}\n""",\n' for source in job.sources)
         load = f'__import__("lull_worker").load([\n{sources}], {state})\n'
         declaration = job.requirements.declaration() + self._revision_check
+        # Text runs before any import, a wheel may replace the site's, and imports add filters.
+        if not (text or self._has_own_wheels or self.filters):
+            declaration += preload_declaration(job.requirements.imported, job.sources)
         if not isinstance(function, str):
             return f"{declaration}run = {load}{self._filter_code()}"
         return "\n".join(part for part in (function, declaration, load if data else "") if part)

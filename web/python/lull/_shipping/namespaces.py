@@ -155,7 +155,7 @@ class Namespaces:
             else:
                 # Other functions, such as a class's plot(), may never be called.
                 self._requirements.add_library(
-                    name, optional or not is_entry, not usage.has_branches
+                    name, optional or not is_entry, not usage.has_branches, is_lazy=True
                 )
                 if optional or not is_entry:
                     self._requirements.add_attempted_import(name)

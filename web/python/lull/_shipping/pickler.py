@@ -39,6 +39,7 @@ from lull._shipping.mutations import lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.parts import walk_parts
+from lull._shipping.preloads import leading_imports
 from lull._shipping.requirements import Requirements
 from lull._shipping.sorted_sets import SortedSets
 from lull._shipping.source import find_definition, script_sources
@@ -106,6 +107,8 @@ class JobPickler(pickle.Pickler):
         self._paths: dict[int, dict[int, tuple[str, ...]]] = {}
         self._code: dict[int, _Code] = {}
         self._filled: set[int] = set()
+        self._called: set[int] = set()
+        """The ids of the functions that the job is certain to call, besides its entry."""
         self._undefined: list[Any] = []
         self._unscanned: list[Any] = []
         self._computed_imports, self._unsearched = ComputedImports(), list[Any]()
@@ -386,7 +389,19 @@ class JobPickler(pickle.Pickler):
         is_entry = any(variable.value is function for variable in self.order.trail[:1])
         steps += self.namespaces.follow(code.usage, roots, function.__name__, is_entry)
         self.namespaces.reader = None
+        if is_entry or id(function) in self._called:
+            self._note_call(code, roots)
         return steps
+
+    def _note_call(self, code: _Code, roots: dict[str, Any]) -> None:
+        """Of a function that is certain to run."""
+        libraries = (name for name in leading_imports(code.tree) if self._is_library(name))
+        self.requirements.imported.update(libraries)
+        if not code.usage.has_branches:
+            self._called.update(id(roots[name]) for name in code.usage.called & roots.keys())
+
+    def _is_library(self, name: str) -> bool:
+        return name.partition(".")[0] in self.requirements.libraries
 
     def _note_hazards(self, function: Any, code: _Code, roots: dict[str, Any]) -> None:
         name, hazards = function.__name__, self.namespaces.hazards

@@ -28,6 +28,8 @@ class Requirements:
         self.modules: set[str] = set()
         """The top-level names of all libraries that the job uses, including standard ones."""
         self.certain: set[str] = set()
+        self.imported: set[str] = set()
+        """Dotted names that every donor of the job will import, or import from."""
         self.variables: set[str] = set()
         """The environment variables that are set, and that the script mentions."""
         self._revision = 1
@@ -36,9 +38,16 @@ class Requirements:
         self._installed_locally: set[str] = set()
         self._versions: dict[str, tuple[str, str]] = {}
 
-    def add_library(self, module: str, optional: bool = False, is_certain: bool = True) -> None:
-        """Unless its use `is_certain`, a placeholder may stand for it."""
+    def add_library(
+        self, module: str, optional: bool = False, is_certain: bool = True, is_lazy: bool = False
+    ) -> None:
+        """Unless its use `is_certain`, a placeholder may stand for it.
+
+        If it `is_lazy`, a function imports it, whereas the others are needed to load the job.
+        """
         top = module.partition(".")[0]
+        if not (optional or is_lazy):
+            self.imported.add(module)
         if is_certain and not optional:
             self.certain.add(top)
         self.modules.add(top.removeprefix("_"))
