@@ -23,6 +23,7 @@ import { packages } from './packages.ts';
 import { pages } from './page-load.ts';
 import { pausing } from './pausing.ts';
 import { payoff } from './payoff.ts';
+import { feed, rounds } from './pool-rounds.ts';
 import { safepoints } from './safepoints.ts';
 import { intervalText, report } from './report.ts';
 import { results } from './results.ts';
@@ -62,6 +63,8 @@ const figures = [
   'packages',
   'once',
   'payoff',
+  'rounds',
+  'feed',
   'ising',
   'start',
   'line',
@@ -70,7 +73,7 @@ const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
 if (unknown.length > 0) {
   console.error(
-    `There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them; or npm run bench -- scaling, volunteers or files.`,
+    `There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them; or npm run bench -- scaling, volunteers, files or class.`,
   );
   process.exit(2);
 }
@@ -139,6 +142,8 @@ try {
     await donate((await open()).page);
     await payoff(server.url);
   });
+  await measure('rounds', rounds);
+  await measure('feed', feed);
   await measure('ising', smallOperations);
   await measure('start', async () => coldStart(server.url, (await open()).page));
 } finally {

@@ -11,7 +11,7 @@ process.env['PYTHON_MIRROR'] ||= 'off';
 const parent = process.ppid;
 const argv = process.argv.slice(2);
 // These benchmarks are simulations, unlike the others.
-if (argv[0] === 'e2e/bench/main.ts' && /^(scaling|volunteers|files)$/.test(argv[1] ?? ''))
+if (argv[0] === 'e2e/bench/main.ts' && /^(scaling|volunteers|files|class)$/.test(argv[1] ?? ''))
   argv.splice(0, 2, '--plain', `web/sim/${argv[1]}/main.ts`);
 const plain = argv[0] === '--plain';
 const [program, ...args] = plain ? argv.slice(1) : argv;

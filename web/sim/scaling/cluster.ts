@@ -1,5 +1,5 @@
-// Full kernels in virtual time, on machines that can be used, suspended and closed. Only items and
-// the network take time.
+// Full kernels in virtual time, on machines that can be used, suspended and closed. Only items,
+// the network and, on request, the handling of messages take time.
 import type { Kernel } from '../../kernel/kernel.ts';
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { failure, unwrap, type Outcome } from '../../kernel/lib/outcome.ts';
@@ -7,6 +7,7 @@ import { memoryStorage } from '../../kernel/memory-storage.ts';
 import type { Binding } from '../../kernel/network/binding.ts';
 import type { Clock, Link, Sandbox, Storage, Transport } from '../../kernel/platform.ts';
 import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
+import { MainThread } from '../../kernel/testing/main-thread.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { SharedUplink } from '../../kernel/testing/shared-uplink.ts';
 import { ScaleNetwork } from '../large-network/network/network.ts';
@@ -25,6 +26,8 @@ const dialFailsAfterMs = 8_000;
 export interface ClusterOptions {
   readonly seed: string;
   readonly groupSize: number;
+  /** What a received message costs a kernel's main thread, with all the work that it causes. */
+  readonly messageMs?: number;
   /** Whether packet loss limits each link, and not only the uplink. */
   readonly isLossy?: boolean;
   /** Whether no connection comes up between these profiles. */
@@ -42,6 +45,8 @@ export interface TabOptions {
 export interface Tab {
   readonly name: string;
   readonly kernel: Kernel;
+  /** The processor time that its kernel has been charged. */
+  busyMs(): number;
   pressKey(): void;
   sleep(): void;
   wake(): void;
@@ -94,6 +99,7 @@ export class Cluster extends World {
     const clock = new TabClock(this.clock);
     const linkBytesPerMs = this.options.isLossy ? lossyLinkBytesPerMs : Infinity;
     const uplink = new SharedUplink(clock, uplinkBytesPerMs, linkBytesPerMs);
+    const thread = new MainThread(clock, this.options.messageMs ?? 0);
     const control = new TrafficMeter();
     const rank = this.#senders.push({ uplink, control });
     const name = `${this.options.seed} tab ${rank}`;
@@ -118,7 +124,8 @@ export class Cluster extends World {
         clock,
         random,
         storage: sessionOf(this.#disks.get(profile)!),
-        wrapTransport: (wire) => uplink.wrap(this.#behindFirewall(wire, profile, clock)),
+        wrapTransport: (wire) =>
+          thread.wrap(uplink.wrap(this.#behindFirewall(wire, profile, clock))),
         sandbox: sandbox(clock),
         report: (level, message, detail) =>
           void (level === 'bug' && clock.alive && this.bugs.push(`${message}: ${String(detail)}`)),
@@ -133,6 +140,7 @@ export class Cluster extends World {
     return {
       name,
       kernel,
+      busyMs: () => thread.busyMs,
       pressKey: input,
       sleep: () => {
         clock.sleep();

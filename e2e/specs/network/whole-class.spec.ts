@@ -1,0 +1,48 @@
+// More real peers than one group holds, at the default size, under a pool that works in rounds.
+import { join } from 'node:path';
+import { groupPeersMax } from '../../../web/kernel/limits.ts';
+import { expect, openCluster } from '../../harness/cluster.ts';
+import { openDonorWith, runRounds } from '../../harness/pool-rounds.ts';
+import { lull, test } from '../../harness/shell.ts';
+
+/** Gateways fill the first group up. With CLASS_TABS=24, all peers are tabs. */
+const tabsInFirstGroup = Number(process.env['CLASS_TABS'] ?? 3);
+const tabsInSecondGroup = 3;
+
+test('an iterating pool uses the donors of both groups @soak @soak-only', async ({ shell }) => {
+  const { cluster, close } = await openCluster();
+  const { url } = cluster.server;
+  const several = <T>(length: number, open: (n: number) => Promise<T>) =>
+    Promise.all(Array.from({ length }, (_, n) => open(n)));
+  const openTab = () => openDonorWith(1, cluster);
+  const startGateway = (n: number) =>
+    shell
+      .start(lull('gateway', '--url', url), { XDG_CONFIG_HOME: join(shell.folder, `${n}`) })
+      .prints('The gateway is at');
+  try {
+    const began = performance.now();
+    const [first] = await Promise.all([
+      several(tabsInFirstGroup, openTab),
+      several(groupPeersMax - tabsInFirstGroup, startGateway),
+    ]);
+    const second = await several(tabsInSecondGroup, openTab);
+    for (const [tabs, members] of [
+      [first, groupPeersMax],
+      [second, tabsInSecondGroup],
+    ] as const)
+      for (const tab of tabs)
+        await expect.poll(() => tab.evaluate(() => globalThis.lull.peers().length)).toBe(members);
+    console.log(`All peers joined in ${Math.round((performance.now() - began) / 1_000)} s.`);
+
+    const rounds = await runRounds(url, Array<string>(15).fill(`${2 * tabsInSecondGroup}x3`));
+    console.log(`Rounds took ${rounds.map(({ seconds }) => seconds.toFixed(1)).join(', ')} s.`);
+    for (const tabs of [first, second]) {
+      const items = await Promise.all(
+        tabs.map((tab) => tab.evaluate(() => globalThis.lull.metrics().contributed.items)),
+      );
+      expect(items.reduce((sum, count) => sum + count)).toBeGreaterThan(15);
+    }
+  } finally {
+    await close();
+  }
+});

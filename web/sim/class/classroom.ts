@@ -1,0 +1,68 @@
+// Donors and scripts on full kernels in virtual time. The scripts start after the donors, so they
+// join the last group, or open a new one.
+import type { Lull } from '../../client/api/types.ts';
+import { lullOf } from '../../client/sdk/testing/lull-of.ts';
+import type { Clock } from '../../kernel/platform.ts';
+import { scriptedSandbox, type ScriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
+import { Cluster, type Tab } from '../scaling/cluster.ts';
+
+export interface ClassroomShape {
+  readonly seed: string;
+  readonly groupSize: number;
+  /** The cores of each donor, in order of joining. */
+  readonly cores: readonly number[];
+  readonly itemMs: number;
+}
+
+export interface Classroom {
+  readonly cluster: Cluster;
+  readonly clients: readonly (Tab & { readonly lull: Lull })[];
+  /** Sandboxes that use a core now. */
+  busyCores(): number;
+  /** Items that have started, copies included. */
+  runs(): number;
+}
+
+/** With it, the simulated `feed` costs the submitter what the real one costs the gateway. */
+const messageMs = 1;
+const joinEveryMs = 200;
+const settleMs = 8_000;
+
+/** Each item returns its index. */
+export async function openClassroom(
+  { cores, itemMs, ...shape }: ClassroomShape,
+  { submitters = 1, loadMs = 20 } = {},
+): Promise<Classroom> {
+  const cluster = new Cluster({ ...shape, messageMs });
+  const { clock } = cluster;
+  const sandboxes: ScriptedSandbox[] = [];
+  let runs = 0;
+  const script = (index: number) => {
+    runs++;
+    return { ms: itemMs, value: index };
+  };
+  const sandbox = (own: Clock) =>
+    sandboxes[sandboxes.push(scriptedSandbox(own, script, { loadMs })) - 1]!;
+  const open = async (donating: boolean, count: number) => {
+    const limits = {
+      cores: count,
+      memoryMiB: 8_192,
+      idleAfterSeconds: 0,
+      whenBusy: 'ignore',
+    } as const;
+    const tab = await clock.finish(cluster.open({ donating, limits, sandbox }));
+    await clock.advance(joinEveryMs);
+    return tab;
+  };
+  for (const count of cores) await open(true, count);
+  const tabs: Tab[] = [];
+  while (tabs.length < submitters) tabs.push(await open(false, 1));
+  const clients = tabs.map((tab) => ({ ...tab, lull: lullOf(cluster, tab) }));
+  await clock.advance(settleMs);
+  return {
+    cluster,
+    clients,
+    busyCores: () => sandboxes.flatMap((each) => each.busy()).length,
+    runs: () => runs,
+  };
+}

@@ -1,0 +1,104 @@
+// What a class does with its donors, and the figures that show whether it pays.
+import { deepStrictEqual } from 'node:assert';
+import { putSegments } from '../../client/sdk/storage/put-get-objects.ts';
+import { openClassroom, type Classroom, type ClassroomShape } from './classroom.ts';
+
+// Virtual time does not wait for the SDK's dynamic imports.
+const loadLazyModules = async () => {
+  await import('../../client/sdk/functions/analyze-functions.ts');
+  await import('../../client/sdk/runtimes/python-packages.ts');
+};
+await loadLazyModules();
+
+const limits = { itemMs: 86_400_000 };
+const sampleEveryMs = 1_000;
+
+/** A wrapped function is an open job, as a pool is. Its calls are numbered as its items are. */
+function callerOf({ clients }: Classroom): () => Promise<void> {
+  const compute = clients[0]!.lull.wrap((n: number) => n, { limits });
+  let calls = 0;
+  return async () => {
+    const n = calls++;
+    deepStrictEqual(await compute(n), n);
+  };
+}
+
+/** As an optimiser does: each round has `calls` calls, and begins when the last has ended. */
+export async function iterate(shape: ClassroomShape, calls: number, rounds: number) {
+  const room = await openClassroom(shape);
+  const { clock, bugs } = room.cluster;
+  const call = callerOf(room);
+  const roundsMs: number[] = [];
+  const busyBeforeMs = room.clients[0]!.busyMs();
+  while (roundsMs.length < rounds) {
+    const beganAt = clock.now();
+    await clock.finish(Promise.all(Array.from({ length: calls }, call)), 600_000);
+    roundsMs.push(clock.now() - beganAt);
+  }
+  deepStrictEqual(bugs, []);
+  const perCall = (total: number) => total / (calls * rounds);
+  const submitterMs = room.clients[0]!.busyMs() - busyBeforeMs;
+  return { roundsMs, runsPerCall: perCall(room.runs()), submitterMsPerCall: perCall(submitterMs) };
+}
+
+/**
+ * Has one call in flight for each core, and replaces each as it returns. The first calls are spread
+ * over one item's time. Returns the mean number of busy cores in the last `measureMs`.
+ */
+export async function submitSingly(shape: ClassroomShape, warmUpMs: number, measureMs: number) {
+  const room = await openClassroom(shape);
+  const { clock, bugs } = room.cluster;
+  const call = callerOf(room);
+  const again = (): void => void call().then(again, (error) => bugs.push(String(error)));
+  const cores = shape.cores.reduce((sum, count) => sum + count);
+  for (let n = 0; n < cores; n++) clock.after((n * shape.itemMs) / cores, again);
+  await clock.advance(warmUpMs);
+  let busyMs = 0;
+  for (let ms = 0; ms < measureMs; ms += sampleEveryMs) {
+    await clock.advance(sampleEveryMs);
+    busyMs += sampleEveryMs * room.busyCores();
+  }
+  deepStrictEqual(bugs, []);
+  return { busyCores: busyMs / measureMs };
+}
+
+/** Each student submits a Python job that outlasts the lesson. */
+export async function compete(
+  shape: ClassroomShape,
+  students: { readonly submitters: number; readonly loadMs: number },
+  lessonMs: number,
+) {
+  const room = await openClassroom(shape, students);
+  const { clock, bugs } = room.cluster;
+  const inputs = { range: [0, 1_000_000] } as const;
+  const source = new TextEncoder().encode('def run(item): return item');
+  const file = { name: 'run.py', type: 'text/x-python', expires: clock.wall() + 30 * 86_400_000 };
+  // Code given as text is read through a Blob in real time.
+  const codes = await clock.finish(
+    Promise.all(room.clients.map(({ kernel }) => putSegments(kernel.bus, [source], file))),
+  );
+  const submitted = room.clients.map(({ lull }, n) =>
+    lull.submit({ runtime: 'python', code: codes[n]!, inputs }),
+  );
+  await clock.advance(sampleEveryMs);
+  await loadLazyModules();
+  const jobs = await clock.finish(Promise.all(submitted));
+  const progress = jobs.map(() => ({ committed: 0, at: 0 }));
+  let longestWaitMs = 0;
+  for (let ms = sampleEveryMs; ms <= lessonMs; ms += sampleEveryMs) {
+    await clock.advance(sampleEveryMs);
+    for (const [
+      n,
+      {
+        progress: { committed },
+      },
+    ] of jobs.entries()) {
+      longestWaitMs = Math.max(longestWaitMs, ms - progress[n]!.at);
+      if (committed > progress[n]!.committed) progress[n] = { committed, at: ms };
+    }
+  }
+  deepStrictEqual(bugs, []);
+  const items = progress.reduce((sum, { committed }) => sum + committed, 0);
+  const cores = shape.cores.reduce((sum, count) => sum + count);
+  return { usefulShare: (items * shape.itemMs) / (cores * lessonMs), longestWaitMs };
+}
