@@ -6,6 +6,7 @@ import { failedRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
 import { someJob } from '../../../kernel/testing/fake-jobs.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { JobHandle } from './job-handle.ts';
+import { ResultBlobCache } from '../results/result-blob-cache.ts';
 import { FakeResults } from '../testing/fake-results.ts';
 import type { JobState, Result } from '../../api/types.ts';
 
@@ -85,6 +86,7 @@ class World extends FakeResults {
       wall: () => 0,
       earliestWall: () => 0,
       runsCode,
+      resultBlobs: new ResultBlobCache(),
       after: () => () => undefined,
       nextChange: () => new Promise<void>((resolve) => void this.#waiting.push(resolve)),
       changed: () => undefined,

@@ -6,6 +6,7 @@ import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import type { UploadedInput } from '../inputs/upload-inputs.ts';
 import type { Inputs, Job } from '../../api/types.ts';
+import type { ResultBlobCache } from '../results/result-blob-cache.ts';
 import type { TrackTransfer } from '../storage/transfers.ts';
 
 export interface JobHost {
@@ -27,6 +28,7 @@ export interface JobHost {
     track: TrackTransfer,
     items?: Range,
   ): Promise<UploadedInput>;
+  readonly resultBlobs: ResultBlobCache;
   /** False if this page has no sandbox. */
   readonly runsCode: boolean;
 }

@@ -42,6 +42,7 @@ export class JobOutput {
     const { host, job } = this;
     return (this.#reader ??= new ResultReader(
       () => host.bus(),
+      host.resultBlobs,
       job.summary!.id,
       job.summary!.manifest,
       () => hasEnded(job.summary!),

@@ -17,6 +17,7 @@ import type { JobHost } from './job-host.ts';
 import type { JobFeed } from './job-feed.ts';
 import type { Job } from '../../api/types.ts';
 import { holdFile } from '../release/file-holds.ts';
+import { ResultBlobCache } from '../results/result-blob-cache.ts';
 
 const pollEveryMs = 500;
 
@@ -50,6 +51,7 @@ export class JobRegistry implements JobFeed {
       now: () => host.clock.now(),
       wall: () => host.clock.wall(),
       earliestWall: () => host.clock.earliestWall?.() ?? host.clock.wall(),
+      resultBlobs: new ResultBlobCache(),
       runsCode: host.runsCode !== false,
       after: (ms, run) => host.clock.after(ms, run),
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),

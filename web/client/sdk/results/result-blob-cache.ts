@@ -1,34 +1,16 @@
-// Fetches a job's result blobs ahead of its readers, within a bounded amount of memory.
-import { decodeResultBlob } from '../../../kernel/formats/result-blob-codec.ts';
-import { resultBlobBytesMaxOf } from '../../../kernel/lib/jobs/item-size.ts';
-import { forEachConcurrently } from '../../../kernel/lib/async/for-each-concurrently.ts';
-import { totalLength } from '../../../kernel/lib/bytes/buffer-list.ts';
-import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
+// Holds result blobs from their request until they have been read to their end. All jobs of a page
+// share one cache, so its bounds do not depend on their number.
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
-import type { ObjectId } from '../../../kernel/lib/ids.ts';
+import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
-import { slowTransferMsMax, smallBytesMax } from '../../../kernel/limits.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
-import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
-import type { Bus } from '../../../kernel/service.ts';
-import { valueOf } from '../errors.ts';
-import { fetchObjectManifest } from '../storage/put-get-objects.ts';
-import { untracked } from '../storage/transfers.ts';
-import type { TrackDownload } from './result-download.ts';
 
-/**
- * How many result objects are fetched at the same time when results are read in order. Each takes a
- * round trip or two.
- */
-export const blobsAhead = 8;
-const bytesAhead = 24 * 1024 * 1024;
-const cachedBytesMax = 2 * bytesAhead;
-const cachedBlobsMax = 32;
-/** The next segment of a blob is requested while one arrives. */
-const segmentsInFlight = 2;
+export const cachedBytesMax = 48 * 1024 * 1024;
+/** A port has up to 64 streams, and each reads eight blobs ahead. */
+export const cachedBlobsMax = 512;
 
-interface Entry {
+export interface CachedBlob {
+  readonly job: JobId;
   readonly id: ObjectId;
   readonly manifest: Promise<ObjectManifest>;
   blob?: Promise<ResultBlob | undefined>;
@@ -37,103 +19,35 @@ interface Entry {
   wasRead?: true;
 }
 
+/** Any job can name any object, and each has its own limit on their size. */
+const keyOf = (job: JobId, id: ObjectId) => job + id;
+
 export class ResultBlobCache {
-  readonly #entries = new Map<ObjectId, Entry>();
-  /** A reader that waits for a missing result reads the later ones again, from this peer's store. */
-  readonly #downloaded = new Set<ObjectId>();
+  readonly #entries = new Map<string, CachedBlob>();
 
-  constructor(
-    private readonly bus: () => Bus,
-    private readonly job: JobManifest,
-    private readonly track: TrackDownload = untracked,
-  ) {}
-
-  /** Undefined if the object is not a result blob. @throws LullError */
-  get(id: ObjectId): Promise<ResultBlob | undefined> {
-    const entry = this.#entryOf(id);
-    entry.wasRead = true;
-    return this.#blobOf(entry);
+  get(job: JobId, id: ObjectId): CachedBlob | undefined {
+    return this.#entries.get(keyOf(job, id));
   }
 
-  /** Starts to fetch these blobs, as long as few others wait for a reader. Never rejects. */
-  async prefetchIfIdle(ids: readonly ObjectId[]): Promise<void> {
-    for (const id of ids) {
-      const unread = [...this.#entries.values()].filter(({ wasRead }) => !wasRead);
-      const bytes = unread.reduce((sum, entry) => sum + entry.bytes, 0);
-      if (unread.length >= blobsAhead || bytes >= bytesAhead) return;
-      await this.prefetch([id]);
-    }
+  unreadOf(job: JobId): CachedBlob[] {
+    return [...this.#entries.values()].filter((entry) => entry.job === job && !entry.wasRead);
   }
 
-  /** Starts to fetch the first `bytesAhead` of these blobs. Never rejects. */
-  async prefetch(ids: readonly ObjectId[]): Promise<void> {
-    let bytes = 0;
-    for (const entry of new Set(ids.map((id) => this.#entryOf(id)))) {
-      if (bytes >= bytesAhead) return;
-      void this.#blobOf(entry);
-      bytes += (await entry.manifest.catch(() => undefined))?.size ?? 0;
-    }
+  add(entry: CachedBlob): void {
+    evictOldest(this.#entries.set(keyOf(entry.job, entry.id), entry), cachedBlobsMax);
   }
 
-  /** Frees a large blob that was read to its end: a job's handle outlives its streams. */
-  release(id: ObjectId): void {
-    if ((this.#entries.get(id)?.bytes ?? 0) > smallBytesMax) this.#entries.delete(id);
+  delete(job: JobId, id: ObjectId): void {
+    this.#entries.delete(keyOf(job, id));
   }
 
-  #entryOf(id: ObjectId): Entry {
-    const existing = this.#entries.get(id);
-    if (existing !== undefined) return existing;
-    const entry = { id, manifest: fetchObjectManifest(this.bus(), id), bytes: 0 };
-    entry.manifest.catch(() => this.#entries.delete(id));
-    evictOldest(this.#entries.set(id, entry), cachedBlobsMax);
-    return entry;
-  }
-
-  #blobOf(entry: Entry): Promise<ResultBlob | undefined> {
-    if (entry.blob === undefined) {
-      entry.blob = this.#fetch(entry);
-      entry.blob.catch(() => this.#entries.delete(entry.id));
-    }
-    return entry.blob;
-  }
-
-  async #fetch(entry: Entry): Promise<ResultBlob | undefined> {
-    const { size, segments } = await entry.manifest;
-    if (size > resultBlobBytesMaxOf(this.job)) return undefined;
-    this.#makeRoomFor(size);
-    entry.bytes = size;
-    const track = this.#downloaded.has(entry.id) ? untracked : this.track;
-    return track(async (report) => {
-      const chunks: (readonly Uint8Array[])[] = [];
-      let doneBytes = 0;
-      report(0, size);
-      await forEachConcurrently([...segments.keys()], segmentsInFlight, async (segment) => {
-        chunks[segment] = await this.#fetchSegment(entry.id, segment);
-        report((doneBytes += totalLength(chunks[segment])), size);
-      });
-      this.#downloaded.add(entry.id);
-      return decodeResultBlob(concatBytes(chunks.flat()));
-    });
-  }
-
-  async #fetchSegment(object: ObjectId, segment: number): Promise<readonly Uint8Array[]> {
-    const bus = this.bus();
-    // Pin results in the submitter's browser, quota permitting, because all donors may leave
-    // afterwards.
-    const pin = bus.self.identity === this.job.submitter;
-    const reply = await blocksClient.readSegment(
-      bus,
-      { object, segment, pin, borrowed: true },
-      { timeoutMs: slowTransferMsMax },
-    );
-    return valueOf(reply, 'A result could not be fetched').buffers;
-  }
-
-  #makeRoomFor(size: number): void {
+  /** Evicts the oldest blobs until this one fits. A larger one than the cache is then alone in it. */
+  reserve(entry: CachedBlob, size: number): void {
     let total = size;
-    for (const { id, bytes } of [...this.#entries.values()].toReversed()) {
+    for (const { job, id, bytes } of [...this.#entries.values()].toReversed()) {
       total += bytes;
-      if (bytes > 0 && total > cachedBytesMax) this.#entries.delete(id);
+      if (bytes > 0 && total > cachedBytesMax) this.delete(job, id);
     }
+    entry.bytes = size;
   }
 }

@@ -4,11 +4,17 @@ import { pack, unpack } from '../../../kernel/lib/bytes/packed-list.ts';
 import { hashOfPacked } from '../../../kernel/lib/verification/result-hash.ts';
 import { roundValues } from '../../../kernel/lib/verification/rounded-values.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import { someEvent, someIdentity, someJob } from '../../../kernel/testing/fake-jobs.ts';
+import { jobId } from '../../../kernel/lib/ids.ts';
+import { hexNumber, someEvent, someIdentity, someJob } from '../../../kernel/testing/fake-jobs.ts';
+import { cachedBlobsMax, cachedBytesMax, ResultBlobCache } from './result-blob-cache.ts';
 import { ResultReader } from './result-reader.ts';
 import { FakeResults } from '../testing/fake-results.ts';
 
-const readerOf = (world: FakeResults) => new ResultReader(() => world.bus, someJob, world.manifest);
+const readerOf = (
+  { bus, manifest }: Pick<FakeResults, 'bus' | 'manifest'>,
+  cache = new ResultBlobCache(),
+  job = someJob,
+) => new ResultReader(() => bus, cache, job, manifest);
 
 describe('reading results', () => {
   it('returns values in order, and accepts each once', async () => {
@@ -37,6 +43,7 @@ describe('reading results', () => {
     let downloads = 0;
     const reader = new ResultReader(
       () => world.bus,
+      new ResultBlobCache(),
       someJob,
       world.manifest,
       undefined,
@@ -108,8 +115,7 @@ describe('reading results', () => {
     };
     const bus = { ...world.bus, ask };
     const stranger = { ...world.manifest, submitter: someIdentity(9) };
-    for (const manifest of [world.manifest, stranger])
-      await new ResultReader(() => bus, someJob, manifest).read(0, 1);
+    for (const manifest of [world.manifest, stranger]) await readerOf({ bus, manifest }).read(0, 1);
     expect(asked).toMatchObject([{ pin: true }, { pin: false }]);
   });
 
@@ -208,6 +214,34 @@ describe('reading a batch', () => {
   });
 });
 
+describe('the cache of result blobs', () => {
+  it('frees a small blob that was read to its end', async () => {
+    const world = new FakeResults(2);
+    world.decide([0, 2], 1, world.blob(0, ['a', 'b']));
+    let fetched = 0;
+    world.beforeBlob = () => void fetched++;
+    const reader = readerOf(world);
+    await reader.read(0, 1);
+    await reader.read(1, 2);
+    expect(fetched).toBe(1);
+    expect((await reader.read(0, 2)).results).toMatchObject([{ value: 'a' }, { value: 'b' }]);
+    expect(fetched).toBe(2);
+  });
+
+  it.each([
+    ['bytes', 3, cachedBytesMax / 3.5],
+    ['blobs', cachedBlobsMax, 1],
+  ])('limits the %s that all jobs have left half read', async (_, fitting, bytes) => {
+    const world = new FakeResults(2);
+    const blob = world.blob(0, ['a', new Uint8Array(bytes)]);
+    world.decide([0, 2], 1, blob);
+    const cache = new ResultBlobCache();
+    const jobs = Array.from({ length: fitting + 2 }, (_job, n) => jobId(hexNumber(n)));
+    for (const job of jobs) await readerOf(world, cache, job).read(0, 1);
+    expect(jobs.filter((job) => cache.get(job, blob))).toEqual(jobs.slice(2));
+  });
+});
+
 describe('reading checked results', () => {
   const packed = (value: number) => unpack(pack([encodeValue(value)]))!;
   const stored = (world: FakeResults, value: number) => ({
@@ -241,7 +275,7 @@ describe('reading checked results', () => {
     };
     world.decide([0, 1], 1, world.blob(0, []));
     Object.assign(world.spans[0]!, stored(world, 666), { checked });
-    const reader = new ResultReader(() => world.bus, someJob, {
+    const reader = new ResultReader(() => world.bus, new ResultBlobCache(), someJob, {
       ...world.manifest,
       v: 2,
       redundancy: 2,

@@ -20,7 +20,8 @@ import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, messageOf, valueOf } from '../errors.ts';
 import { readItemInput, type ValueDecoder } from '../inputs/read-item-input.ts';
-import { blobsAhead, ResultBlobCache } from './result-blob-cache.ts';
+import type { ResultBlobCache } from './result-blob-cache.ts';
+import { blobsAhead, ResultBlobFetcher } from './result-blob-fetcher.ts';
 import type { Result } from '../../api/types.ts';
 import { votesByItem } from '../../../kernel/formats/job-rules.ts';
 import type { TrackDownload } from './result-download.ts';
@@ -46,7 +47,7 @@ export interface ResultBatch {
 }
 
 export class ResultReader {
-  readonly #blobs: ResultBlobCache;
+  readonly #blobs: ResultBlobFetcher;
   /** Acceptances that this reader has already requested. */
   readonly #accepting = new Set<string>();
   /**
@@ -59,6 +60,7 @@ export class ResultReader {
 
   constructor(
     private readonly bus: () => Bus,
+    cache: ResultBlobCache,
     private readonly job: JobId,
     private readonly manifest: JobManifest,
     private readonly hasEnded: () => boolean = () => true,
@@ -68,7 +70,7 @@ export class ResultReader {
     private readonly onInvalid?: (invalid: readonly DecidedSpan[]) => Promise<boolean>,
     trackDownload?: TrackDownload,
   ) {
-    this.#blobs = new ResultBlobCache(bus, manifest, trackDownload);
+    this.#blobs = new ResultBlobFetcher(bus, cache, job, manifest, trackDownload);
   }
 
   /**
