@@ -44,6 +44,7 @@ const fullSuite = [
 const isolated = [
   'web/client/sdk/scenarios/job-history.test.ts',
   'web/client/sdk/scenarios/ledger-limits.full.test.ts',
+  'web/client/node/old-jobs.full.test.ts',
 ];
 
 /**

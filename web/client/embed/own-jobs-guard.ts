@@ -16,7 +16,7 @@ export class OwnJobs {
   readonly #removed = new Set<number>();
 
   /** Jobs of other identities that were found by their id. */
-  readonly #foreign = new Set<Job>();
+  readonly #foreign = new WeakSet<Job>();
 
   constructor(
     private readonly lull: LocalLull,

@@ -65,6 +65,11 @@ export class RunningNetwork {
     this.net.clock.skip(ms);
   }
 
+  /** Resolves once this much virtual time has passed. */
+  advance(ms: number): Promise<void> {
+    return this.net.clock.sleep(ms);
+  }
+
   nextNotice(): Promise<string> {
     return new Promise((resolve) => (this.#onNotice = resolve));
   }

@@ -45,7 +45,7 @@ interface AppendBatch {
 }
 
 export class AppendQueue {
-  /** This tab's appends, in order. They are tracked for the life of the page. */
+  /** This tab's appends, in order. Any of them may yet be displaced. */
   readonly #own: OwnAppend[] = [];
   /** Serialises operations in call order. */
   #lastOperation: Promise<unknown> = Promise.resolve();

@@ -50,32 +50,38 @@ export class JobHandle extends JobView implements Job {
   readonly uploads = new Transfers(this.host, (sum, isBehind) =>
     this.lifecycle.report('upload', sum && { ...sum, isBehind }),
   );
-  readonly #appends = new AppendQueue(
-    () => this.host.bus(),
-    () => this.lifecycle.summary!.id,
-    async (inputs) => {
-      const { manifest } = await this.lifecycle.loaded();
-      // Only a sole caller knows its indices in advance. If another tab takes them after all, that
-      // caller never releases them.
-      const count = this.autoRelease.hasCaller ? listOf(inputs)?.length : undefined;
-      const items: Range | undefined = count ? [this.itemCount, this.itemCount + count] : undefined;
-      const uploaded = await this.host.upload(
-        inputs,
-        { ...manifest, expires: this.expiresAt },
-        this.uploads.track,
-        items,
-      );
-      this.addNotes(uploaded.notes ?? []);
-      return uploaded;
-    },
-    () => this.lifecycle.report('isInputLost', true),
-    () => this.poller.membersChanged(),
-  );
+  #appendQueue: AppendQueue | undefined;
+
+  get #appends(): AppendQueue {
+    return (this.#appendQueue ??= new AppendQueue(
+      () => this.host.bus(),
+      () => this.lifecycle.summary!.id,
+      async (inputs) => {
+        const { manifest } = await this.lifecycle.loaded();
+        // Only a sole caller knows its indices in advance. If another tab takes them after all, that
+        // caller never releases them.
+        const count = this.autoRelease.hasCaller ? listOf(inputs)?.length : undefined;
+        const items: Range | undefined = count
+          ? [this.itemCount, this.itemCount + count]
+          : undefined;
+        const uploaded = await this.host.upload(
+          inputs,
+          { ...manifest, expires: this.expiresAt },
+          this.uploads.track,
+          items,
+        );
+        this.addNotes(uploaded.notes ?? []);
+        return uploaded;
+      },
+      () => this.lifecycle.report('isInputLost', true),
+      () => this.poller.membersChanged(),
+    ));
+  }
 
   /** Summaries are throttled, but a caller must see its own append. */
   protected get itemCount(): number {
     const { items, open } = this.lifecycle.summary!;
-    return Math.max(items, open ? this.#appends.end : 0);
+    return Math.max(items, open ? (this.#appendQueue?.end ?? 0) : 0);
   }
 
   protected changed(): void {
@@ -99,7 +105,14 @@ export class JobHandle extends JobView implements Job {
     this.name = summary.manifest.name;
     this.lifecycle.update(summary);
     if (before?.tail !== summary.tail || before.open !== summary.open)
-      void this.#appends.check(summary.open);
+      void this.#appendQueue?.check(summary.open);
+  }
+
+  /** Call when the job has left the ledger's memory. Frees what grows with its size. */
+  compact(): void {
+    this.output.dropReader();
+    // Until its submitter is done with the job, a displaced append must be noticed.
+    if (isEvictable(this.lifecycle.summary?.release)) this.#appendQueue = undefined;
   }
 
   /** Called periodically. Keeps the job from lapsing while somebody waits for it. */

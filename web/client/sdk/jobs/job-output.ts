@@ -52,6 +52,11 @@ export class JobOutput {
     ));
   }
 
+  /** A reader remembers something of each part. Reads under way finish with the old one. */
+  dropReader(): void {
+    this.#reader = this.#download = undefined;
+  }
+
   /** Call when these items have been decided. */
   decided(ranges: readonly Range[]): void {
     this.streams.decided(ranges);

@@ -178,10 +178,13 @@ export class JobRegistry implements JobFeed {
   }
 
   replaceSummaries(summaries: readonly JobSummary[]): void {
-    const own = this.ownLoaded();
+    const before = this.#summaries;
     this.#summaries = new Map(summaries.map((summary) => [summary.id, summary]));
-    for (const job of own)
-      if (!this.#summaries.has(job.id) && hasEnded(job)) this.#archived.set(job.id, job);
+    for (const [id, job] of before) {
+      if (this.#summaries.has(id) || !hasEnded(job)) continue;
+      if (job.manifest.submitter === this.host.bus().self.identity) this.#archived.set(id, job);
+      this.#handles.get(id)?.compact();
+    }
     this.#updateHandles();
   }
 
@@ -190,6 +193,7 @@ export class JobRegistry implements JobFeed {
     if (handle === undefined) return;
     this.#jobHost.changed(handle);
     await handle.lifecycle.checkRemoved();
+    handle.compact();
     if (handle.isRemoved) this.#handles.delete(id);
   }
 

@@ -114,8 +114,16 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     if (snapshot.isListed === false) ids.delete(snapshot.id);
     existing?.update(snapshot);
     const job = existing ?? new RemoteJob(host, snapshot);
-    if (snapshot.id !== '') byId.set(snapshot.id, job);
+    if (snapshot.activity.kind === 'removed') forget(job);
+    else if (snapshot.id !== '') byId.set(snapshot.id, job);
     return job;
+  }
+
+  /** A removed job no longer changes, so only the program's own references need to keep it. */
+  function forget(job: RemoteJob): void {
+    if (typeof job.key === 'number') byKey.delete(job.key);
+    byId.delete(job.id);
+    soleCopies.deleteJob(job);
   }
 
   const host = {
@@ -212,6 +220,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
         error instanceof LullError ? error : new LullError('internal', String(error)),
       );
       byKey.delete(key);
+      soleCopies.deleteJob(job);
     });
     return job;
   }

@@ -8,7 +8,7 @@ import type { RemoteJob } from './remote-job.ts';
 const namedMax = 5;
 
 export class SoleCopies {
-  readonly #jobs: RemoteJob[] = [];
+  readonly #jobs = new Set<RemoteJob>();
   readonly #files = new Map<string, { isUsed: boolean }>();
   #refreshing: Promise<void> | undefined;
 
@@ -28,13 +28,16 @@ export class SoleCopies {
   }
 
   get #soleJobs(): RemoteJob[] {
-    const isUnread = (job: RemoteJob) =>
-      job.state === 'done' && !job.wasRead && job.activity.kind !== 'removed';
-    return this.#jobs.filter((job) => !job.closable && (!hasEnded(job) || isUnread(job)));
+    const isUnread = (job: RemoteJob) => job.state === 'done' && !job.wasRead;
+    return [...this.#jobs].filter((job) => !job.closable && (!hasEnded(job) || isUnread(job)));
   }
 
   addJob(job: RemoteJob): void {
-    this.#jobs.push(job);
+    this.#jobs.add(job);
+  }
+
+  deleteJob(job: RemoteJob): void {
+    this.#jobs.delete(job);
   }
 
   addFile({ object, copies }: ObjectRef & { readonly copies?: number }): void {
