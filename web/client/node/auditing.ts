@@ -1,7 +1,7 @@
 // Node has no sandbox, so audits of this identity's jobs run in a local donor, which starts when
 // the first audit is due, or with an open job, which is audited while it runs.
 import type { Net } from '../api/connection-types.ts';
-import type { JobSpec } from '../api/types.ts';
+import type { Job, JobSpec } from '../api/types.ts';
 import type { LocalDonors } from './local-donors.ts';
 import { isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
@@ -20,15 +20,15 @@ export function auditLocally(
   onNotice: (message: string) => void,
 ): LocalAuditing {
   let auditsOpenJobs = false;
-  const seen = new Set<string>();
+  const seen = new WeakSet<Job>();
   const audit = async (job: string) => (await (await donors()).auditor()).follow(job);
   const timer = setInterval(() => {
     for (const job of net.jobs()) {
       const { id, name, submitter } = job;
       const isDue =
         isWaitingFor(job, 'audit') || (auditsOpenJobs && job.open && job.state === 'running');
-      if (!isDue || submitter !== net.self.identity || seen.has(id)) continue;
-      seen.add(id);
+      if (!isDue || submitter !== net.self.identity || seen.has(job)) continue;
+      seen.add(job);
       audit(id).catch((error: unknown) =>
         onNotice(
           `"${name}" is waiting for an audit that cannot run on this machine. ${error instanceof Error ? error.message : String(error)}`,

@@ -1,5 +1,7 @@
 // Tells all stores that a job was cancelled or deleted.
+import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { JobId } from '../../../kernel/lib/ids.ts';
+import { jobsPerIdentityMax } from '../../../kernel/limits.ts';
 import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Release } from '../../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -30,7 +32,7 @@ export function releaseCancelledJobs(bus: Bus): void {
     for (const job of jobs) {
       if (job.state !== 'cancelled' || job.manifest.submitter !== bus.self.identity) continue;
       if (isStopped(job.release) || seen.has(job.id)) continue;
-      seen.add(job.id);
+      evictOldest(seen.add(job.id), jobsPerIdentityMax);
       // After a failure, the next kernel tries again.
       oneAtATime.run(() => release(job)).catch(() => undefined);
     }
