@@ -1,6 +1,6 @@
 // Implements `lull gateway`: serves the HTTP API on this machine until interrupted.
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -39,11 +39,12 @@ export async function runGateway(
   const connection = reconnecting(first, () =>
     connectFor(command, context, { embed: first.embedded, local }),
   );
-  const shutdown = new Promise<void>((resolve) => {
-    signal.addEventListener('abort', () => resolve(), { once: true });
-    if (signal.aborted) resolve();
-    if (command.attached) stdin.on('end', resolve).on('error', resolve).resume();
-  });
+  const detached = new AbortController();
+  const detach = () => detached.abort();
+  if (command.attached) stdin.on('end', detach).on('error', detach).resume();
+  // Unlike a promise, a signal forgets those who have stopped waiting for it.
+  const stopping = AbortSignal.any([signal, detached.signal]);
+  setMaxListeners(Infinity, stopping);
   const file = join(configFolder(context.env), 'gateway');
   let line = '';
   let url = '';
@@ -60,7 +61,8 @@ export async function runGateway(
     about: gatewayInfoOf(command),
     delayExit,
     // No client can return to a gateway that is shutting down.
-    gracePeriod: (ms) => Promise.race([delay(ms, undefined, { ref: false }), shutdown]),
+    gracePeriod: (ms) =>
+      delay(ms, undefined, { ref: false, signal: stopping }).catch(() => undefined),
     token,
     url: () => url,
   });
@@ -83,7 +85,7 @@ export async function runGateway(
     console.log(
       `The gateway is at ${url}; its address and token are in ${file}. Press Ctrl-C to stop.`,
     );
-    await shutdown;
+    if (!stopping.aborted) await once(stopping, 'abort');
   } finally {
     // Another gateway may have written it since.
     if ((await readFile(file, 'utf8').catch(() => '')) === line) await rm(file, { force: true });
