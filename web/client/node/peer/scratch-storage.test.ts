@@ -11,7 +11,7 @@ import { scratchStorage } from './scratch-storage.ts';
 
 async function open() {
   const folder = await mkdtemp(join(tmpdir(), 'lull-scratch-'));
-  const storage = scratchStorage(browserRandom(), { folder, slicesInMemoryBytes: 100_000 });
+  const storage = scratchStorage(browserRandom(), { folder, inMemoryBytes: 100_000 });
   const dispose = async () => {
     storage.close();
     await rm(folder, { recursive: true, force: true });
@@ -34,6 +34,17 @@ test('slices stay intact when freed space is reused, and leave no file behind', 
   for (const { key, value } of kept)
     expect(value.equals(unwrap(await storage.get('slices', key)) as Uint8Array)).toBe(true);
   expect(await readdir(folder)).toEqual([]);
+});
+
+test.each(['events', 'jobs'] as const)('%s beyond the budget leave memory too', async (table) => {
+  const { storage, dispose } = await open();
+  onTestFinished(dispose);
+  const [first, second] = [randomBytes(60_000), randomBytes(60_000)];
+  unwrap(await storage.write([{ table: 'slices', key: 'a', value: first }]));
+  unwrap(await storage.write([{ table, key: 'a', value: second }]));
+  const [[, read]] = unwrap(await storage.entries(table, '')) as [[string, Uint8Array]];
+  expect([read === second, second.equals(read)]).toEqual([false, true]);
+  expect(unwrap(await storage.get('slices', 'a'))).toBe(first);
 });
 
 test('a write that the disk refuses names the folder, and has no effect', async () => {

@@ -1,14 +1,17 @@
-// The store of a peer that keeps nothing after it exits. It stages uploads of any size, so slices
-// beyond a memory budget go to a temporary file.
+// The store of a peer that keeps nothing after it exits. It stages uploads of any size, and holds
+// the ledgers of all its jobs, so what exceeds a memory budget goes to a temporary file.
 import { randomUUID } from 'node:crypto';
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { failure, success, type Outcome } from '../../../kernel/lib/outcome.ts';
 import { memoryStorage } from '../../../kernel/memory-storage.ts';
-import type { Random, Storage, WriteOp } from '../../../kernel/platform.ts';
+import type { Random, Storage, Table, WriteOp } from '../../../kernel/platform.ts';
 
 const blockBytes = 64 * 1024;
+/** The other tables have small records, for which a block would be a waste. */
+const bulkTables: ReadonlySet<Table> = new Set(['slices', 'events', 'jobs']);
+const pathOf = (table: Table, key: string) => `${table}/${key}`;
 
 /** Stands for a value that is in the file. */
 class Spilled {
@@ -76,13 +79,13 @@ class SpillFile {
 
 export function scratchStorage(
   random: Random,
-  { folder = tmpdir(), slicesInMemoryBytes = 32 * 1024 * 1024 } = {},
+  { folder = tmpdir(), inMemoryBytes = 32 * 1024 * 1024 } = {},
 ): Storage {
   const memory = memoryStorage(random, { quotaBytes: Infinity });
   const file = new SpillFile(folder);
-  const slices = new Map<string, Uint8Array | Spilled>();
+  const values = new Map<string, Uint8Array | Spilled>();
   let isOpen = true;
-  let memoryLeft = slicesInMemoryBytes;
+  let memoryLeft = inMemoryBytes;
 
   const attempt = <T>(work: () => T): Outcome<T> => {
     try {
@@ -92,56 +95,57 @@ export function scratchStorage(
       return failure('storage', `A temporary file in ${folder} cannot be used: ${cause}.`);
     }
   };
-  const release = (slice: Uint8Array | Spilled | undefined) => {
-    if (slice instanceof Spilled) file.free(slice);
-    else memoryLeft += slice?.length ?? 0;
+  const release = (value: Uint8Array | Spilled | undefined) => {
+    if (value instanceof Spilled) file.free(value);
+    else memoryLeft += value?.length ?? 0;
   };
-  const bytesOf = (key: string) => {
-    const slice = slices.get(key);
-    return slice instanceof Spilled ? file.read(slice) : slice;
+  const bytesOf = (table: Table, key: string) => {
+    const value = values.get(pathOf(table, key));
+    return value instanceof Spilled ? file.read(value) : value;
   };
   /** Writes all or none. */
-  const writeSlices = (ops: readonly WriteOp[]) => {
+  const writeBulk = (ops: readonly WriteOp[]) => {
     const placed = new Map<WriteOp, Uint8Array | Spilled>();
     try {
       for (const op of ops) {
         if (!(op.value instanceof Uint8Array)) continue;
-        const slice = op.value.length <= memoryLeft ? op.value : file.allocate(op.value.length);
-        placed.set(op, slice);
-        if (slice instanceof Spilled) file.write(slice, op.value);
-        else memoryLeft -= slice.length;
+        const value = op.value.length <= memoryLeft ? op.value : file.allocate(op.value.length);
+        placed.set(op, value);
+        if (value instanceof Spilled) file.write(value, op.value);
+        else memoryLeft -= value.length;
       }
     } catch (error) {
       placed.forEach(release);
       throw error;
     }
     for (const op of ops) {
-      release(slices.get(op.key));
-      if (placed.has(op)) slices.set(op.key, placed.get(op)!);
-      else slices.delete(op.key);
+      const path = pathOf(op.table, op.key);
+      release(values.get(path));
+      if (placed.has(op)) values.set(path, placed.get(op)!);
+      else values.delete(path);
     }
   };
-  const isSlice = ({ table }: WriteOp) => table === 'slices';
+  const isBulk = ({ table }: WriteOp) => bulkTables.has(table);
 
   return {
     ...memory,
     get: async (table, key) =>
-      table === 'slices' && slices.has(key) ? attempt(() => bytesOf(key)) : memory.get(table, key),
+      values.has(pathOf(table, key)) ? attempt(() => bytesOf(table, key)) : memory.get(table, key),
     async entries(table, prefix) {
       const found = await memory.entries(table, prefix);
-      if (table !== 'slices' || !found.ok) return found;
+      if (!found.ok) return found;
       return attempt(() =>
-        found.value.map(([key, value]) => [key, bytesOf(key) ?? value] as const),
+        found.value.map(([key, value]) => [key, bytesOf(table, key) ?? value] as const),
       );
     },
     async write(ops) {
       if (!isOpen) return memory.write(ops);
-      const written = attempt(() => writeSlices(ops.filter(isSlice)));
+      const written = attempt(() => writeBulk(ops.filter(isBulk)));
       if (!written.ok) return written;
       // The memory lists the keys of all tables.
       return memory.write(
         ops.map((op) =>
-          isSlice(op) && op.value instanceof Uint8Array ? { ...op, value: null } : op,
+          isBulk(op) && op.value instanceof Uint8Array ? { ...op, value: null } : op,
         ),
       );
     },
@@ -149,7 +153,7 @@ export function scratchStorage(
     estimate: async () => ({ usedBytes: 0, quotaBytes: 0 }),
     close() {
       isOpen = false;
-      slices.clear();
+      values.clear();
       memory.close();
       file.close();
     },
