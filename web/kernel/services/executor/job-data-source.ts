@@ -29,23 +29,24 @@ const codeBytesMax = 16 * 1024 * 1024;
 const cachedCodeBytesMax = 32 * 1024 * 1024;
 const prefetchConcurrency = 4;
 const cachedSegmentBytesMax = 32 * 1024 * 1024;
+export const cachedCodesMax = 32;
+export const cachedSegmentsMax = 256;
+const cachedPiecesMax = 32_768;
+
+/** Small values would hardly count against the bytes, although their entries take memory too. */
+const bytesCache = (bytesMax: number, entriesMax: number) =>
+  new WeightedLruCache<string, Uint8Array>(bytesMax, ({ length }) =>
+    Math.max(length, bytesMax / entriesMax),
+  );
 
 export class JobDataSource {
   readonly #jobs = new WeightedLruCache<JobId, JobManifest>(cachedJobsMax, () => 1);
   readonly #objects = new WeightedLruCache<ObjectId, ObjectManifest>(cachedObjectsMax, () => 1);
   /** Keyed by object and hash. */
-  readonly #codes = new WeightedLruCache<string, Uint8Array>(
-    cachedCodeBytesMax,
-    (code) => code.length,
-  );
-  readonly #segments = new WeightedLruCache<string, Uint8Array>(
-    cachedSegmentBytesMax,
-    (segment) => segment.length,
-  );
+  readonly #codes = bytesCache(cachedCodeBytesMax, cachedCodesMax);
+  readonly #segments = bytesCache(cachedSegmentBytesMax, cachedSegmentsMax);
   /** Keyed by job and hash. A submitter states the hashes, so jobs must not share entries. */
-  readonly #pieces = new WeightedLruCache<string, Uint8Array>(cachedSegmentBytesMax, (piece) =>
-    Math.max(piece.length, 1024),
-  );
+  readonly #pieces = bytesCache(cachedSegmentBytesMax, cachedPiecesMax);
 
   readonly #prefetched = new WeightedLruCache<ObjectId, true>(1_000, () => 1);
 
