@@ -12,6 +12,8 @@ import type { Recoding, SignedRecoding, Slot } from '../holdings/slot-types.ts';
 
 /** The size of the cache of parsed manifests. */
 const parsedBytesMax = 8 * 1024 * 1024;
+/** A small manifest takes four times its encoded size once it is parsed. */
+export const parsedManifestsMax = 1_024;
 
 /** The frequently used fields of a manifest. */
 export interface ManifestSummary {
@@ -229,7 +231,8 @@ export class ObjectCatalog {
     this.#parsed.set(id, manifest);
     this.#parsedBytes += length;
     for (const oldest of this.#parsed.keys()) {
-      if (this.#parsedBytes <= parsedBytesMax || oldest === id) return;
+      const fits = this.#parsedBytes <= parsedBytesMax && this.#parsed.size <= parsedManifestsMax;
+      if (fits || oldest === id) return;
       this.#evictParsed(oldest);
     }
   }
