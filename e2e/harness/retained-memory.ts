@@ -1,0 +1,32 @@
+// Measures the JavaScript heap and buffers that a process or tab retains after a garbage collection.
+import type { Peer } from './cluster.ts';
+import type { RunningProgram } from './user-shell.ts';
+
+/** Resolves with the bytes. */
+export type MemoryGauge = () => Promise<number>;
+
+/** The environment of a program for `programGauge`. */
+export const probed = {
+  NODE_OPTIONS: `--import=${new URL('../fixtures/memory-probe.mjs', import.meta.url).href}`,
+};
+
+/** Measures the last process that the program has started, or else the program itself. */
+export function programGauge(program: RunningProgram): MemoryGauge {
+  const last = (pattern: RegExp) => Number([...program.output.stderr.matchAll(pattern)].at(-1)![1]);
+  const pid = last(/Probing process (\d+)/g);
+  let samples = 0;
+  return async () => {
+    process.kill(pid, 'SIGUSR2');
+    await program.prints(`bytes in sample ${samples++}.`);
+    return last(/(\d+) bytes in sample/g);
+  };
+}
+
+export async function tabGauge({ profile, page }: Peer): Promise<MemoryGauge> {
+  const devtools = await profile.context.newCDPSession(page);
+  return async () => {
+    await devtools.send('HeapProfiler.collectGarbage');
+    const { usedSize, backingStorageSize } = await devtools.send('Runtime.getHeapUsage');
+    return usedSize + backingStorageSize;
+  };
+}
