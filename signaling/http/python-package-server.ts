@@ -16,6 +16,7 @@ import {
   type PackageDelay,
 } from '../../web/data/values/python/pyodide-lock-file.ts';
 import type { ServerLimits } from '../limits.ts';
+import { selectBytes } from './byte-range.ts';
 import { DownloadError, PackageCache, type MirrorOptions } from './package-cache.ts';
 import { fileHeaders } from './security-headers.ts';
 import type { BuiltSite } from './site-files.ts';
@@ -183,15 +184,15 @@ async function sendFile(
   const file = await open(path);
   try {
     const type = path.endsWith('.json') ? jsonType : 'application/octet-stream';
-    const { size } = await file.stat();
-    response.writeHead(200, {
+    const { status, headers, start, end } = selectBytes(request, (await file.stat()).size);
+    response.writeHead(status, {
       ...fileHeaders(),
+      ...headers,
       'Content-Type': type,
-      'Content-Length': String(size),
       'Cache-Control': 'no-cache',
     });
-    if (request.method === 'HEAD') response.end();
-    else await pipeline(file.createReadStream(), response);
+    if (request.method === 'HEAD' || start === end) response.end();
+    else await pipeline(file.createReadStream({ start, end: end - 1 }), response);
   } finally {
     await file.close();
   }

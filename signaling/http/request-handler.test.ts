@@ -213,6 +213,27 @@ describe('the site', () => {
     expect(await small.text()).toBe(await plain.text());
   });
 
+  test.each<[Record<string, string>, number, number, number | undefined]>([
+    [{ Range: 'bytes=100-' }, 206, 100, undefined],
+    [{ Range: 'bytes=100-199' }, 206, 100, 200],
+    [{ Range: 'bytes=100-99999999' }, 206, 100, undefined],
+    [{ Range: 'bytes=99999999-' }, 416, 0, 0],
+    [{ Range: 'bytes=1-2,5-6' }, 200, 0, undefined],
+    [{ Range: 'bytes=100-', 'If-Range': '"another"' }, 200, 0, undefined],
+  ])(
+    'answers %j with status %i, in bytes before compression',
+    async (headers, status, from, end) => {
+      const path = '/assets/main-3fd2a9c1.js';
+      const whole = await (await server.get(path, { headers: { 'Accept-Encoding': 'br' } })).text();
+      const part = await server.get(path, { headers });
+      expect([part.status, await part.text()]).toEqual([status, whole.slice(from, end)]);
+      const ranges = { 206: `${from}-${(end ?? whole.length) - 1}`, 416: '*' }[status];
+      expect(part.headers.get('content-range')).toBe(
+        ranges ? `bytes ${ranges}/${whole.length}` : null,
+      );
+    },
+  );
+
   test.each([
     '/../secret.txt',
     '/..%2fsecret.txt',

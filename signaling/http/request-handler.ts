@@ -13,6 +13,7 @@ import {
   sharedHeaders,
 } from './security-headers.ts';
 import type { OperatorApi } from '../operator/operator-api.ts';
+import { selectBytes } from './byte-range.ts';
 import type { NpmPackage } from './npm-package.ts';
 import { currentPackagePath, wheelVersionIn } from './package-paths.ts';
 import type { PythonPackageServer } from './python-package-server.ts';
@@ -216,17 +217,21 @@ export class RequestHandler {
       return;
     }
     headers['Content-Type'] = file.type;
-    let body = file.bytes;
+    const send = (status: number, more: Readonly<Record<string, string>>, body: Buffer) =>
+      void response
+        .writeHead(status, { ...headers, ...more })
+        .end(request.method === 'HEAD' ? undefined : body);
+    // Brotli gets no ranges. A client resumes without it, after the bytes that it has decoded.
     if (
-      body.length >= compressBytesMin &&
+      file.bytes.length >= compressBytesMin &&
       compressible.test(file.type) &&
       /\bbr\b/.test(String(request.headers['accept-encoding'] ?? ''))
     ) {
-      body = file.brotli ?? (await this.#brotli(file));
-      headers['Content-Encoding'] = 'br';
+      const body = file.brotli ?? (await this.#brotli(file));
+      return send(200, { 'Content-Encoding': 'br', 'Content-Length': String(body.length) }, body);
     }
-    headers['Content-Length'] = String(body.length);
-    response.writeHead(200, headers).end(request.method === 'HEAD' ? undefined : body);
+    const range = selectBytes(request, file.bytes.length, file.etag);
+    send(range.status, range.headers, file.bytes.subarray(range.start, range.end));
   }
 
   #brotli(file: SiteFile): Promise<Buffer> {
