@@ -53,6 +53,25 @@ export async function getThrough(
   );
 }
 
+/** As `fetch` would return it: the body is read on demand. */
+export function toResponse(message: IncomingMessage): Response {
+  const chunks: AsyncIterator<Uint8Array> = message[Symbol.asyncIterator]();
+  // `Readable.toWeb` may throw an uncaught error when its stream is cancelled.
+  const body = new ReadableStream<Uint8Array>({
+    async pull(controller) {
+      const next = await chunks.next();
+      if (next.done) controller.close();
+      else controller.enqueue(next.value);
+    },
+    cancel: () => void message.destroy(),
+  });
+  const status = message.statusCode!;
+  return new Response([204, 205, 304].includes(status) ? null : body, {
+    status,
+    headers: Object.entries(message.headers).map(([name, value]) => [name, String(value)]),
+  });
+}
+
 /** The agent needs the signal too, because a request cannot abort before it has a socket. */
 async function proxyOptions(proxy: URL, url: URL, signal: AbortSignal): Promise<RequestOptions> {
   if (url.protocol === 'http:') {

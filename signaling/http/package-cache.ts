@@ -7,11 +7,16 @@ import { mkdir, open, rename, rm, type FileHandle } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import {
+  ResumableDownload,
+  StallError,
+  type RequestOptions,
+} from '../../web/data/http/resumable-download.ts';
+import {
   packageFolderUrl,
   type LockedPackage,
 } from '../../web/data/values/python/pyodide-lock-file.ts';
 import type { ServerLimits } from '../limits.ts';
-import { getThrough } from './outbound-proxy.ts';
+import { getThrough, toResponse } from './outbound-proxy.ts';
 
 const redirectsMax = 20;
 
@@ -55,7 +60,7 @@ export class PackageCache {
   /** Whether the mirror has this file, or had it if it cannot be reached now. Downloads nothing. */
   async has(wanted: Package, signal: AbortSignal): Promise<boolean> {
     try {
-      (await this.#open(this.#urlOf(wanted), signal)).destroy();
+      (await this.#open(this.#urlOf(wanted), { signal, headers: {} })).destroy();
       return true;
     } catch (error) {
       return !(error instanceof DownloadError) && existsSync(this.#cachedPath(wanted));
@@ -129,50 +134,42 @@ export class PackageCache {
   }
 
   async *#chunksOf(url: URL): AsyncGenerator<Uint8Array> {
-    const request = new AbortController();
-    const abort = () => request.abort();
-    const stall = setTimeout(abort, this.limits.packageStallMs);
-    this.#closed.signal.addEventListener('abort', abort);
+    const download = new ResumableDownload(
+      async (options) => toResponse(await this.#open(url, options)),
+      this.limits.packageStallMs,
+    );
     try {
-      this.#closed.signal.throwIfAborted();
-      for await (const chunk of await this.#open(url, request.signal)) {
-        stall.refresh();
-        yield chunk as Buffer;
-      }
+      yield* download.chunks(this.#closed.signal);
     } catch (error) {
       if (error instanceof DownloadError) throw error;
-      if (request.signal.aborted) throw new DownloadError('the mirror stopped responding');
+      if (error instanceof StallError) throw new DownloadError('the mirror stopped responding');
       throw new DownloadError(`the connection to the mirror failed (${codeOf(error)})`);
-    } finally {
-      clearTimeout(stall);
-      this.#closed.signal.removeEventListener('abort', abort);
-      abort();
     }
   }
 
   /** A mirror on the local network may be out of the proxy's reach. */
-  async #open(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
+  async #open(url: URL, options: RequestOptions): Promise<IncomingMessage> {
     const { proxyFor } = this.mirror;
-    return this.#get(url, signal, proxyFor).catch((error: Error) => {
+    return this.#get(url, options, proxyFor).catch((error: Error) => {
       if (proxyFor(url) === undefined) throw error;
-      return this.#get(url, signal, () => undefined).catch(() => Promise.reject(error));
+      return this.#get(url, options, () => undefined).catch(() => Promise.reject(error));
     });
   }
 
   async #get(
     url: URL,
-    signal: AbortSignal,
+    options: RequestOptions,
     proxyFor: MirrorOptions['proxyFor'],
     redirects = 0,
   ): Promise<IncomingMessage> {
-    const headers = { 'User-Agent': 'lull', 'Accept-Encoding': 'identity' };
-    const response = await getThrough(proxyFor(url), url, { signal, headers });
+    const headers = { 'User-Agent': 'lull', 'Accept-Encoding': 'identity', ...options.headers };
+    const response = await getThrough(proxyFor(url), url, { ...options, headers });
     const status = response.statusCode!;
-    if (status === 200) return response;
+    if (status === 200 || status === 206) return response;
     response.destroy();
     const { location } = response.headers;
     if (status >= 300 && status < 400 && location !== undefined && redirects < redirectsMax)
-      return this.#get(new URL(location, url), signal, proxyFor, redirects + 1);
+      return this.#get(new URL(location, url), options, proxyFor, redirects + 1);
     throw new DownloadError(
       `the ${status === 407 ? 'proxy' : 'mirror'} answered with status ${status}`,
     );

@@ -149,10 +149,7 @@ test.each<[string, (response: ServerResponse) => void]>([
   ["the file's SHA-256 differs from the lock file's", (response) => response.end('another')],
   ['the mirror sent a file that is too large', (response) => response.write('x'.repeat(101))],
   ['the mirror answered with status 404', (response) => response.writeHead(404).end()],
-  [
-    'the connection to the mirror failed',
-    (response) => response.write('a w', () => response.destroy()),
-  ],
+  ['the connection to the mirror failed', (response) => response.destroy()],
 ])('if %s, nothing is cached, and the next request retries', async (error, fail) => {
   const mirror = await mirrorThat((response) =>
     mirror.asked.length === 1 ? fail(response) : response.end(content),
@@ -168,6 +165,22 @@ test.each<[string, (response: ServerResponse) => void]>([
   ]);
   expect(await readdir(cached(mirror.env))).toEqual([]);
   expect(await site.text()).toBe(content);
+});
+
+test('a broken download from the mirror resumes', async () => {
+  const mirror = await mirrorThat((response) =>
+    response.req.headers.range === 'bytes=3-'
+      ? response.writeHead(206, { 'Content-Range': 'bytes 3-6/7' }).end('heel')
+      : response.write('a w', () => response.socket!.end()),
+  );
+  expect(await (await siteWith(mirror.env)).text()).toBe(content);
+  expect(mirror.asked).toHaveLength(2);
+});
+
+test('a client can resume a package', async () => {
+  const site = await siteWith((await mirrorThat()).env);
+  const rest = await site.get(path, { headers: { Range: 'bytes=3-' } });
+  expect([rest.status, await rest.text()]).toEqual([206, 'heel']);
 });
 
 test('reports a stalled mirror and an unwritable cache', async () => {

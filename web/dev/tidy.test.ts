@@ -116,11 +116,12 @@ const layers: readonly {
     uses: ['lib', 'runtime', 'protocol', 'platform', 'services', 'managers'],
   },
   { layer: 'values', files: /^web\/data\/values\//, uses: ['lib'] },
+  { layer: 'http', files: /^web\/data\/http\//, uses: ['lib'] },
   { layer: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },
   {
     layer: 'adapters',
     files: /^web\/adapters\//,
-    uses: ['lib', 'protocol', 'platform', 'kernel', 'worker', 'site data', 'rewriter'],
+    uses: ['lib', 'protocol', 'platform', 'kernel', 'worker', 'site data', 'rewriter', 'http'],
   },
   {
     layer: 'sim',
@@ -143,6 +144,7 @@ const layers: readonly {
     layer: 'dev',
     files: /^web\/dev\//,
     uses: ['lib', 'values', 'text', 'worker', 'signaling', 'samples', 'node', 'terminal'],
+    types: ['http'],
   },
   {
     layer: 'api',
@@ -169,6 +171,7 @@ const layers: readonly {
       'text',
       'timing',
       'seeding',
+      'http',
       'api',
     ],
   },
@@ -251,7 +254,7 @@ const layers: readonly {
     files: /^worker\//,
     uses: ['lib', 'values', 'protocol', 'text', 'seeding', 'rewriter'],
   },
-  { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'values', 'protocol'] },
+  { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'values', 'protocol', 'http'] },
 ];
 const layerOf = (file: string) => layers.find(({ files }) => files.test(file));
 
