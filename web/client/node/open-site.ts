@@ -85,10 +85,15 @@ export async function openSite(
   let failure: NodeJS.ErrnoException | undefined;
   let refusal: Response | undefined;
   const fetch = async (path: string) => {
-    const response = await retryingServerErrors(
-      () => request(path, { signal: deadline }),
-      deadline,
-    ).catch((error: Error) => Promise.reject((failure = error)));
+    const whole = async () => {
+      const response = await request(path, { signal: deadline });
+      // A body that breaks off is a failed request too.
+      await response.clone().arrayBuffer();
+      return response;
+    };
+    const response = await retryingServerErrors(whole, deadline).catch((error: Error) =>
+      Promise.reject((failure = error)),
+    );
     if (!response.ok) refusal = response;
     return response;
   };

@@ -1,7 +1,6 @@
 // Parses site addresses and invite links, and makes requests that can trust a self-signed
 // certificate.
-import { buffer } from 'node:stream/consumers';
-import { getThrough } from '../../../signaling/http/outbound-proxy.ts';
+import { getThrough, toResponse } from '../../../signaling/http/outbound-proxy.ts';
 import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
 import { badInput } from '../sdk/errors.ts';
 
@@ -42,16 +41,12 @@ export const trustOptions = ({ certificate }: SiteAddress) =>
 
 /** GET requests for paths of the site. Node's own `fetch` cannot be given a certificate. */
 export function siteFetch(address: SiteAddress) {
-  return async (path: string, { signal }: Pick<RequestInit, 'signal'> = {}): Promise<Response> => {
-    const response = await getThrough(address.proxy, new URL(path, address.origin), {
-      ...trustOptions(address),
-      signal: signal ?? AbortSignal.timeout(requestMsMax),
-    });
-    const body = await buffer(response);
-    const { location } = response.headers;
-    return new Response(body.length === 0 ? null : body, {
-      status: response.statusCode!,
-      headers: location === undefined ? {} : { location },
-    });
-  };
+  return async (path: string, { signal, headers }: RequestInit = {}): Promise<Response> =>
+    toResponse(
+      await getThrough(address.proxy, new URL(path, address.origin), {
+        ...trustOptions(address),
+        headers: Object.fromEntries(new Headers(headers)),
+        signal: signal ?? AbortSignal.timeout(requestMsMax),
+      }),
+    );
 }

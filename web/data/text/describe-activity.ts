@@ -26,7 +26,9 @@ export function describeActivity(activity: JobActivity): string {
     case 'uploading':
       return `Uploading ${formatTransfer(activity)}.${activity.isBehind ? ' Donors await it.' : ''}`;
     case 'downloading':
-      return `Downloading ${formatTransfer(activity)}.`;
+      return `Downloading ${activity.what ? `${activity.what}: ` : ''}${formatTransfer(activity)}.`;
+    case 'loading':
+      return `A donor is loading ${describeLoading(activity)}.`;
     case 'awaiting-input':
       return 'Waits for more input.';
     case 'auditing':

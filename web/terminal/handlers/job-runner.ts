@@ -479,7 +479,7 @@ class JobRunner {
 
   /** Stops the work and writes the finished results. A cancelled job may have to make room, so one with unwritten results stays paused. */
   async #stopJob(job: Job, cancels: boolean): Promise<void> {
-    const isFarFromStart = job.id === '' && job.activity.kind === 'uploading';
+    const isFarFromStart = job.id === '' && isTransferring(job);
     if (!isFarFromStart) await succeedsInTime(untilStarted(job));
     // A job is announced, and may run, before it is ready.
     if (job.id === '') return this.#report('The job was not submitted.');

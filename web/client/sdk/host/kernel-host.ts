@@ -20,7 +20,7 @@ export interface KernelHost {
   readonly runsCode?: boolean;
   readonly rewrite?: ProgramRewriter;
   /** Requests a path of the site. Default: the page's `fetch`. */
-  readonly fetch?: (path: string) => Promise<Response>;
+  readonly fetch?: (path: string, init?: RequestInit) => Promise<Response>;
   /** Derives a key pair from a secret of 32 bytes, for app credentials. */
   readonly signerOf?: (seed: Uint8Array<ArrayBuffer>) => Promise<Signer>;
   /** The site's prices, known once the kernel has started. */

@@ -22,7 +22,7 @@ import { deferred } from '../lib/deferred.ts';
 import { LullError, messageOf } from '../errors.ts';
 import type { JobState } from '../../api/types.ts';
 import { hasExpired, removalMessages, removalReason } from '../release/removal.ts';
-import type { JobActivity, Transfer } from '../../../kernel/lib/jobs/activity.ts';
+import type { Download, JobActivity, Transfer } from '../../../kernel/lib/jobs/activity.ts';
 import type { JobHost } from './job-host.ts';
 import { JobPromises } from './job-promises.ts';
 
@@ -46,7 +46,7 @@ interface LocalFacts {
   /** The last message from the preparation of its programs. Only a warning outlasts that. */
   preparation?: string;
   upload?: (Transfer & { readonly isBehind: boolean }) | undefined;
-  download?: Transfer | undefined;
+  download?: Download | undefined;
   unreadable?: 'offline-results' | 'evictable-results' | undefined;
   isInputLost?: boolean;
   /** How many submissions and appends are overdue. */

@@ -2,10 +2,9 @@
 // were computed.
 import type { Transfer } from '../../../kernel/lib/jobs/activity.ts';
 import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
-import { Transfers, type ReportProgress } from '../storage/transfers.ts';
+import { shownAfterMs, Transfers, type ReportProgress } from '../storage/transfers.ts';
 
-/** Shorter or smaller downloads would only make the job's activity flicker. */
-const shownAfterMs = 1_000;
+/** Smaller downloads would only make the job's activity flicker. */
 const shownBytesMin = 1024 * 1024;
 
 type Fetched = Promise<ResultBlob | undefined>;

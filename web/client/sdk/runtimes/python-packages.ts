@@ -7,6 +7,7 @@ import {
 import { badInput } from '../errors.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
 import { importsOf, isForValues, type OwnPythonModules } from './scan-python-imports.ts';
+import { untracked, type TrackTransfer } from '../storage/transfers.ts';
 import { SitePackages, type SiteRequest, type UnavailablePackage } from './site-packages.ts';
 import type { JobSpec, ObjectRef, SharedData } from '../../api/types.ts';
 import { givenPackage, inInstallOrder, lockedPackage, type JobPackage } from './job-package.ts';
@@ -22,6 +23,8 @@ export interface PythonPackages {
 export interface PackageSources {
   /** Default: `fetch`. */
   readonly request?: SiteRequest | undefined;
+  /** Follows the downloads from the site. */
+  readonly track?: TrackTransfer;
   readonly read: (ref: ObjectRef) => Promise<Uint8Array>;
 }
 
@@ -33,7 +36,7 @@ export async function pythonPackages(
   code: string,
   ownWheels: readonly (File | ObjectRef)[],
   shared: Readonly<Record<string, SharedData>>,
-  { request, read }: PackageSources,
+  { request, read, track = untracked }: PackageSources,
 ): Promise<PythonPackages> {
   const { imports } = await importsOf(code, ownFilesIn(shared, read));
   // Most scripts need none, and then nothing is fetched.
@@ -98,7 +101,9 @@ export async function pythonPackages(
     addRequired('tzdata', 'pandas needs tzdata', true);
 
   const fromSite: JobPackage[] = [];
-  const files = await Promise.all([...required.keys()].map((locked) => site.file(locked)));
+  const files = await Promise.all(
+    [...required.keys()].map((locked) => track((report) => site.file(locked, report))),
+  );
   for (const [index, [locked, { reason, optional }]] of [...required].entries()) {
     const file = files[index]!;
     if (file instanceof File) fromSite.push(lockedPackage(locked, file));

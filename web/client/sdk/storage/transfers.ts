@@ -3,6 +3,9 @@
 import type { Transfer } from '../../../kernel/lib/jobs/activity.ts';
 import { TransferMeter } from '../../../kernel/lib/jobs/transfer-meter.ts';
 
+/** A shorter download would only make the job's activity flicker. */
+export const shownAfterMs = 1_000;
+
 export type ReportProgress = (doneBytes: number, totalBytes: number, isBehind?: boolean) => void;
 /** Runs a transfer that reports its progress. */
 export type TrackTransfer = <T>(transfer: (report: ReportProgress) => Promise<T>) => Promise<T>;

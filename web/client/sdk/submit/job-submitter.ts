@@ -121,7 +121,11 @@ export class JobSubmitter {
       handle.lifecycle.report('preparation', message),
     );
     const { manifest, notes } = await kernel.retryOnRestart(() =>
-      uploads.staged.abandonOnError(() => uploadJob(this.#uploadDeps, resolved, files, uploads)),
+      uploads.staged.abandonOnError(() =>
+        uploadJob(this.#uploadDeps, resolved, files, uploads, (download) =>
+          handle.lifecycle.report('download', download && { ...download, what: 'packages' }),
+        ),
+      ),
     );
     handle.addNotes(notes);
     throwIfAborted(spec.signal);

@@ -8,6 +8,16 @@ export interface Transfer {
   readonly bytesPerSecond: number;
 }
 
+/** Of results, unless `what` is given. Their total is an estimate, for those that exist so far. */
+export interface Download extends Transfer {
+  readonly what?: 'packages';
+}
+
+/** What a donor downloads before it can start a job's items. */
+export interface Loading extends Transfer {
+  readonly what: 'runtime' | 'packages' | 'files';
+}
+
 /** One worker of a job needs more memory than a donor allows. */
 export interface MemoryShortfall {
   readonly neededMiB: number;
@@ -69,8 +79,9 @@ export type JobActivity =
   | { readonly kind: 'preparing'; readonly message: string }
   /** `isBehind`: donors ask for the data faster than it can be sent. */
   | ({ readonly kind: 'uploading'; readonly isBehind: boolean } & Transfer)
-  /** The total is an estimate, for the results that exist so far. */
-  | ({ readonly kind: 'downloading' } & Transfer)
+  | ({ readonly kind: 'downloading' } & Download)
+  /** No donor computes yet. This is the progress of the one that is furthest. */
+  | ({ readonly kind: 'loading' } & Loading)
   | { readonly kind: 'running' | 'awaiting-input' | 'auditing' | 'paused' | 'ended' }
   | ({ readonly kind: 'delayed' } & DelayCause)
   | ({ readonly kind: 'waiting' } & WaitCause)
