@@ -1,12 +1,5 @@
 /** Provided by web/dev/build/engines-plugin.ts. */
 declare module 'virtual:engines' {
-  /** Paths of the site's engines, by runtime. 'built-in': included in the sandbox page. */
-  export const engines: Readonly<
-    Partial<
-      Record<
-        string,
-        'built-in' | { readonly script: string; readonly assets: Readonly<Record<string, string>> }
-      >
-    >
-  >;
+  // oxlint-disable-next-line typescript/consistent-type-imports -- an ambient module cannot import a relative path
+  export const engines: import('../data/http/engine-index.ts').EngineIndex;
 }

@@ -118,17 +118,10 @@ describe('the service worker', () => {
     expect(answer?.headers.get('Content-Security-Policy')).toBe('sandbox allow-scripts');
   });
 
-  it('caches the Python engine on first use, but no packages', async () => {
-    let gone = false;
-    const site = await running([], (url) =>
-      gone ? Promise.reject(new TypeError('gone')) : Promise.resolve(new Response(url)),
-    );
-    await site.send('install');
-    const ask = async () => (await site.ask('/engines/python-1.js'))!.text();
-    expect(await ask()).toBe('/engines/python-1.js');
-    gone = true;
-    expect(await ask()).toBe('/engines/python-1.js');
-    expect(site.ask('/engines/packages/numpy.whl')).toBeUndefined();
+  it('leaves large downloads to the page', async () => {
+    const site = await running(['assets/main-1.js'], (url) => Promise.resolve(new Response(url)));
+    for (const path of ['/engines/python-1.gz', '/engines/packages/a.whl', '/assets/rewrite-1.js'])
+      expect(site.ask(path)).toBeUndefined();
   });
 
   it('ignores requests that are not part of the site', async () => {

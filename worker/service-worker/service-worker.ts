@@ -1,5 +1,6 @@
 // Caches the site itself, so that it opens without the server and shows what this browser stores.
-// It does not handle data, jobs or their code.
+// It does not handle data, jobs or their code, nor any large download: browsers limit how long an
+// event may take. The page caches engines itself (web/adapters/sandbox/engine-cache.ts).
 import { files, version } from 'virtual:site-files';
 
 const scope = globalThis as unknown as ServiceWorkerGlobalScope;
@@ -39,12 +40,8 @@ scope.addEventListener('fetch', (event) => {
   const path = url.pathname;
   // The sandbox page is requested here only if the server did not send it
   // (web/adapters/sandbox/worker-sandbox.ts).
-  if (path.startsWith('/assets/') || path === sandbox)
+  if (files.includes(path) || path === sandbox)
     event.respondWith(fromCache(request).then((found) => found ?? fetch(request)));
-  // Engines are large and many donors never need them, so they are cached on first use. Packages
-  // belong to the jobs.
-  else if (path.startsWith('/engines/') && !path.startsWith('/engines/packages/'))
-    event.respondWith(fromCache(request).then((found) => found ?? fetchAndCache(request)));
   // All pages of the site are the same file. What other sites may open or frame is not cached.
   else if (request.mode === 'navigate' && !path.includes('.') && path !== '/embed')
     event.respondWith(page(request));
@@ -72,12 +69,6 @@ scope.addEventListener('notificationclick', (event) => {
 
 const fromCache = async (request: Request | string): Promise<Response | undefined> =>
   (await caches.open(cacheName)).match(request);
-
-async function fetchAndCache(request: Request): Promise<Response> {
-  const response = await fetch(request);
-  if (response.ok) await (await caches.open(cacheName)).put(request, response.clone());
-  return response;
-}
 
 /** Network first, because the server may have a newer page. Falls back to the cache. */
 async function page(request: Request): Promise<Response> {

@@ -1,6 +1,7 @@
 // Without the server, the site still opens and shows this browser's data.
 import { expect, test } from '../../harness/cluster.ts';
 import { donate } from '../../harness/profile.ts';
+import { SiteLine } from '../../harness/site-line.ts';
 
 test('offline, a visited page reopens with its data, and joins when the server is back', async ({
   cluster,
@@ -57,6 +58,32 @@ test('offline, a donor keeps running its parts, each in a new sandbox', async ({
   const frames = () => page.frames().filter((frame) => frame.url().endsWith('/sandbox.html'));
   await expect.poll(() => frames().length).toBeGreaterThan(0);
   for (const frame of frames()) expect(await frame.evaluate(() => window.origin)).toBe('null');
+});
+
+test('a broken download of Python resumes, and a later visit needs none', async ({ cluster }) => {
+  const line = await SiteLine.open(cluster.server.port);
+  line.breaksAt = 0.5;
+  const profile = await cluster.profile({ cachesSite: true });
+  const visit = async () => {
+    const page = await profile.tab(line.url);
+    await donate(page);
+    const values = await page.evaluate(async () => {
+      const code = 'def run(item):\n    return 2 * item';
+      return globalThis.lull.map(code, [21], { runtime: 'python' }).values();
+    });
+    await page.close();
+    return values;
+  };
+  try {
+    expect(await visit()).toEqual([42]);
+    const { engineBytes, engineSizes } = line;
+    // Starting over would cost another half.
+    expect(engineBytes).toBeLessThan(1.5 * [...engineSizes.values()].reduce((a, b) => a + b));
+    expect(await visit()).toEqual([42]);
+    expect(line.engineBytes).toBe(engineBytes);
+  } finally {
+    line.close();
+  }
 });
 
 test('offline without a cache, pages that lack a script say so, and the others work', async ({

@@ -11,7 +11,6 @@ import { killedWorkerMsMax } from '../../kernel/limits.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
 import { CodeCacheStore } from './code-cache-store.ts';
-import { engineFiles } from './fetch-engine-files.ts';
 import { layerSources } from './layer-sources.ts';
 import { asStoppable } from './stoppable-code.ts';
 import { serviceWorkers } from '../storage/site-data.ts';
@@ -21,6 +20,7 @@ import {
 } from '../../kernel/protocol/sandbox/frame-messages.ts';
 import { createInstance } from './sandbox-instance.ts';
 import { SharedProcess } from './shared-process.ts';
+import { engineLoader } from './site-engines.ts';
 
 export interface WorkerSandboxOptions {
   readonly clock: Clock;
@@ -155,7 +155,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       const stoppable = asStoppable(requested);
       if (!stoppable.ok) return stoppable;
       const job = stoppable.value;
-      const engine = await engineFiles(job.runtime);
+      const engine = await engineLoader.load(job.runtime);
       if (!engine.ok) return engine;
       const modules = await layerSources(job, host);
       if (!modules.ok) return modules;

@@ -18,6 +18,7 @@ export const localStorageIfAllowed = (): Storage | undefined =>
 export const sessionStorageIfAllowed = (): Storage | undefined =>
   ifAllowed(() => globalThis.sessionStorage);
 export const databases = (): IDBFactory | undefined => ifAllowed(() => globalThis.indexedDB);
+export const cacheStorage = (): CacheStorage | undefined => ifAllowed(() => globalThis.caches);
 /** Asking for a lock may still be refused. */
 export const tabLocks = (): LockManager | undefined => ifAllowed(() => navigator.locks);
 /** To the other tabs of the profile. */

@@ -1,12 +1,14 @@
 /// <reference types="node" />
 // Vite plugin that builds /engines/: a script and assets for each runtime except JavaScript. File
-// names carry a content hash, so browsers can cache them indefinitely. The page finds their paths
-// in 'virtual:engines'.
+// names carry a content hash, so browsers can cache them indefinitely. The page finds them in
+// 'virtual:engines'.
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
 import { build, type Plugin } from 'vite';
 import { recordPackages } from './bundled-packages.ts';
+import type { EngineFile, EngineIndex } from '../../data/http/engine-index.ts';
 import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
 import { pythonAssets, pythonLockFile } from './python-assets.ts';
 
@@ -29,13 +31,9 @@ const runtimes: Readonly<Record<Runtime, EngineSource | 'built-in'>> = {
 };
 
 const enginesId = 'virtual:engines';
-type Paths = Record<
-  string,
-  'built-in' | { readonly script: string; readonly assets: Readonly<Record<string, string>> }
->;
 
 interface Engines {
-  readonly paths: Paths;
+  readonly index: EngineIndex;
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -51,14 +49,14 @@ export function engineFilesOfSite(more: Readonly<Record<string, EngineSource>> =
     resolveId: (id) => (id === enginesId ? `\0${enginesId}` : undefined),
     load: async (id) =>
       id === `\0${enginesId}`
-        ? `export const engines = ${JSON.stringify((await make()).paths)};`
+        ? `export const engines = ${JSON.stringify((await make()).index)};`
         : undefined,
     configureServer(server) {
       server.middlewares.use('/engines', (request, response, next) => {
         const send = ({ files }: Engines) => {
           const path = `engines${request.url}`;
           response.statusCode = files.has(path) ? 200 : 404;
-          response.setHeader('Content-Type', typeOf(path));
+          response.setHeader('Content-Type', 'application/octet-stream');
           response.end(files.get(path));
         };
         make().then(send, next);
@@ -71,32 +69,25 @@ export function engineFilesOfSite(more: Readonly<Record<string, EngineSource>> =
   };
 }
 
-const typeOf = (path: string) =>
-  path.endsWith('.js')
-    ? 'text/javascript'
-    : path.endsWith('.wasm')
-      ? 'application/wasm'
-      : 'application/octet-stream';
-
 async function makeAll(
   sources: Readonly<Record<string, EngineSource | 'built-in'>>,
 ): Promise<Engines> {
-  const paths: Paths = {};
+  const index: Record<string, EngineIndex[string]> = {};
   const files = new Map<string, Uint8Array>();
-  const add = (name: string, bytes: Uint8Array) => {
-    const hash = createHash('sha256').update(bytes).digest('hex').slice(0, 12);
-    const path = `engines/${name.replace(/(?=\.[^.]+$)/, `-${hash}`)}`;
+  const add = (name: string, bytes: Uint8Array): EngineFile => {
+    const sha256 = createHash('sha256').update(bytes).digest('hex');
+    const path = `engines/${name.replace(/(?=\.[^.]+$)/, `-${sha256.slice(0, 12)}`)}`;
     files.set(path, bytes);
-    return `/${path}`;
+    return { path: `/${path}`, bytes: bytes.length, sha256 };
   };
   for (const [runtime, source] of Object.entries(sources)) {
     if (source === 'built-in') {
-      paths[runtime] = source;
+      index[runtime] = source;
       continue;
     }
     const [script, assets] = await Promise.all([bundleEngineScript(source.entry), source.assets()]);
-    paths[runtime] = {
-      script: add(`${runtime}.js`, script),
+    index[runtime] = {
+      script: add(`${runtime}.js.gz`, gzipSync(script)),
       assets: Object.fromEntries(
         Object.entries(assets).map(([name, bytes]) => [name, add(name, bytes)]),
       ),
@@ -104,7 +95,7 @@ async function makeAll(
     for (const [name, bytes] of Object.entries((await source.named?.()) ?? {}))
       files.set(`engines/${name}`, bytes);
   }
-  return { paths, files };
+  return { index, files };
 }
 
 /**

@@ -1,0 +1,16 @@
+// The engines that a site serves, as its build lists them for the page.
+
+/** Compressed by the build if at all, so that sizes and ranges count the bytes on the wire. */
+export interface EngineFile {
+  readonly path: string;
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+export interface SiteEngine {
+  readonly script: EngineFile;
+  readonly assets: Readonly<Record<string, EngineFile>>;
+}
+
+/** By runtime. 'built-in': included in the sandbox page. */
+export type EngineIndex = Readonly<Partial<Record<string, 'built-in' | SiteEngine>>>;
