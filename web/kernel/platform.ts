@@ -1,6 +1,8 @@
 // The kernel's ports. Everything non-deterministic comes through them: time, randomness, network,
 // storage. Contract suites (web/kernel/testing/*-contract.ts) check the real, in-memory and
 // simulated implementations.
+import type { Transfer } from './lib/jobs/activity.ts';
+import type { Runtime } from './lib/jobs/runtimes.ts';
 import type { Outcome } from './lib/outcome.ts';
 import type { GroupId, IdentityId, JobId, PeerId, StoreId } from './lib/ids.ts';
 import type { LinkRoute, Obstacle } from './protocol/contracts/network.ts';
@@ -357,6 +359,14 @@ export interface Sandbox {
    * 'unreachable' if the site does not respond.
    */
   open(job: SandboxJob, host: SandboxHost): Promise<Outcome<SandboxInstance>>;
+  /**
+   * Downloads what `open` would have to for this runtime, and fails as it would. There is no
+   * progress if the engine is already here.
+   */
+  fetchEngine?(
+    runtime: Runtime,
+    onProgress: (progress: Transfer) => void,
+  ): Promise<Outcome<unknown>>;
   /** Keeps one empty frame warm, or drops it. */
   warm(on: boolean): void;
   /**

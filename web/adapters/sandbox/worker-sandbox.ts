@@ -182,6 +182,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
         ),
       );
     },
+    fetchEngine: (runtime, onProgress) => engineLoader.load(runtime, onProgress),
     allowGrace: (on) => process.allowGrace(on),
     warm(on) {
       keepWarm = on;

@@ -3,6 +3,7 @@ import { leaseMs } from '../../kernel/limits.ts';
 import { FakeOperatorClient } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
+import { withSlowEngine } from '../../client/sdk/testing/with-slow-engine.ts';
 import { kernelSources } from '../../startup/kernel-sources.ts';
 import { openPage, pageSnapshots } from '../testing/test-page.ts';
 
@@ -40,6 +41,17 @@ test('a donor without work is told that the relay has cut it off', async () => {
   const ways = async () => ({ links: new Map(), unreached: 1, obstacle: 'relay-quota' as const });
   const page = openPage(net, donor, '/', { network: { ...network, ways } });
   await page.shows('relay has used up its quota');
+});
+
+test('a donor sees how much of the runtime it has loaded', async () => {
+  const net = await TestNetwork.open('loading', { groups: 0, size: 2 });
+  await net.join('submitter', false);
+  const sandbox = scriptedSandbox(net.clock, (index) => ({ ms: 100, value: index }));
+  const donor = await net.join('donor', true, { sandbox: withSlowEngine(sandbox, net.clock, 20) });
+  await net.map(1);
+  const page = openPage(net, donor, '/');
+  await page.shows('It is loading the runtime: 5 MB of 20 MB at 1 MB/s');
+  await page.shows('loading runtime');
 });
 
 test('nothing runs until the visitor presses Start donating', async () => {

@@ -342,13 +342,22 @@ function RunningTable() {
 
 /** @param ageMs how long ago `run` was published */
 function RunState({
-  run: { phase, paused, startedAgoMs },
+  run: { phase, paused, loading, startedAgoMs },
   ageMs,
 }: {
   run: Running;
   ageMs: number;
 }) {
   if (phase === 'running') return <>started {duration(startedAgoMs + ageMs)} ago</>;
+  if (loading !== undefined)
+    return (
+      <>
+        loading {loading.what}
+        <div className="mute sm">
+          {bytes(loading.doneBytes)} of {bytes(loading.totalBytes)}
+        </div>
+      </>
+    );
   if (paused === undefined) return <span className="mute">{phase}</span>;
   return (
     <>

@@ -1,6 +1,7 @@
 // Derives the Donate page's heading and status text from the kernel's resource state.
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { describeLoading } from '../../data/text/describe-activity.ts';
 import { plural, formatWholeSeconds } from '../../data/text/format.ts';
 import { countBusyCores } from '../sources/busy-cores.ts';
 
@@ -37,7 +38,9 @@ export function donationStatusOf(
     resources.limits.shareOfTime < 100 && running.some(({ phase }) => phase === 'waiting');
   // The scheduler gives no reason while it holds a part.
   const wait = waitingFor || 'Its next work is about to start.';
-  const status = mainStatus(resources, running, ageMs, isPausing ? pausingMessage : wait);
+  const loading = running.find((run) => run.loading)?.loading;
+  const doing = loading ? `It is loading ${describeLoading(loading)}.` : wait;
+  const status = mainStatus(resources, running, ageMs, isPausing ? pausingMessage : doing);
   const otherReasons = others.map(({ sentence }) => sentence);
   return { otherReasons, ...status };
 }

@@ -5,6 +5,7 @@ import {
   type DelayCause,
   type FailureCause,
   type JobActivity,
+  type Loading,
   type MemoryShortfall,
   type WaitCause,
 } from '../../kernel/lib/jobs/activity.ts';
@@ -43,6 +44,10 @@ export function describeActivity(activity: JobActivity): string {
       return describeFailure(activity);
   }
 }
+
+/** 'the runtime: 3 MB of 21 MB at 200 kB/s, about 90 s left'. */
+export const describeLoading = (loading: Loading): string =>
+  `${loading.what === 'runtime' ? 'the runtime' : loading.what}: ${formatTransfer(loading)}`;
 
 function describeWait(wait: WaitCause): string {
   switch (wait.cause) {

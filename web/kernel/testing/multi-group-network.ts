@@ -93,7 +93,9 @@ export class MultiGroupNetwork extends TestGroup {
   /** All `readers` fetch a shared file at once, as they do when a job starts. */
   async distribute(id: ObjectId, readers: readonly UplinkedPeer[]): Promise<void> {
     await this.clock.finish(
-      Promise.all(readers.map(({ kernel }) => new JobDataSource(kernel.bus).prefetch([id]))),
+      Promise.all(
+        readers.map(({ kernel }) => new JobDataSource(kernel.bus).prefetch(id, () => undefined)),
+      ),
       hour,
     );
   }

@@ -25,6 +25,13 @@ import {
 import { receiptsSchema } from '../checkpoints/donor-receipts.ts';
 import { usedSchema } from '../usage-schemas.ts';
 
+export const loadingSchema = v.strictObject({
+  what: v.picklist(['runtime', 'packages', 'files']),
+  doneBytes: natural,
+  totalBytes: natural,
+  bytesPerSecond: amount,
+});
+
 const runningSchema = v.strictObject({
   job: jobIdSchema,
   record: recordIdSchema,
@@ -36,6 +43,8 @@ const runningSchema = v.strictObject({
   phase: v.picklist(['waiting', 'fetching', 'running', 'paused', 'stopping']),
   /** Of a paused run: the memory that it holds, and the time until it is dropped. */
   paused: v.optional(v.strictObject({ memoryMiB: amount, dropsInMs: amount })),
+  /** Of a fetching run: the download that it waits for. */
+  loading: v.optional(loadingSchema),
   startedAgoMs: amount,
   /** The progress of the item that reports one, 0 to 1; null if the code reports none. */
   progress: v.nullable(amount),

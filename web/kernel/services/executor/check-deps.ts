@@ -33,8 +33,8 @@ function runDepsOfInterval(
   let restored: Uint8Array[] = [];
   return {
     ...deps,
-    fetchAhead: async (manifest) => {
-      await deps.fetchAhead(manifest);
+    fetchAhead: async (manifest, onProgress) => {
+      await deps.fetchAhead(manifest, onProgress);
       // The later state is mostly the earlier one and an increment.
       const chunks = new Map(
         [...new Set([...from, ...to])].map((object) => [object, deps.state(object)]),

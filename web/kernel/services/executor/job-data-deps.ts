@@ -40,9 +40,23 @@ export function jobDataDepsOf(
       const pieces = source.pieces(job, manifest);
       return (item) => joinPieces(item, itemBytesMaxOf(manifest), pieces);
     },
-    fetchAhead: (manifest) => {
+    fetchAhead: async (manifest, onProgress) => {
       const needed = sharedFilesOf(manifest).filter((file) => isNeededAtStart(file, manifest));
-      return source.prefetch(needed.map(({ object }) => object));
+      const totalBytes = needed.reduce((sum, { bytes }) => sum + bytes, 0);
+      const what = needed.every(({ role }) => role === 'package') ? 'packages' : 'files';
+      let earlierBytes = 0;
+      for (const { object, bytes } of needed) {
+        // Whole segments arrive in bursts, from which no rate follows.
+        await source.prefetch(object, (doneBytes) =>
+          onProgress?.({
+            what,
+            doneBytes: earlierBytes + doneBytes,
+            totalBytes,
+            bytesPerSecond: 0,
+          }),
+        );
+        earlierBytes += bytes;
+      }
     },
     segmentHashes: (object) => source.segmentHashes(object),
     shared: (manifest) =>

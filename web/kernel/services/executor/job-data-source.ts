@@ -6,6 +6,7 @@ import { slowTransferMsMax, stateBytesMax } from '../../limits.ts';
 import { parse } from '../../lib/encoding/fast-validate.ts';
 import { hash53 } from '../../lib/distributed/rendezvous-hashing.ts';
 import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
+import { SharedTransfers } from '../../lib/async/shared-transfers.ts';
 import { decodeWire } from '../../lib/encoding/wire-codec.ts';
 import { blocksClient } from '../../clients/blocks.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
@@ -48,7 +49,7 @@ export class JobDataSource {
   /** Keyed by job and hash. A submitter states the hashes, so jobs must not share entries. */
   readonly #pieces = bytesCache(cachedSegmentBytesMax, cachedPiecesMax);
 
-  readonly #prefetched = new WeightedLruCache<ObjectId, true>(1_000, () => 1);
+  readonly #prefetched = new SharedTransfers<ObjectId, void, number>(1_000);
 
   constructor(private readonly context: Bus) {}
 
@@ -157,18 +158,22 @@ export class JobDataSource {
     };
   }
 
-  /** Downloads whole shared files, so that no core waits for the network. @throws FaultError */
-  async prefetch(objects: readonly ObjectId[]): Promise<void> {
-    for (const object of objects)
-      await this.#prefetched.get(object, async () => {
-        const { sizes, parts } = this.shared(object);
-        const count = (await sizes()).length;
-        // Donors start at different segments, so that each soon has some to pass on.
-        const first = hash53(this.context.self.peer) % count;
-        const order = Array.from({ length: count }, (_, i) => (first + i) % count);
-        await forEachConcurrently(order, prefetchConcurrency, parts);
-        return true;
+  /** Downloads a whole shared file, so that no core waits for the network. @throws FaultError */
+  prefetch(object: ObjectId, onProgress: (doneBytes: number) => void): Promise<void> {
+    const transfer = async (report: typeof onProgress) => {
+      const { sizes, parts } = this.shared(object);
+      let doneBytes = 0;
+      report(doneBytes);
+      const segments = await sizes();
+      // Donors start at different segments, so that each soon has some to pass on.
+      const first = hash53(this.context.self.peer) % segments.length;
+      const order = segments.map((_, i) => (first + i) % segments.length);
+      await forEachConcurrently(order, prefetchConcurrency, async (segment) => {
+        await parts(segment);
+        report((doneBytes += segments[segment]!));
       });
+    };
+    return this.#prefetched.get(object, transfer, onProgress);
   }
 
   /** Each upload of a file is another object, but these are the same. @throws FaultError */

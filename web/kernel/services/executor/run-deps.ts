@@ -1,7 +1,8 @@
 // What a run needs from the rest of the executor.
 import type { JobId, ObjectId } from '../../lib/ids.ts';
 import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
-import type { Clock } from '../../platform.ts';
+import type { Loading } from '../../lib/jobs/activity.ts';
+import type { Clock, Sandbox } from '../../platform.ts';
 import type { InputBatch, JobInput, JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
@@ -18,7 +19,8 @@ export interface RunDeps {
   reader(input: JobInput): SegmentReader;
   joiner(job: JobId, manifest: JobManifest): ItemJoiner;
   /** Fetches the shared files that are needed before the first item. */
-  fetchAhead(manifest: JobManifest): Promise<void>;
+  fetchAhead(manifest: JobManifest, onProgress?: (loading: Loading) => void): Promise<void>;
+  readonly fetchEngine: Sandbox['fetchEngine'];
   /** Identifies the content of a shared file. */
   segmentHashes(object: ObjectId): Promise<readonly string[]>;
   /** Serves a sandbox's reads of the job's shared files. */

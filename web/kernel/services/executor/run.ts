@@ -5,6 +5,7 @@
 import { withReadAhead } from '../../lib/async/with-read-ahead.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { isInterpreterCrash, isSpentInterpreter } from '../../lib/jobs/interpreter-crash.ts';
+import type { Loading } from '../../lib/jobs/activity.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { pausedItemMsMin, sandboxCrashesMax } from '../../limits.ts';
@@ -27,7 +28,7 @@ import { RunningSpan } from './running-span.ts';
 import { loadableOf, spanOf } from './sandbox-input.ts';
 import type { LoadableJob, LoadedSandbox } from './sandbox-pool.ts';
 import { mayShareSandbox, reuseKeyOf } from './sharing-keys.ts';
-import { RunEndError, WorkerSlot } from './worker-slot.ts';
+import { noSandboxError, RunEndError, WorkerSlot } from './worker-slot.ts';
 import { ItemStates, type RemoteItemState, type LocalItemState } from './item-resume-states.ts';
 import { intersect } from '../../lib/collections/range-list.ts';
 import { RangeSet } from '../../lib/collections/range-map.ts';
@@ -93,6 +94,7 @@ export class Run {
   #next: number;
   readonly #slot: WorkerSlot;
   #progress: number | null = null;
+  #loading: Loading | undefined;
   /**
    * The earliest time that the current item can have started: with its span, or at the last result.
    */
@@ -345,6 +347,7 @@ export class Run {
       ),
       phase: this.#slot.phase,
       ...(paused && { paused }),
+      ...(this.#loading && { loading: this.#loading }),
       startedAgoMs: Math.max(0, this.deps.clock.now() - this.#startedAt),
       progress: this.#progress,
       item: this.#next,
@@ -355,7 +358,7 @@ export class Run {
     const { ranges } = this.request;
     const manifest = await this.#slot.unlessStopped(this.deps.manifest(this.request.job));
     const code = await this.#slot.unlessStopped(this.deps.code(manifest));
-    await this.#slot.unlessStopped(this.deps.fetchAhead(manifest));
+    await this.#download(manifest);
     const reuseKey = mayShareSandbox(this.request.job, manifest)
       ? await this.#slot.unlessStopped(reuseKeyOf(manifest, this.deps))
       : undefined;
@@ -371,6 +374,23 @@ export class Run {
     }
     this.#next = this.#end;
     this.#slot.releaseSandbox();
+  }
+
+  /** Shared files first, so that a job whose files are gone costs no engine. */
+  async #download(manifest: JobManifest): Promise<void> {
+    const show = (loading: Loading) => {
+      // A download outlasts a stopped run.
+      if (this.#slot.stopped) return;
+      this.#loading = loading;
+      this.deps.changed(false);
+    };
+    await this.#slot.unlessStopped(this.deps.fetchAhead(manifest, show));
+    const fetching = this.deps.fetchEngine?.(manifest.runtime, (progress) =>
+      show({ what: 'runtime', ...progress }),
+    );
+    const engine = fetching && (await this.#slot.unlessStopped(fetching));
+    this.#loading = undefined;
+    if (engine?.ok === false) throw noSandboxError(engine.fault);
   }
 
   async *#spans(

@@ -115,6 +115,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     clock: new AwakeClock(clock, () => runs.size > 0),
     pool,
     ...jobDataDepsOf(source),
+    fetchEngine: platform.sandbox.fetchEngine?.bind(platform.sandbox),
     layers: (job) => layers.get(job),
     state: async (object) => prefetch.take(object) ?? source.state(object),
     enter: (run, alone) => runs.enter(run, alone),

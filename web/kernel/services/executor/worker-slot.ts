@@ -6,6 +6,7 @@
 //                                                     running <--pause, resume--> paused
 //      stop() in any state: the sandbox is dead when it returns
 import type { JobId } from '../../lib/ids.ts';
+import type { Fault } from '../../lib/outcome.ts';
 import type { Clock } from '../../platform.ts';
 import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
 import type { Supervision } from './crash-blame.ts';
@@ -26,6 +27,9 @@ export class RunEndError extends Error {
     super(message);
   }
 }
+
+export const noSandboxError = ({ code, message }: Fault): RunEndError =>
+  new RunEndError(code === 'not-found' ? 'no-engine' : 'died', message);
 
 export interface WorkerSlotDeps {
   readonly clock: Clock;
@@ -166,11 +170,7 @@ export class WorkerSlot {
       const beganAtMs = this.workerMs;
       this.deps.changed(false);
       const taken = await this.unlessStopped(this.deps.pool.acquire(this.job, code, handle));
-      if (!taken.ok)
-        throw new RunEndError(
-          taken.fault.code === 'not-found' ? 'no-engine' : 'died',
-          taken.fault.message,
-        );
+      if (!taken.ok) throw noSandboxError(taken.fault);
       const loaded = taken.value;
       switch (loaded.state) {
         case 'ready':
