@@ -2,6 +2,7 @@
 // steward, keeps the queue filled.
 import * as v from 'valibot';
 import { checkpointSchema } from '../checkpoints/checkpoint.ts';
+import { loadingSchema } from './executor.ts';
 import { contract, operation } from '../contract.ts';
 import { groupPeersMax } from '../../limits.ts';
 import {
@@ -98,6 +99,8 @@ const memberStatusSchema = v.strictObject({
    * '' if it is working.
    */
   excludedBy: text(60),
+  /** The download that its runs wait for, if none of them has started. */
+  loading: v.optional(loadingSchema),
   /** With 'job-memory'. */
   memory: v.optional(v.strictObject({ neededMiB: natural, allowedMiB: natural })),
   /** On request: its latest decisions about the job, oldest first. */

@@ -43,11 +43,14 @@ export async function localJobStatus(
     code === 'unloadable' ||
     isPaused ||
     (runs.length === 0 && (claimed === 0 || code === 'no-storage'));
+  const isFetching = runs.every(({ phase }) => phase === 'fetching');
+  const loading = isFetching && jobRuns.find((run) => run.loading)?.loading;
   return {
     known,
     allocated,
     claimed,
     runs,
+    ...(loading && { loading }),
     excludedBy: isExcluded ? code : '',
   };
 }
