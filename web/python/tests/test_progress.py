@@ -80,9 +80,9 @@ def test_in_a_notebook_it_is_one_output_that_is_updated(open_gateway):
 def test_the_time_left_is_shown_only_while_computing_decides_it():
     progress = dict(items=9, committed=3, failed=0, ratePerSecond=0, etaSeconds=98)
     status = {"state": "running", "reason": "Why.", "progress": progress}
-    kinds = ("delayed", "waiting", "downloading")
+    kinds = ("delayed", "waiting", "downloading", "loading")
     lines = [_progress_of({**status, "activity": {"kind": kind}})[1] for kind in kinds]
-    assert lines == ["3 of 9  1:38 left  Why.", "3 of 9  Why.", "3 of 9  Why."]
+    assert lines == ["3 of 9  1:38 left  Why.", *["3 of 9  Why."] * 3]
 
 
 def test_an_upload_is_shown_while_a_request_waits_even_after_a_failed_poll(monkeypatch, capsys):

@@ -30,6 +30,7 @@ test('the bar shows the available figures and fits the terminal width', () => {
   const transfer = { doneBytes: 2 ** 23, totalBytes: 2 ** 24, bytesPerSecond: 2 ** 21 };
   expect(lineFor({ kind: 'waiting', cause: 'no-server' })).toMatch(/12\/s {2}Why\.$/);
   expect(lineFor({ kind: 'downloading', ...transfer })).toBe('500 of 2,000  Why.');
+  expect(lineFor({ kind: 'loading', what: 'runtime', ...transfer })).toBe('500 of 2,000  Why.');
   expect(lineFor({ kind: 'uploading', ...transfer, isBehind: true })).toBe(
     'Uploading 8 MB of 120 MB at 2 MB/s, about 60 s left. Donors await it.',
   );

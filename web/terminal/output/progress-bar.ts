@@ -13,7 +13,8 @@ export function progressLine(status: JobStatusReport, columns: number): string {
   const { failed, computedLocally, ratePerSecond, etaSeconds } = progress;
   const [done, items] = [doneCount(progress), totalCount(progress)];
   const count = `${integerFormat.format(done)} of ${integerFormat.format(items)}`;
-  if (activity.kind === 'downloading') return fit(`${count}  ${reason}`);
+  if (activity.kind === 'downloading' || activity.kind === 'loading')
+    return fit(`${count}  ${reason}`);
   const share = items === 0 ? 0 : (done + failed) / items;
   const parts = [
     `${'#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth, '.')} ${count}`,

@@ -27,7 +27,11 @@ import type {
   JobStatus,
 } from '../../api/types.ts';
 
-type MemberReply = ReplyOf<typeof schedulerContract, 'standings', 'query'>['members'][number];
+export type MemberReply = ReplyOf<
+  typeof schedulerContract,
+  'standings',
+  'query'
+>['members'][number];
 const silent: ExclusionCode = 'silent';
 const decisionsMax = 100;
 

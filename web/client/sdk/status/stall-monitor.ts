@@ -12,10 +12,12 @@ import { trackerClient } from '../../../kernel/clients/tracker.ts';
 import type { ExclusionCode } from '../../../kernel/protocol/donors/job-exclusions.ts';
 import { quorumOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
+import type { MemberReply } from './job-status.ts';
 import { stallCause } from './stall-cause.ts';
 import {
   isWaitingFor,
   type JobActivity,
+  type Loading,
   type MemoryShortfall,
   type WaitCause,
 } from '../../../kernel/lib/jobs/activity.ts';
@@ -72,7 +74,8 @@ export class StallMonitor {
       return { ...job, activity: { kind: 'waiting', cause: 'site-upgraded' } };
     const applies = isWaitingFor(job, 'audit')
       ? activity.kind === 'auditing'
-      : activity.kind === 'waiting' && (isUnexplained || activity.cause === 'no-storage');
+      : ['waiting', 'loading'].includes(activity.kind) &&
+        (isUnexplained || isWaitingFor(stall, 'no-storage'));
     return applies ? { ...job, activity } : job;
   }
 
@@ -114,8 +117,20 @@ async function probeAudit(bus: Bus, { id: job, manifest }: JobSummary): Promise<
     : running;
 }
 
-const activityOf = (cause: WaitCause | undefined): JobActivity =>
-  cause ? { kind: 'waiting', ...cause } : running;
+function activityOf(cause: WaitCause | undefined, loading?: Loading): JobActivity {
+  if (cause) return { kind: 'waiting', ...cause };
+  return loading ? { kind: 'loading', ...loading } : running;
+}
+
+/** The download with the least left, unless a donor needs none. Files come before the runtime. */
+function loadingOf(members: readonly MemberReply[]): Loading | undefined {
+  const working = members.filter(({ standing }) => standing?.excludedBy === '');
+  const loads = working.flatMap(({ standing }) => standing?.loading ?? []);
+  const isLast = ({ what }: Loading) => Number(what === 'runtime');
+  const leftOf = ({ doneBytes, totalBytes }: Loading) => totalBytes - doneBytes;
+  if (loads.length < working.length) return undefined;
+  return loads.toSorted((a, b) => isLast(b) - isLast(a) || leftOf(a) - leftOf(b))[0];
+}
 
 async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
   const caller = new GroupCaller(bus);
@@ -141,7 +156,8 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
       }
     else if (group === home && job.away) facts.silentHome = home;
     else if (current.includes(group)) facts.silentLeaseholder ??= group;
-    if (facts.exclusions.includes('')) return activityOf(stallCause(facts));
+    if (reply.ok && facts.exclusions.includes(''))
+      return activityOf(stallCause(facts), loadingOf(reply.value.body.members));
   }
   const tracker = await trackerClient.getCensus(bus);
   return activityOf(

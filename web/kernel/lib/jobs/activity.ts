@@ -103,4 +103,4 @@ export const isWaitingFor = ({ activity }: HasActivity, ...causes: WaitCause['ca
   activity.kind === 'waiting' && causes.includes(activity.cause);
 
 export const isTransferring = ({ activity: { kind } }: HasActivity): boolean =>
-  kind === 'uploading' || kind === 'downloading';
+  kind === 'uploading' || kind === 'downloading' || kind === 'loading';

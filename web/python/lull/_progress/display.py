@@ -15,7 +15,7 @@ from lull._protocol.notices import FILE_NOTICES, applies_here
 from lull._transport.gateway import Gateway
 
 _LOG_LINES_MAX = 20
-_TRANSFERS = ("uploading", "downloading")
+_TRANSFERS = ("uploading", "downloading", "loading")
 _DRAW_EVERY_SECONDS = 0.5
 _POLL_EVERY_SECONDS = 5.0
 _PRINT_EVERY_SECONDS = 15.0
