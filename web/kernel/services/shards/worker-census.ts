@@ -21,7 +21,7 @@ export interface WorkerCensus {
   /** Workers that would run the job, and how many identities they belong to. */
   readonly workers: number;
   readonly identities: number;
-  /** Items that are being computed or committed. A part that waits for a core is not among them. */
+  /** Items that are being computed or committed. Parts that wait for a core or a download are not. */
   readonly started: readonly Range[];
   readonly paused: readonly Range[];
   readonly claims: number;
@@ -64,7 +64,12 @@ export async function takeCensus(
         : [];
     });
   const willing = (await Promise.all(requests)).flat();
-  const runs = willing.flatMap((status) => status.runs).filter(({ phase }) => phase !== 'paused');
+  // A donor that is still loading has no work to lose, and is not to blame for the lack of results.
+  const runs = willing
+    .flatMap((status) =>
+      status.runs.map((run) => (status.loading ? { ...run, phase: 'waiting' } : run)),
+    )
+    .filter(({ phase }) => phase !== 'paused');
   const waiting = new Set(
     runs.filter(({ phase }) => phase === 'waiting').map(({ range }) => range[0]),
   );
