@@ -80,6 +80,11 @@ export const callTimeoutMs = 5_000;
 export const callTimeoutMsMax = 600_000;
 /** The timeout for data that may cross a slow connection. A stalled transfer fails much sooner. */
 export const slowTransferMsMax = callTimeoutMsMax;
+/**
+ * For a call that runs code in this tab. The sandbox enforces the code's time limits, and its engine
+ * may first have to be downloaded. A week is longer than any sandbox lives.
+ */
+export const runTimeoutMs = 7 * 24 * 3_600_000;
 export const dataChunkBytes = 64 * 1024;
 /** Only the end of a buffer is shorter. It is not acknowledged, so small calls need no further frames. */
 export const dataChunkBytesMin = 8 * 1024;

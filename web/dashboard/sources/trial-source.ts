@@ -6,7 +6,7 @@ import { cellsOf, encodeRow } from '../../data/values/table-row-codec.ts';
 import { encodeValue, encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
 import { encodeListing } from '../../data/values/pack-listing.ts';
-import { buffersPerMessageMax } from '../../kernel/limits.ts';
+import { buffersPerMessageMax, runTimeoutMs } from '../../kernel/limits.ts';
 import { objectId } from '../../kernel/lib/ids.ts';
 import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
 import { executorClient } from '../../kernel/clients/executor.ts';
@@ -128,10 +128,7 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
         indices: [...indices],
         itemMs: trialItemMsMax,
       },
-      {
-        buffers,
-        timeoutMs: trialItemMsMax * (indices.length + 2),
-      },
+      { buffers, timeoutMs: runTimeoutMs },
     );
     const { body, buffers: results } = unwrap(reply);
     return {

@@ -3,6 +3,7 @@ import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
 import { executorClient } from '../../../kernel/clients/executor.ts';
+import { runTimeoutMs } from '../../../kernel/limits.ts';
 import type { OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { badInput, valueOf } from '../errors.ts';
@@ -22,7 +23,7 @@ export async function runReduceStep(
     await executorClient.evaluate(
       bus,
       { ...program, args, values: buffers.map((_, i) => i), itemMs: reduceMsMax },
-      { buffers, timeoutMs: reduceMsMax + 10_000 },
+      { buffers, timeoutMs: runTimeoutMs },
     ),
     'The reduce step could not run',
   );

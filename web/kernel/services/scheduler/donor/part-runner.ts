@@ -5,13 +5,12 @@
 import { isShardable } from '../../../formats/job-rules.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { JobId } from '../../../lib/ids.ts';
-import { longRunMsMin } from '../../../limits.ts';
+import { longRunMsMin, runTimeoutMs } from '../../../limits.ts';
 import { executorClient } from '../../../clients/executor.ts';
 import type { RunOutcome } from '../../../protocol/contracts/executor.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
-import { runTimeoutMs } from '../verification/check-runner.ts';
 import type { Verifier } from '../verification/verifier.ts';
 import type { Committer } from '../commit/committer.ts';
 import type { ClaimedPart } from './claimed-part.ts';

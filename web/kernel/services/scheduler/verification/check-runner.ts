@@ -5,6 +5,7 @@ import { recordId, type JobId, type RecordId } from '../../../lib/ids.ts';
 import { slicePacked } from '../../../lib/bytes/packed-list.ts';
 import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { runTimeoutMs } from '../../../limits.ts';
 import { executorClient } from '../../../clients/executor.ts';
 import type { Check, RunOutcome } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
@@ -12,9 +13,6 @@ import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts
 import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { FinishedRun } from '../commit/committer.ts';
-
-/** A part may run for as long as its items may. A week is longer than any sandbox lives. */
-export const runTimeoutMs = 7 * 24 * 3_600_000;
 
 export interface CheckRunnerHost {
   /** Whether the job is still open and the donor allows it to run here now. */
