@@ -1,0 +1,88 @@
+// Donors that need minutes for a job's runtime or files. Full kernels.
+import { expect, test } from 'vitest';
+import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
+import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
+import { SharedUplink } from '../../../kernel/testing/shared-uplink.ts';
+import { runReduceStep } from '../results/reduce-step.ts';
+// Loaded here, because a lazy import takes real time.
+import '../runtimes/python-packages.ts';
+import { putSegments } from '../storage/put-get-objects.ts';
+import { lullOf } from '../testing/lull-of.ts';
+import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
+import { withSlowEngine } from '../testing/with-slow-engine.ts';
+
+/** Parts and leases then have deadlines of little more than a minute. */
+const limits = { itemMs: 1_000 };
+const MiB = 2 ** 20;
+
+function joinLoading(net: TestNetwork, name: string, seconds: number): Promise<Tab> {
+  const sandbox = scriptedSandbox(net.clock, (index) => ({ ms: 100, value: 3 * index }));
+  return net.join(name, true, { sandbox: withSlowEngine(sandbox, net.clock, seconds) });
+}
+
+test.each([
+  ["the job's group", 3],
+  ['another group', 2],
+])('a donor in %s computes as soon as it has the runtime', async (_, size) => {
+  const net = await TestNetwork.open('slow runtime', { groups: 0, size });
+  for (const name of ['submitter', 'viewer']) await net.join(name, false);
+  await joinLoading(net, 'donor', 150);
+  const job = await net.map(4, { limits });
+  await net.clock.advance(75_000);
+  expect(job.reason).toMatch(/^A donor is loading the runtime: \d.* of 20 MB at 137 kB\/s, about/);
+  expect(await net.settle(job.values(), 95_000)).toEqual(tripled(4));
+});
+
+test('the submitter follows the donor that is furthest, until one computes', async () => {
+  const net = await TestNetwork.open('two lines', { groups: 0, size: 3 });
+  await net.join('submitter', false);
+  for (const seconds of [80, 20]) await joinLoading(net, `donor ${seconds}`, seconds);
+  const job = await net.map(1_000, { limits });
+  await net.eventually(() => job.activity.kind === 'loading');
+  expect(job.activity).toMatchObject({ what: 'runtime', bytesPerSecond: MiB });
+  await net.eventually(() => job.progress.committed > 0);
+  expect(job.reason).toBe('');
+});
+
+test('a donor reports how much of the shared files it has', async () => {
+  const net = await TestNetwork.open('slow files', { groups: 0, size: 2, script: tripleIn(100) });
+  const uplink = new SharedUplink(net.clock, 100);
+  const { kernel } = await net.join('submitter', false, { transport: (own) => uplink.wrap(own) });
+  const segments = [1, 2].map((byte) => new Uint8Array(MiB).fill(byte));
+  const settings = { name: 'data', type: '', expires: net.clock.wall() + 30 * 86_400_000 };
+  const data = await net.settle(putSegments(kernel.bus, segments, settings));
+  const donor = await net.join('donor', true);
+  const job = await net.map(4, { runtime: 'python', checkpoints: false, shared: { data } });
+  const loading = () => donor.lull.metrics().running[0]?.loading;
+  await net.eventually(() => loading()?.doneBytes === MiB);
+  expect(loading()).toMatchObject({ what: 'files', totalBytes: 2 * MiB });
+  expect(await net.settle(job.values())).toEqual(tripled(4));
+});
+
+test('a reduce step waits for its runtime for longer than it may run', async () => {
+  const net = await TestNetwork.open('slow reduce', { groups: 0, size: 1 });
+  const { kernel } = await joinLoading(net, 'submitter', 700);
+  const reducing = runReduceStep(kernel.bus, { code: '', runtime: 'python' }, encodeValue(0), []);
+  expect(await net.settle(reducing, 800_000)).toBe(0);
+});
+
+test('a submitter sees the download of its packages', async () => {
+  const net = await TestNetwork.open('slow packages', { groups: 1, size: 1 });
+  const six = { name: 'six', file_name: 'six.whl', sha256: '', imports: ['six'], depends: [] };
+  const wheel = new TransformStream<Uint8Array, Uint8Array>();
+  const fetch = async (path: string) =>
+    path.endsWith('.json')
+      ? Response.json({ packages: { six } })
+      : new Response(wheel.readable, { headers: { 'Content-Length': '10' } });
+  const job = lullOf(net, net.tabs[0]!, undefined, { fetch }).map('import six', [1], {
+    runtime: 'python',
+  });
+  const writer = wheel.writable.getWriter();
+  await writer.write(new Uint8Array(2));
+  await net.clock.advance(2_000);
+  await writer.write(new Uint8Array(2));
+  await net.eventually(() => job.reason.startsWith('Downloading packages: 4 B of 10 B at 2 B/s'));
+  await writer.write(new Uint8Array(6));
+  await writer.close();
+  await net.eventually(() => job.activity.kind !== 'downloading');
+});
