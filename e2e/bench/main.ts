@@ -29,6 +29,7 @@ import { intervalText, report } from './report.ts';
 import { results } from './results.ts';
 import { sentOnce } from './sent-once.ts';
 import { bootstrapMedian, median } from './statistics.ts';
+import { slowRuntime } from './slow-runtime.ts';
 import { smallOperations } from './small-operations.ts';
 import { sockets } from './sockets.ts';
 import { blackout, stoppable } from './program-checkpoints.ts';
@@ -68,6 +69,7 @@ const figures = [
   'ising',
   'start',
   'line',
+  'runtime',
 ] as const;
 const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
@@ -90,8 +92,8 @@ const open = async () => {
   return { profile, page: await profile.tab(server.url) };
 };
 const measure = async (name: (typeof figures)[number], run: () => Promise<void>) => {
-  // The long line needs root and the default donor takes an hour, so they run only on request.
-  if (!wanted.has(name) && (wanted.size > 0 || name === 'line' || name === 'donor')) return;
+  // These need root, or take up to an hour, so they run only on request.
+  if (!wanted.has(name) && (wanted.size > 0 || ['line', 'donor', 'runtime'].includes(name))) return;
   try {
     await run();
   } finally {
@@ -146,6 +148,7 @@ try {
   await measure('feed', feed);
   await measure('ising', smallOperations);
   await measure('start', async () => coldStart(server.url, (await open()).page));
+  await measure('runtime', async () => slowRuntime(server, (await open()).page));
 } finally {
   await server.stop();
 }
