@@ -60,7 +60,9 @@ test('offline, a donor keeps running its parts, each in a new sandbox', async ({
   for (const frame of frames()) expect(await frame.evaluate(() => window.origin)).toBe('null');
 });
 
-test('a broken download of Python resumes, and a later visit needs none', async ({ cluster }) => {
+test('a broken download of Python resumes, and a later visit needs none @soak @soak-only', async ({
+  cluster,
+}) => {
   const line = await SiteLine.open(cluster.server.port);
   line.breaksAt = 0.5;
   const profile = await cluster.profile({ cachesSite: true });
