@@ -24,7 +24,7 @@ export interface Classroom {
 }
 
 /** With it, the simulated `feed` costs the submitter what the real one costs the gateway. */
-const messageMs = 1;
+const messageMs = 3;
 const joinEveryMs = 200;
 const settleMs = 8_000;
 
