@@ -79,7 +79,7 @@ test.each([
 
 test('a donor whose failures others compute backs off from the job', async () => {
   const net = await groupOf('backs off', 3, tripleIn(1_000));
-  const items = sized({ ci: 300, soak: 600 });
+  const items = sized({ ci: 480, soak: 960 });
   let failures = 0;
   await addDonors(net, 1, { script: () => (failures++, failing) });
   expect(await net.settle((await net.map(items)).values())).toEqual(tripled(items));
