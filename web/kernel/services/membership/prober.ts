@@ -2,7 +2,6 @@
 // members. On the wire a ping is `probes query`, and a ping-req is `probes lookup`.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { probeEveryMs } from '../../limits.ts';
 import { membershipClient } from '../../clients/membership.ts';
 import type { membershipContract } from '../../protocol/contracts/membership.ts';
 import { networkClient } from '../../clients/network.ts';
@@ -10,14 +9,13 @@ import type { Handlers, ServiceContext } from '../../service.ts';
 import type { Swim } from './swim.ts';
 import type { SwimEvent, GossipPayload } from './swim-events.ts';
 
-const ackTimeoutMs = probeEveryMs;
 /**
  * How late an ack may arrive and still count, so that members on slow connections keep seeing each
  * other.
  */
 const lateAckMsMax = 5_000;
 /** An indirect ping must end before the member that requested it stops waiting. */
-const indirectPingTimeoutMs = probeEveryMs - 100;
+const indirectPingShare = 0.8;
 /** Ping-reqs served concurrently; more are refused. */
 const pingReqsMax = 32;
 
@@ -55,7 +53,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       });
     };
     let timedOut = false;
-    const cancelTimeout = clock.after(ackTimeoutMs, () => {
+    const cancelTimeout = clock.after(host.swim.period.ms, () => {
       timedOut = true;
       void reportTimeout();
     });
@@ -77,7 +75,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       const reply = await membershipClient.probeIndirectly(
         context,
         { target },
-        { peer, timeoutMs: 2 * ackTimeoutMs },
+        { peer, timeoutMs: 2 * host.swim.period.ms },
       );
       if (!scope.isClosed && reply.ok && reply.value.body.alive)
         host.feed({ type: 'indirect-ack', target });
@@ -106,7 +104,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
         const request = { group: host.group(), ...bodyOf(host.swim.gossipFor(target, false)) };
         const ack = await membershipClient.probe(context, request, {
           peer: target,
-          timeoutMs: indirectPingTimeoutMs,
+          timeoutMs: Math.round(indirectPingShare * host.swim.period.ms),
         });
         return { alive: ack.ok };
       } finally {

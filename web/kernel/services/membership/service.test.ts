@@ -183,6 +183,29 @@ describe('membership', () => {
     await group.clock.until(measured, 3_000, 'every round trip known');
   });
 
+  it('probes less, not more, while all acks are late, and still detects a crash', async () => {
+    const group = new Group('congested');
+    const members = await Promise.all(Array.from({ length: 12 }, (_, i) => group.open(`tab ${i}`)));
+    const { tab, views, view } = members[0]!;
+    await group.clock.advance(4_000);
+    const probesIn = async (ms: number) => {
+      tab.sent.clear();
+      await group.clock.advance(ms);
+      return [...tab.sent.values()].reduce((sum, count) => sum + count, 0);
+    };
+    const usual = await probesIn(4_000);
+
+    group.tabs.delayMs = 400;
+    await group.clock.advance(5_000);
+    const settled = views.length;
+    expect(await probesIn(4_000)).toBeLessThan(usual);
+    const seen = views.slice(settled).flatMap((each) => each.members);
+    expect(seen.filter(({ status }) => status !== 'alive')).toEqual([]);
+
+    group.crash(members[1]!);
+    await group.clock.until(() => view().members.length === 11, 30_000, 'the crash detected');
+  });
+
   it('shows a new member as soon as it has one link', async () => {
     const group = new Group('first link');
     const old = await Promise.all(Array.from({ length: 6 }, (_, i) => group.open(`tab ${i}`)));

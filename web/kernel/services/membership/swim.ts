@@ -32,6 +32,7 @@ import {
 } from './member-state.ts';
 import { GossipQueue } from './gossip-queue.ts';
 import { OwnOffer } from './own-offer.ts';
+import { ProtocolPeriod } from './protocol-period.ts';
 import type { PeerContact, SwimEffect, SwimEvent, GossipPayload } from './swim-events.ts';
 import {
   fullSyncEveryRounds,
@@ -42,7 +43,7 @@ import {
   retryGoneEveryMs,
 } from './swim-timing.ts';
 
-/** The interval of 'tick'. Every second tick starts a protocol period. */
+/** The interval of 'tick'. A protocol period lasts two ticks or more. */
 export const tickEveryMs = probeEveryMs / 2;
 /** A tick this late means that this tab was frozen, so no member is blamed for the silence. */
 const thawAfterMs = 1_250;
@@ -53,6 +54,7 @@ export const rumoursMax = 64;
 const helpersMax = 3;
 
 export class Swim {
+  readonly period = new ProtocolPeriod();
   readonly #members = new Map<PeerId, MemberState>();
   readonly #tombstones = new Map<PeerId, Tombstone>();
   /** Linked peers of other groups. They are not pinged until they contact us as members. */
@@ -70,7 +72,7 @@ export class Swim {
   #tickedAt: number;
   #isIdle = false;
   #wokeAt = -Infinity;
-  #ticks = 0;
+  #ticksInPeriod = 0;
   #rounds = 0;
   #effects: SwimEffect[] = [];
   #now: number;
@@ -115,6 +117,7 @@ export class Swim {
         this.#onMessage(event.from, event.gossip, false);
         break;
       case 'ack': {
+        this.period.onAck(event.rttMs);
         this.#onMessage(event.target, event.gossip, true);
         const member = this.#members.get(event.target);
         if (member !== undefined && recordRtt(member, event.rttMs)) this.#changed(false);
@@ -217,14 +220,13 @@ export class Swim {
 
   #tick(): void {
     this.#tickedAt = this.#now;
-    this.#ticks++;
     for (const member of this.#members.values()) this.#checkTimeouts(member);
     for (const [peer, tombstone] of this.#tombstones) {
       if (!tombstone.linked || this.#now - tombstone.triedAt < retryGoneEveryMs) continue;
       tombstone.triedAt = this.#now;
       this.#ping(peer);
     }
-    if (this.#ticks % 2 === 0) this.#protocolPeriod();
+    if (++this.#ticksInPeriod * tickEveryMs >= this.period.ms) this.#protocolPeriod();
     this.#settleOffer();
     for (const { peer } of this.#offer.membersToNotify(this.#members.values(), this.#now))
       this.#ping(peer);
@@ -246,6 +248,7 @@ export class Swim {
   }
 
   #protocolPeriod(): void {
+    this.#ticksInPeriod = 0;
     const isFullSync = this.#rounds++ % fullSyncEveryRounds === fullSyncEveryRounds - 1;
     const { urgent, routine } = selectPingTargets(
       this.#members.values(),
