@@ -1,5 +1,6 @@
 // More real peers than one group holds, at the default size, under a pool that works in rounds.
 import { join } from 'node:path';
+import type { Page } from '@playwright/test';
 import { groupPeersMax } from '../../../web/kernel/limits.ts';
 import { expect, openCluster } from '../../harness/cluster.ts';
 import { openDonorWith, runRounds } from '../../harness/pool-rounds.ts';
@@ -26,12 +27,13 @@ test('an iterating pool uses the donors of both groups @soak @soak-only', async 
       several(groupPeersMax - tabsInFirstGroup, startGateway),
     ]);
     const second = await several(tabsInSecondGroup, openTab);
-    for (const [tabs, members] of [
-      [first, groupPeersMax],
-      [second, tabsInSecondGroup],
-    ] as const)
-      for (const tab of tabs)
-        await expect.poll(() => tab.evaluate(() => globalThis.lull.peers().length)).toBe(members);
+    // The server may split the first group, if a busy machine makes some peers seem far away.
+    const peersSeenBy = (tab: Page) =>
+      tab.evaluate(() => globalThis.lull.groups().flatMap(({ members }) => members).length);
+    for (const tab of [...first, ...second])
+      await expect
+        .poll(() => peersSeenBy(tab), { timeout: 120_000 })
+        .toBe(groupPeersMax + tabsInSecondGroup);
     console.log(`All peers joined in ${Math.round((performance.now() - began) / 1_000)} s.`);
 
     const rounds = await runRounds(url, Array<string>(15).fill(`${2 * tabsInSecondGroup}x3`));

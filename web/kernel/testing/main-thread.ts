@@ -12,7 +12,6 @@ export class MainThread {
   ) {}
 
   wrap(transport: Transport): Transport {
-    if (this.messageMs === 0) return transport;
     const dialled = (outcome: Outcome<Link>) =>
       outcome.ok ? success(this.#link(outcome.value)) : outcome;
     return {

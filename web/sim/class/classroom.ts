@@ -23,8 +23,6 @@ export interface Classroom {
   runs(): number;
 }
 
-/** With it, the simulated `feed` costs the submitter what the real one costs the gateway. */
-const messageMs = 3;
 const joinEveryMs = 200;
 const settleMs = 8_000;
 
@@ -33,7 +31,7 @@ export async function openClassroom(
   { cores, itemMs, ...shape }: ClassroomShape,
   { submitters = 1, loadMs = 20 } = {},
 ): Promise<Classroom> {
-  const cluster = new Cluster({ ...shape, messageMs });
+  const cluster = new Cluster(shape);
   const { clock } = cluster;
   const sandboxes: ScriptedSandbox[] = [];
   let runs = 0;

@@ -1,5 +1,5 @@
 // Full kernels in virtual time, on machines that can be used, suspended and closed. Only items,
-// the network and, on request, the handling of messages take time.
+// the network and the handling of messages take time.
 import type { Kernel } from '../../kernel/kernel.ts';
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { failure, unwrap, type Outcome } from '../../kernel/lib/outcome.ts';
@@ -22,12 +22,15 @@ import { configureDonor, World } from '../../kernel/testing/world.ts';
 import { MemoryDirectory } from '../../kernel/testing/memory-directory.ts';
 
 const dialFailsAfterMs = 8_000;
+/**
+ * What a received message costs a kernel's main thread, with all the work that it causes. With it,
+ * the simulated `feed` costs the submitter what the real one costs the gateway.
+ */
+const messageMs = 3;
 
 export interface ClusterOptions {
   readonly seed: string;
   readonly groupSize: number;
-  /** What a received message costs a kernel's main thread, with all the work that it causes. */
-  readonly messageMs?: number;
   /** Whether packet loss limits each link, and not only the uplink. */
   readonly isLossy?: boolean;
   /** Whether no connection comes up between these profiles. */
@@ -99,7 +102,7 @@ export class Cluster extends World {
     const clock = new TabClock(this.clock);
     const linkBytesPerMs = this.options.isLossy ? lossyLinkBytesPerMs : Infinity;
     const uplink = new SharedUplink(clock, uplinkBytesPerMs, linkBytesPerMs);
-    const thread = new MainThread(clock, this.options.messageMs ?? 0);
+    const thread = new MainThread(clock, messageMs);
     const control = new TrafficMeter();
     const rank = this.#senders.push({ uplink, control });
     const name = `${this.options.seed} tab ${rank}`;
