@@ -1,10 +1,10 @@
 // The certificate for a site on a local network, where no public authority certifies
 // addresses. It is saved, so that a browser that has accepted it does not warn again.
 import { X509Certificate } from 'node:crypto';
-import { mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { readFileIfExists, writeFileAtomically } from '../operator/operator-files.ts';
+import { readFileIfExists } from '../operator/operator-files.ts';
+import { makePrivateFolder, writeFileAtomically } from '../owned-files.ts';
 
 const dayMs = 24 * 3_600_000;
 const validMs = 365 * dayMs;
@@ -68,7 +68,7 @@ export async function loadOrCreateLanCertificate(
     withAuthority,
   );
   try {
-    await mkdir(dirname(file), { recursive: true });
+    makePrivateFolder(dirname(file));
     await writeFileAtomically(file, pem, 0o600);
     return { pem, error: '' };
   } catch (error) {

@@ -19,6 +19,7 @@ import {
   proofHeader,
   requestStatement,
 } from '../../web/kernel/protocol/operator/signed-lists.ts';
+import { inheritOwner } from '../owned-files.ts';
 import { requestAddress } from '../client-address.ts';
 import { isSignedBy } from '../verify-signature.ts';
 import type { ServerLimits } from '../limits.ts';
@@ -150,6 +151,7 @@ export class OperatorApi {
       this.#savedReports.add(key);
       this.#bytes += line.length;
       await appendFile(path, line, { mode: 0o600 });
+      inheritOwner(path);
       metrics.count('lull_reports_total');
       return 204;
     } catch (error) {

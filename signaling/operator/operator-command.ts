@@ -1,6 +1,5 @@
 // Implements `lull operator <command>`, which works on the files in OPERATOR_DIRECTORY.
 import { randomBytes } from 'node:crypto';
-import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nameOf } from '../../web/kernel/lib/identity/generated-names.ts';
 import {
@@ -24,6 +23,7 @@ import {
   type ListKind,
   type Versioned,
 } from '../../web/kernel/protocol/operator/signed-lists.ts';
+import { makePrivateFolder, writeFileAtomically } from '../owned-files.ts';
 import {
   signList,
   verifyList,
@@ -35,7 +35,6 @@ import {
   parseKeySeed,
   signingKey,
   readFileIfExists,
-  writeFileAtomically,
 } from './operator-files.ts';
 
 export const operatorUsage = `lull operator <command>, with OPERATOR_DIRECTORY set:
@@ -138,7 +137,7 @@ export async function runOperatorCommand(
 }
 
 async function createKey(directory: string, print: OperatorCommandContext['print']): Promise<void> {
-  await mkdir(directory, { recursive: true, mode: 0o700 });
+  makePrivateFolder(directory);
   if ((await readFileIfExists(join(directory, secretKeyFile))) !== undefined)
     throw new Error(
       `A key already exists in ${directory}. Tabs trust only their site's key, so a new one would invalidate the existing lists.`,

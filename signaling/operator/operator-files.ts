@@ -1,7 +1,7 @@
 // Reads and writes the files in OPERATOR_DIRECTORY: the key, the lists signed with it, and donors'
 // reports.
 import { createPrivateKey, createPublicKey, sign, type KeyObject } from 'node:crypto';
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { identityId, isHex64, type IdentityId } from '../../web/kernel/lib/ids.ts';
 import { bytesOfHex, hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
@@ -107,12 +107,6 @@ export function verifyReport(line: string): Report | undefined {
   return isSignedBy(report.reporter, reportStatement(signed.bytes), hexOf(signed.signature))
     ? report
     : undefined;
-}
-
-/** Replaces the file atomically, because a server may be reading it. */
-export async function writeFileAtomically(path: string, text: string, mode = 0o644): Promise<void> {
-  await writeFile(`${path}.new`, text, { mode });
-  await rename(`${path}.new`, path);
 }
 
 export const parseKeySeed = (text: string): string => hexOf(bytesOfHex(text.trim()));

@@ -4,7 +4,8 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { IdentityId } from '../../web/kernel/lib/ids.ts';
 import type { ListKind } from '../../web/kernel/protocol/operator/signed-lists.ts';
-import { verifyList, readFileIfExists, writeFileAtomically } from './operator-files.ts';
+import { writeFileAtomically } from '../owned-files.ts';
+import { verifyList, readFileIfExists } from './operator-files.ts';
 
 const checkEveryMs = 1_000;
 

@@ -2,14 +2,17 @@
 // is correct after a crash or a reboot.
 import { join } from 'node:path';
 import { open } from 'lmdb';
+import { inheritOwner } from '../../../signaling/owned-files.ts';
 
 /** Returns the unlock function, or the id of the process that holds the lock. */
 export function lockFolder(folder: string): {
   readonly unlock?: () => void;
   readonly holder?: number;
 } {
+  const path = join(folder, 'owner.mdb');
   // A separate database, because an open reader keeps LMDB from reusing pages.
-  const database = open({ path: join(folder, 'owner.mdb'), overlappingSync: false });
+  const database = open({ path, overlappingSync: false });
+  inheritOwner(path, `${path}-lock`);
   database.readerCheck();
   const reader = database.useReadTransaction();
   const unlock = () => {

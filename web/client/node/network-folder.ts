@@ -2,9 +2,10 @@
 // address at which it was created, and is recognised at another by the network's key or the site's id.
 import { createHash } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
-import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { makePrivateFolder, writeFileAtomically } from '../../../signaling/owned-files.ts';
 import type { SiteAddress } from './site.ts';
 
 const labelFile = 'site.json';
@@ -56,11 +57,9 @@ export async function labelFolder(
 ): Promise<void> {
   const label = JSON.stringify({ origin, ...(networkKey === null && { siteId }) });
   if (JSON.stringify(await labelOf(folder)) === label) return;
-  const file = join(folder, labelFile);
   try {
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    await writeFile(`${file}.new`, label);
-    await rename(`${file}.new`, file);
+    makePrivateFolder(folder);
+    await writeFileAtomically(join(folder, labelFile), label);
   } catch {
     // The folder's user reports a full or read-only disk.
   }

@@ -1,8 +1,9 @@
 // A secret of 64 hex digits, in a file that only its owner can read.
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { link, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { link, readFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { makePrivateFolder, writeFileAtomically } from '../../../signaling/owned-files.ts';
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import { badInput, messageOf } from '../sdk/errors.ts';
@@ -42,14 +43,8 @@ export class SecretFile {
   }
 
   async #write(secret: Uint8Array, publish: typeof link): Promise<void> {
-    await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
-    const temporary = `${this.path}.${randomBytes(8).toString('hex')}`;
-    try {
-      await writeFile(temporary, `${hexOf(secret)}\n`, { flag: 'wx', mode: 0o600, flush: true });
-      await publish(temporary, this.path);
-    } finally {
-      await rm(temporary, { force: true });
-    }
+    makePrivateFolder(dirname(this.path));
+    await writeFileAtomically(this.path, `${hexOf(secret)}\n`, 0o600, publish);
   }
 
   #fail(verb: string, error: unknown): never {

@@ -3,6 +3,7 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
+import { inheritOwner } from '../../../../signaling/owned-files.ts';
 import { messageOf } from '../../sdk/errors.ts';
 import { StoreError } from './store-status.ts';
 import { decodeStoredValue } from './stored-value.ts';
@@ -31,6 +32,9 @@ export function openDatabase(path: string, { readOnly = false } = {}): Database 
     });
   } catch (error) {
     throw isCorruption(error) ? new StoreError('damaged', messageOf(error)) : error;
+  } finally {
+    // Even a reader creates the lock file.
+    inheritOwner(path, `${path}-lock`);
   }
 }
 

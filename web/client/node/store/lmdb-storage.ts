@@ -1,7 +1,8 @@
 // Implements the Storage port with LMDB. Writes are atomic, and are flushed to disk before they
 // resolve. A damaged database is read as far as possible, and never written.
 import { randomBytes } from 'node:crypto';
-import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { makePrivateFolder } from '../../../../signaling/owned-files.ts';
 import { storeId, type StoreId } from '../../../kernel/lib/ids.ts';
 import { failure, success, type Outcome } from '../../../kernel/lib/outcome.ts';
 import type { Storage, Table, WriteOp } from '../../../kernel/platform.ts';
@@ -43,7 +44,7 @@ export function openLmdbStorage(
   // A half-made database would later count as damaged.
   if (!existsSync(databaseFile(folder)) && isDiskFull(folder))
     throw new StoreError('full', diskFull.reason);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  makePrivateFolder(folder);
   accessSync(folder, constants.W_OK);
   const { unlock, holder } = lockFolder(folder);
   if (unlock === undefined) throw new Error(`another store (process ${holder}) is using it`);
