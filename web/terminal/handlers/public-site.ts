@@ -1,7 +1,4 @@
 // What `lull start --public` implies for the server and its store. Explicit settings take precedence.
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { publicKeyFile } from '../../../signaling/operator/operator-files.ts';
 import type { Environment } from '../../client/node/folders.ts';
 
 export interface PublicSite {
@@ -17,7 +14,6 @@ export function publicSite(url: string, directory: string, env: Environment): Pu
   const defaults = {
     ...(isBehindProxy ? { TRUST_PROXY: '1' } : { HOST: '::', PORT: new URL(url).port || '443' }),
     CACHE_DIRECTORY: directory,
-    ...(existsSync(join(directory, publicKeyFile)) && { OPERATOR_DIRECTORY: directory }),
   };
   const environment = {
     ...env,

@@ -4,6 +4,7 @@ import { builtFile } from '../../client/node/built-files.ts';
 import { labelFolder } from '../../client/node/network-folder.ts';
 import { defaultSiteUrl, parseSiteUrl } from '../../client/node/site.ts';
 import { openNetworkKey } from '../../client/node/store/network-key.ts';
+import { operatorFolderIn, recordOperatorFolder } from '../../client/node/store/operator-folder.ts';
 import { privateFolder } from '../../client/node/store/store-folder.ts';
 import { inviteFragment } from '../../kernel/lib/identity/invite-link.ts';
 import type { ServeCommand, StoredNetwork } from '../commands/site.ts';
@@ -22,9 +23,12 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
   if (env['PORT']) local.port = env['PORT'];
   const site =
     publicUrl === undefined ? undefined : publicSite(publicUrl, await folderAt(local.href), env);
+  const directory = site?.directory ?? store?.directory;
+  const operator = context.env['OPERATOR_DIRECTORY'] || (directory && operatorFolderIn(directory));
+  const environment = { ...(site?.environment ?? env), OPERATOR_DIRECTORY: operator };
   const states = Object.fromEntries(store?.networks.map((each) => [each, 'starting']) ?? []);
   const server = await serve(
-    { environment: site?.environment ?? env, lan, identity, storeStates: () => states },
+    { environment, lan, identity, storeStates: () => states },
     builtFile('.'),
   ).catch((error: Error) => console.error(error.message));
   if (server === undefined) return exitCodes.failed;
@@ -50,7 +54,10 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
           folder: network === 'private' ? privateFolder(folder) : folder,
           quotaMiB: store.quotaMiB,
           publicUrl,
-          onLocked: () => labelFolder(folder, address, identity?.id),
+          onLocked: async () => {
+            await labelFolder(folder, address, identity?.id);
+            await recordOperatorFolder(folder, operator);
+          },
           onState: (state: string) => (states[network] = state),
         };
         await superviseStore(opened, options, storeContext);

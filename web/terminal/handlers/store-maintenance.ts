@@ -1,9 +1,12 @@
 // Implements `lull backup` and `lull new-link`.
+import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { secretKeyFile } from '../../../signaling/operator/operator-files.ts';
 import { storesFolder, type Environment } from '../../client/node/folders.ts';
 import { backUp } from '../../client/node/store/backup.ts';
 import { rotateNetworkKey } from '../../client/node/store/network-key.ts';
+import { operatorFolderIn } from '../../client/node/store/operator-folder.ts';
 import { storesIn } from '../../client/node/store/store-folder.ts';
 import type { CommandContext } from '../command-context.ts';
 import { UsageError } from '../commands/definition.ts';
@@ -15,10 +18,16 @@ export async function runBackup(
   { env, signal, stdout }: CommandContext,
 ): Promise<void> {
   const folder = resolve(directory ?? (await onlyStoreFolder(env)));
-  await backUp(folder, resolve(target), signal);
+  const backup = resolve(target);
+  await backUp(folder, backup, env['OPERATOR_DIRECTORY'], signal);
+  const files = await readdir(backup, { recursive: true });
+  const keys = files.filter((file) => file.endsWith('.key')).toSorted();
   await stdout.write(
-    `Backed up ${folder} to ${resolve(target)}, with its keys.\nTo restore it, start with a copy of that folder as --directory.\n`,
+    `Backed up ${folder} to ${backup}${keys.length > 0 ? `, with ${keys.join(', ')}` : ''}.\nTo restore it, start with a copy of that folder as --directory.\n`,
   );
+  const operator = operatorFolderIn(backup);
+  if (operator !== undefined && !existsSync(join(operator, secretKeyFile)))
+    await stdout.write(`The site does not have ${secretKeyFile}, so back that up separately.\n`);
 }
 
 /** @throws LullError, UsageError */

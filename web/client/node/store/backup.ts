@@ -1,16 +1,36 @@
 // Backs up a store's folder while it is in use. The backup is itself such a folder.
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import {
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  realpath,
+  rename,
+  rm,
+  writeFile,
+} from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { badInput, LullError, messageOf } from '../../sdk/errors.ts';
-import { databaseFile, isDiskFull, storesIn } from './store-folder.ts';
+import { findOperatorFolder, operatorSubfolder } from './operator-folder.ts';
+import { databaseFile, isDiskFull, privateFolder, storesIn } from './store-folder.ts';
 import { runStoreProcess } from './store-process.ts';
 import { StoreError } from './store-status.ts';
 
 /** Keys, the folder's label, and the operator's lists and reports. */
 const otherFiles = /\.(?:key|pub|jsonl?)$/;
 
-/** `target` appears only when it is complete. @throws LullError */
-export async function backUp(folder: string, target: string, signal: AbortSignal): Promise<void> {
+/**
+ * `target` appears only when it is complete.
+ * @param operatorDirectory is used if the site has not recorded its own
+ * @throws LullError
+ */
+export async function backUp(
+  folder: string,
+  target: string,
+  operatorDirectory: string | undefined,
+  signal: AbortSignal,
+): Promise<void> {
   const stores = storesIn(folder);
   if (stores.length === 0) throw badInput(`There is no store in ${folder}.`);
   if ((await readdir(target).catch(() => [])).length > 0)
@@ -19,11 +39,17 @@ export async function backUp(folder: string, target: string, signal: AbortSignal
   try {
     await mkdir(dirname(target), { recursive: true });
     partial = await mkdtemp(`${target}.partial-`);
-    for (const source of new Set([folder, ...stores])) {
-      const copy = join(partial, relative(folder, source));
-      await copyOtherFiles(source, copy);
-      if (!stores.includes(source)) continue;
-      const [from, to] = [databaseFile(source), databaseFile(copy)];
+    await copyOtherFiles(folder, partial);
+    if (existsSync(privateFolder(folder)))
+      await copyOtherFiles(privateFolder(folder), privateFolder(partial));
+    const operator = await findOperatorFolder(folder, operatorDirectory);
+    if (operator !== undefined && (await realpath(operator)) !== (await realpath(folder)))
+      await copyOtherFiles(operator, operatorSubfolder(partial));
+    for (const store of stores) {
+      const [from, to] = [
+        databaseFile(store),
+        databaseFile(join(partial, relative(folder, store))),
+      ];
       await runStoreProcess({ kind: 'copy', from, to }, signal);
       signal.throwIfAborted();
       await rm(`${to}-lock`);
