@@ -11,7 +11,7 @@ import { startServer, type RunningServer, type ServerOptions } from './server.ts
 import { checkSettingNames } from './setting-names.ts';
 
 type ServeOptions = Omit<Extract<ServerCommand, { kind: 'start' }>, 'kind'> &
-  Pick<ServerOptions, 'identity' | 'storeStates'>;
+  Pick<ServerOptions, 'identity' | 'invite' | 'storeStates'>;
 
 /**
  * `distDirectory` contains site/ and previous/. `onListening` is called before the address is

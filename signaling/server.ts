@@ -83,6 +83,11 @@ export interface ServerOptions extends PackageSources {
   readonly allowedFeatures?: readonly string[];
   /** Passed on in /config.json, so that stores and donors recognise the site at a new address. */
   readonly identity?: unknown;
+  /**
+   * Passed on in /config.json, so that clients recognise a replaced invite link. Requests wait for
+   * it, and it must not reject.
+   */
+  readonly invite?: Promise<unknown>;
   /** The states of the stores that run beside this server, by network, for /health. */
   readonly storeStates?: () => Readonly<Record<string, string>>;
   readonly limits?: Partial<ServerLimits>;
@@ -179,7 +184,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     site,
     authority: options.authority,
     allowedFeatures: options.allowedFeatures,
-    config: {
+    config: async () => ({
       iceServers: options.iceServers,
       siteVersion: site.version,
       protocol: protocolVersion,
@@ -187,15 +192,12 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       turn: turn !== null,
       relay: limits.relayBytesPerDayMax > 0,
       identity: options.identity,
+      invite: await options.invite,
       rates: options.rates,
       description: options.description,
-      get fingerprint() {
-        return fingerprint;
-      },
-      get stunPort() {
-        return stun === undefined ? null : (options.stun?.publicPort ?? stun.port);
-      },
-    },
+      fingerprint,
+      stunPort: stun === undefined ? null : (options.stun?.publicPort ?? stun.port),
+    }),
     turn: () => (turn === null ? null : turnCredentials(turn, limits.turnSeconds, Date.now())),
     operator,
     packages,

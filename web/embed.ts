@@ -12,6 +12,7 @@ import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { missingFeature } from './adapters/browser/feature-check.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
+import { isLinkReplaced } from './adapters/server/replaced-link.ts';
 import { loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import {
@@ -27,6 +28,7 @@ import { EmbedHost } from './client/embed/host.ts';
 import { hasEphemeralStorage, storagePartitionOf } from './client/embed/storage-partition.ts';
 import { kernelStarter } from './adapters/kernel-starter.ts';
 import { bytesOfHex, hexOf } from './kernel/lib/bytes/bytes.ts';
+import { replacedLinkMessage } from './kernel/lib/identity/invite-link.ts';
 import { networkIdOf, publicNetwork } from './kernel/lib/identity/network-key-derivation.ts';
 import { unwrap } from './kernel/lib/outcome.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
@@ -103,6 +105,8 @@ async function serve({
   });
   if (!site.ok) return kernel.failed(site.fault);
   if (!identity.ok) return kernel.failed(identity.fault);
+  if (await isLinkReplaced(site.value, networkKey))
+    return kernel.failed({ code: 'refused', message: replacedLinkMessage });
   const relay = relayOnly();
   const starter = kernelStarter({
     clock,

@@ -22,6 +22,7 @@ import { reloadOnNewerSite } from './dashboard/shell/auto-reload.ts';
 import { isHeadless } from './dashboard/shell/headless.ts';
 import { prefetchPages } from './dashboard/shell/lazy-page.tsx';
 import { connectSnapshots, createSnapshotStore } from './dashboard/snapshot-store.ts';
+import { replacedLinkMessage } from './kernel/lib/identity/invite-link.ts';
 import { success } from './kernel/lib/outcome.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
@@ -137,7 +138,13 @@ async function run(): Promise<void> {
       site: site.value,
       joined: profile.joined,
       relay,
-      onOutdated: host.markOutdated,
+      onOutdated: (cause) => {
+        host.markOutdated(cause);
+        if (cause !== 'link-replaced') return;
+        snapshots.setState({ isLinkReplaced: true });
+        // A headless donor has no page to show it on.
+        console.warn(replacedLinkMessage);
+      },
       onSite: (siteOffered) => snapshots.setState({ siteOffered }),
     }),
   );

@@ -23,7 +23,7 @@ import { withVersion } from './wheel.ts';
 export interface RequestHandlerContext {
   readonly site: BuiltSite;
   /** The content of /config.json. */
-  readonly config: unknown;
+  readonly config: () => Promise<unknown>;
   /** The content of /turn.json: new credentials for each request, or null. */
   readonly turn: () => unknown;
   /** If absent, the site accepts no reports and denies nothing. */
@@ -104,7 +104,8 @@ export class RequestHandler {
         );
         return;
       case '/config.json':
-        return this.#sendJson(request, response, this.context.config);
+        void this.context.config().then((config) => this.#sendJson(request, response, config));
+        return;
       case '/clock.json':
         return this.#sendJson(
           request,

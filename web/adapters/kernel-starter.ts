@@ -8,6 +8,7 @@ import { openLoopbackConnection } from './webrtc/loopback-connection.ts';
 import { fallbackTransport } from './relay/fallback-transport.ts';
 import { RelayTransport } from './relay/relay-transport.ts';
 import type { RelayOnly } from './profile/relay-only-setting.ts';
+import { isLinkReplacedNow } from './server/replaced-link.ts';
 import { thisPagesSite, type SiteAccess } from './server/site-access.ts';
 import type { Site } from './server/site-config.ts';
 import { hasOtherWireVersion } from './server/site-upgrade.ts';
@@ -16,6 +17,7 @@ import { migrateStorage } from '../kernel/storage-migration.ts';
 import { startKernel, type Kernel, type KernelOptions } from '../kernel/kernel.ts';
 import { hexOf } from '../kernel/lib/bytes/bytes.ts';
 import type { PeerId } from '../kernel/lib/ids.ts';
+import type { OutdatedCause } from '../kernel/lib/jobs/activity.ts';
 import type { Outcome } from '../kernel/lib/outcome.ts';
 import type { Platform, Storage, Transport } from '../kernel/platform.ts';
 import {
@@ -38,8 +40,8 @@ export interface StarterOptions extends Pick<
   /** Each kernel gets one of its own. */
   readonly sandbox: () => Platform['sandbox'];
   readonly onSite?: (version: string) => void;
-  /** The site has been upgraded to a version whose tabs do not meet this kernel. */
-  readonly onOutdated: () => void;
+  /** The site's other peers no longer meet this kernel. */
+  readonly onOutdated: (cause: OutdatedCause) => void;
 }
 
 /** `before` is the in-memory storage that the page used until `storage` became available. */
@@ -79,9 +81,12 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
   });
   const tokenOf = async (self: PeerId) =>
     introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
+  // Both changes need a restart of the server, so they are looked for whenever it is joined.
   const checkSite = async (version: string) => {
     onSite?.(version);
-    if (version !== site.siteVersion && (await hasOtherWireVersion(access.fetch))) onOutdated();
+    if (await isLinkReplacedNow(access, joined.networkKey)) onOutdated('link-replaced');
+    else if (version !== site.siteVersion && (await hasOtherWireVersion(access.fetch)))
+      onOutdated('site-upgraded');
   };
   const transportOn = (directory: PeerDirectory): Transport => {
     const relayOnly = relay.isOn();

@@ -62,6 +62,8 @@ export interface DashboardSnapshot {
   readonly siteVersion: string;
   /** The site version that the server last reported; '' until it has. */
   readonly siteOffered: string;
+  /** Whether the site's operator has replaced the invite link of this tab's network. */
+  readonly isLinkReplaced: boolean;
   /** How far this machine's clock is ahead (negative: behind); 0 unless it is being corrected. */
   readonly clockAheadMs: number;
   readonly self: { readonly peer: string; readonly identity: string; readonly name: string } | null;
@@ -122,6 +124,7 @@ export function createSnapshotStore(): SnapshotStore {
     isNeeded: true,
     siteVersion: '',
     siteOffered: '',
+    isLinkReplaced: false,
     clockAheadMs: 0,
     self: null,
     group: null,

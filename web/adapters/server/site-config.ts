@@ -1,6 +1,7 @@
 // Loads the site's configuration before the kernel starts: ICE servers, operator, rates and the
 // boot document.
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
+import type { KeyFingerprint } from '../../kernel/lib/identity/rotatable-key.ts';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
 import { thisPagesSite, type SiteAccess } from './site-access.ts';
@@ -30,6 +31,7 @@ const configSchema = v.object({
   rates: v.fallback(v.nullable(ratesSchema), null),
   fingerprint: v.nullish(v.string(), null),
   description: v.fallback(v.nullable(siteDescriptionSchema), null),
+  invite: v.fallback(v.nullable(v.object({ lineage: v.string(), key: v.string() })), null),
 });
 
 export interface Site {
@@ -48,6 +50,8 @@ export interface Site {
   readonly hasTurn: boolean;
   /** Whether the server itself relays. */
   readonly relay: boolean;
+  /** Of the key of `lull start --invite`. */
+  readonly invite: KeyFingerprint | null;
   readonly bootDocument: string;
 }
 
@@ -90,6 +94,7 @@ export async function loadSite(
       rates,
       fingerprint,
       description: parsed.output.description,
+      invite: parsed.output.invite,
       bootDocument: await boot.text(),
     });
   } catch {

@@ -4,7 +4,10 @@ import { connect, isIP } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import * as v from 'valibot';
 import { hostOf, proxyFor } from '../../../signaling/http/outbound-proxy.ts';
+import { isLinkReplaced } from '../../adapters/server/replaced-link.ts';
 import { loadSite, type Site } from '../../adapters/server/site-config.ts';
+import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
+import { replacedLinkMessage } from '../../kernel/lib/identity/invite-link.ts';
 import { LullError } from '../sdk/errors.ts';
 import type { Environment } from './folders.ts';
 import { siteFetch, type SiteAddress } from './site.ts';
@@ -67,13 +70,16 @@ function explain({ status, headers }: Response, origin: string): string {
 /** Nothing listens at the address. */
 export class NoSiteError extends LullError {}
 
-/** @throws LullError 'unreachable', whose cause is the request's error or the refusing response */
+/**
+ * @throws LullError 'unreachable', whose cause is the request's error or the refusing response;
+ * 'refused' if the invite link has been replaced
+ */
 export async function openSite(
   given: SiteAddress,
   env: Environment,
   signal?: AbortSignal,
 ): Promise<OpenedSite> {
-  const { origin } = given;
+  const { origin, networkKey } = given;
   const url = new URL(origin);
   const proxy = await necessaryProxy(url, env);
   const address = { ...given, proxy };
@@ -98,7 +104,11 @@ export async function openSite(
     return response;
   };
   const site = await loadSite({ url, fetch });
-  if (site.ok) return { address, site: site.value };
+  if (site.ok) {
+    if (networkKey !== null && (await isLinkReplaced(site.value, bytesOfHex(networkKey))))
+      throw new LullError('refused', replacedLinkMessage);
+    return { address, site: site.value };
+  }
   if (selfSigned.has(failure?.code ?? '') && address.certificate === undefined) {
     const { trustedCertificate } = await import('./certificate.ts');
     return openSite(

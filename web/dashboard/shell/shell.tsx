@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react';
+import { replacedLinkMessage } from '../../kernel/lib/identity/invite-link.ts';
 import { formatDurationLong } from '../../kernel/lib/jobs/format-duration.ts';
 import { plural } from '../../data/text/format.ts';
 import { networkDisplayName } from '../formatting/network-names.ts';
@@ -102,6 +103,7 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
       </header>
       <main id="main">
         <PhaseNotice />
+        <LinkNotice />
         <ClockNotice />
         <RelayNotice />
         <StorageNotice />
@@ -158,6 +160,16 @@ function ConnectionStatus() {
       )}
     </p>
   );
+}
+
+function LinkNotice() {
+  const isReplaced = useSnapshot((snapshot) => snapshot.isLinkReplaced);
+  return isReplaced ? (
+    <Notice tone="coral">
+      {replacedLinkMessage} Until you open it, this tab works only with those who have the old link,
+      who may have been removed from the network.
+    </Notice>
+  ) : null;
 }
 
 function SiteNotice() {

@@ -1,5 +1,6 @@
 // Puts a job's activity into words, as its `reason`. Released clients compare these messages, so
 // they must not change.
+import { replacedLinkMessage } from '../../kernel/lib/identity/invite-link.ts';
 import {
   noStorageMessage,
   type DelayCause,
@@ -85,6 +86,8 @@ function describeWait(wait: WaitCause): string {
       return 'Some results are not online, and may have been removed to make room. Their stores get a moment to return.';
     case 'slow-submission':
       return 'Still submitting: the input is large, or this machine or its peers are overloaded.';
+    case 'link-replaced':
+      return replacedLinkMessage;
     case 'site-upgraded':
       return 'The site has been upgraded, and its donors are leaving this version. Reload the page or restart the program, and find the job by its id.';
   }

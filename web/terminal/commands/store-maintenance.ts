@@ -40,7 +40,7 @@ export const newLink: CommandDefinition<NewLinkCommand> = {
   usage: '',
   summary: 'Replace the invite link of lull start --invite',
   details:
-    'Stop the site first. It prints the new link at its next start, keeps its jobs and files, and serves nothing to the old link.',
+    'Stop the site first. It prints the new link at its next start, and keeps its jobs and files. Holders of the old link are told that it has been replaced.',
   examples: ['lull new-link', 'lull new-link --directory /var/lib/lull'],
   flags: folderFlags,
   parse({ words: [word], flags }) {

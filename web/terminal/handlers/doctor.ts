@@ -14,7 +14,7 @@ import { checkRelay, checkWithoutRelay } from '../../client/node/doctor/check-re
 import { checkSiteStores } from '../../client/node/doctor/check-store-health.ts';
 import { checkVersion } from '../../client/node/doctor/check-version.ts';
 import { checkWebSockets } from '../../client/node/doctor/check-websockets.ts';
-import { skipped, type Finding } from '../../client/node/doctor/finding.ts';
+import { failed, skipped, type Finding } from '../../client/node/doctor/finding.ts';
 import { inspectSite } from '../../client/node/doctor/inspect-site.ts';
 
 const textCharsMax = 500;
@@ -44,6 +44,10 @@ async function diagnose(
     opened = await openSite(address, context.env, context.signal);
   } catch (error) {
     if (!(error instanceof LullError)) throw error;
+    if (error.code === 'refused') {
+      await report('link', failed(error.message, 'The site prints its link when it starts.'));
+      return exitCode;
+    }
     await report('https', explainUnreachable(error));
     return exitCodes.unreachable;
   }

@@ -3,10 +3,12 @@ import { serve } from '../../../signaling/serve.ts';
 import { builtFile } from '../../client/node/built-files.ts';
 import { labelFolder } from '../../client/node/network-folder.ts';
 import { defaultSiteUrl, parseSiteUrl } from '../../client/node/site.ts';
-import { openNetworkKey } from '../../client/node/store/network-key.ts';
+import { fingerprintOf, openNetworkKey } from '../../client/node/store/network-key.ts';
 import { operatorFolderIn, recordOperatorFolder } from '../../client/node/store/operator-folder.ts';
 import { privateFolder } from '../../client/node/store/store-folder.ts';
+import { deferred } from '../../client/sdk/lib/deferred.ts';
 import { inviteFragment } from '../../kernel/lib/identity/invite-link.ts';
+import type { KeyFingerprint } from '../../kernel/lib/identity/rotatable-key.ts';
 import type { ServeCommand, StoredNetwork } from '../commands/site.ts';
 import { untilInterrupted, exitCodes, type CommandContext } from '../command-context.ts';
 import { publicSite } from './public-site.ts';
@@ -27,8 +29,11 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
   const operator = context.env['OPERATOR_DIRECTORY'] || (directory && operatorFolderIn(directory));
   const environment = { ...(site?.environment ?? env), OPERATOR_DIRECTORY: operator };
   const states = Object.fromEntries(store?.networks.map((each) => [each, 'starting']) ?? []);
+  // The key is in a folder that may depend on the server's port.
+  const invite = deferred<KeyFingerprint | undefined>();
+  if (!store?.networks.includes('private')) invite.resolve(undefined);
   const server = await serve(
-    { environment, lan, identity, storeStates: () => states },
+    { environment, lan, identity, invite: invite.promise, storeStates: () => states },
     builtFile('.'),
   ).catch((error: Error) => console.error(error.message));
   if (server === undefined) return exitCodes.failed;
@@ -45,7 +50,10 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
       // The server's own certificate is valid only for the public name.
       const address = parseSiteUrl(site?.isBehindProxy === false ? publicUrl! : server.url);
       const key = store.networks.includes('private') ? await openNetworkKey(folder) : null;
-      if (key !== null) printInvite(publicUrl ?? server.printedUrl, key, command);
+      if (key !== null) {
+        invite.resolve(await fingerprintOf(key));
+        printInvite(publicUrl ?? server.printedUrl, key, command);
+      }
       const runStoreOf = async (network: StoredNetwork) => {
         const networkKey = network === 'private' ? key : null;
         const opened = await waitForSite({ ...address, networkKey }, storeContext);

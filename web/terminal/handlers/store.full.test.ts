@@ -1,53 +1,16 @@
 // Stores in real processes, with the real LMDB: backups, damage, crashes and invite links.
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { openLmdbStorage } from '../../client/node/store/lmdb-storage.ts';
 import { databaseFile } from '../../client/node/store/store-folder.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { Storage } from '../../kernel/platform.ts';
+import { builtProgram, root } from '../testing/built-program.ts';
 
-const root = fileURLToPath(new URL('../../..', import.meta.url));
-const program = join(root, 'dist/terminal/main.js');
-
-let home: string;
-beforeEach(async () => {
-  home = await mkdtemp(join(tmpdir(), 'lull-lab-'));
-  onTestFinished(() => rm(home, { recursive: true }));
-});
-
-const lull = (...args: string[]) => run(process.execPath, [program, ...args], home);
-
-function run(command: string, args: string[], cwd: string) {
-  const env = { ...process.env, XDG_DATA_HOME: home, XDG_CONFIG_HOME: home };
-  const child = spawn(command, args, { cwd, env });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr])
-    stream.setEncoding('utf8').on('data', (text: string) => (output += text));
-  const ended = once(child, 'close').then(([code]) => `exit ${code}: ${output}`);
-  const stop = () => (child.kill(), ended);
-  onTestFinished(async () => void (await stop()));
-  const says = async (pattern: RegExp) => {
-    await expect.poll(() => output, { timeout: 120_000 }).toMatch(pattern);
-    return pattern.exec(output)![0];
-  };
-  return { ended, stop, says };
-}
-
-async function startSite(...args: string[]) {
-  const site = lull('start', '--port', '0', ...args);
-  const url = await site.says(/http:\S+(?=\n)/);
-  return {
-    ...site,
-    url,
-    health: async (): Promise<unknown> => (await fetch(`${url}/health`)).json(),
-  };
-}
+const lab = builtProgram();
+const { lull, run, startSite } = lab;
 
 const rows = 100;
 /** One transaction gives every row the same value. */
@@ -59,25 +22,27 @@ async function writeRows(storage: Storage, text: string): Promise<void> {
 
 /** Returns its database file. */
 async function makeStore(): Promise<string> {
-  const storage = openLmdbStorage(join(home, 'lab'));
+  const storage = openLmdbStorage(join(lab.home, 'lab'));
   await writeRows(storage, 'a');
   storage.close();
-  return databaseFile(join(home, 'lab'));
+  return databaseFile(join(lab.home, 'lab'));
 }
 
 test('a backup of a busy store is one snapshot, has its keys, and overwrites nothing', async () => {
-  const storage = openLmdbStorage(join(home, 'lab'));
-  await writeFile(join(home, 'lab', 'operator.key'), 'secret');
+  const storage = openLmdbStorage(join(lab.home, 'lab'));
+  await writeFile(join(lab.home, 'lab', 'operator.key'), 'secret');
+  await mkdir(join(lab.home, 'lab', 'private'));
+  await writeFile(join(lab.home, 'lab', 'private', 'network.key'), 'without its database');
   await writeRows(storage, 'a');
   const backup = { outcome: '' };
   void lull('backup', 'copy', '--directory', 'lab').ended.then((text) => (backup.outcome = text));
   for (let round = 0; backup.outcome === ''; round++) await writeRows(storage, String(round));
   storage.close();
-  expect(backup.outcome).toMatch(/^exit 0/);
-  expect(await readdir(join(home, 'copy'))).toEqual(['data.mdb', 'operator.key']);
-  expect((await stat(join(home, 'copy'))).mode & 0o077).toBe(0);
+  expect(backup.outcome).toMatch(/^exit 0.*with operator\.key, private.network\.key\./);
+  expect(await readdir(join(lab.home, 'copy'))).toEqual(['data.mdb', 'operator.key', 'private']);
+  expect((await stat(join(lab.home, 'copy'))).mode & 0o077).toBe(0);
 
-  const copy = openLmdbStorage(join(home, 'copy'));
+  const copy = openLmdbStorage(join(lab.home, 'copy'));
   const values = unwrap(await copy.entries('meta', 'row/')).map(([, value]) => value);
   copy.close();
   expect([copy.store, values.length, new Set(values).size]).toEqual([storage.store, rows, 1]);
@@ -92,7 +57,7 @@ test('a store on which LMDB crashes is named everywhere, and the site goes on', 
   expect(await site.health()).toMatchObject({ status: 'degraded', stores: { public: 'damaged' } });
   expect(await lull('doctor', site.url).ended).toMatch(/^store +FAILED .* is damaged/m);
   expect(await lull('backup', 'copy', '--directory', 'lab').ended).toMatch(/^exit 1.*is damaged/);
-  expect(await readdir(home)).toEqual(['lab']);
+  expect(await readdir(lab.home)).toEqual(['lab']);
   expect(await site.stop()).toMatch(/^exit 0/);
 });
 
@@ -101,7 +66,7 @@ test('a store with one altered byte serves its other values, and is not written'
   const bytes = await readFile(file);
   const at = bytes.indexOf('a'.repeat(10_000));
   await writeFile(file, bytes.fill('b', at, at + 1));
-  const storage = openLmdbStorage(join(home, 'lab'));
+  const storage = openLmdbStorage(join(lab.home, 'lab'));
   onTestFinished(() => storage.close());
   expect(storage.status().state).toBe('damaged');
   expect((await storage.get('meta', `row/${rows - 1}`)).ok).toBe(true);
@@ -109,8 +74,8 @@ test('a store with one altered byte serves its other values, and is not written'
 });
 
 test('a damaged lock file does not end the site', async () => {
-  await mkdir(join(home, 'lab'));
-  await writeFile(join(home, 'lab', 'owner.mdb'), 'x'.repeat(10_000));
+  await mkdir(join(lab.home, 'lab'));
+  await writeFile(join(lab.home, 'lab', 'owner.mdb'), 'x'.repeat(10_000));
   const site = await startSite('--store', '--directory', 'lab');
   await site.says(/lab is damaged/);
   expect(await site.stop()).toMatch(/^exit 0/);
@@ -118,20 +83,20 @@ test('a damaged lock file does not end the site', async () => {
 
 test('an emptied file is not taken for a new store', async () => {
   await truncate(await makeStore());
-  expect(() => openLmdbStorage(join(home, 'lab'))).toThrow('empty');
+  expect(() => openLmdbStorage(join(lab.home, 'lab'))).toThrow('empty');
 });
 
 test('a full store is named by the log and /health', async () => {
   const site = await startSite('--store', '--quota', '1');
   await site.says(/ keeps /);
-  await writeFile(join(home, 'f.mjs'), 'export default (n) => n');
-  await writeFile(join(home, 'large'), randomBytes(2 ** 21));
+  await writeFile(join(lab.home, 'f.mjs'), 'export default (n) => n');
+  await writeFile(join(lab.home, 'large'), randomBytes(2 ** 21));
   lull('map', 'f.mjs', '--range', '0..1', '--shared', 'large', '--url', site.url);
   await site.says(/The store in .* is full/);
   expect(await site.health()).toMatchObject({ status: 'degraded', stores: { public: 'full' } });
 });
 
-test('an invite link outlives a crash and a new port, until it is replaced', async () => {
+test('an invite link outlives a crash and a new port, and its holders learn when it is replaced', async () => {
   const keyAndStoreOf = (site: ReturnType<typeof lull>) =>
     Promise.all([
       site.says(/#join=\w{64}&from=Ada&for=Bed%20nets/),
@@ -149,16 +114,22 @@ test('an invite link outlives a crash and a new port, until it is replaced', asy
 
   const second = await startSite(...flags);
   expect(await keyAndStoreOf(second)).toEqual([key, store]);
+  const old = `${second.url}/${key}`;
+  const otherStore = lull('store', '--url', old, '--directory', 'other');
+  await otherStore.says(/ keeps /);
   await second.stop();
 
   expect(await lull('new-link').ended).toMatch(/^exit 0/);
-  const third = await startSite(...flags);
+  const third = lull('start', '--port', new URL(old).port, ...flags);
   expect(await keyAndStoreOf(third)).toEqual([expect.not.stringContaining(key), store]);
+  const commands = [lull('jobs', '--url', old), lull('store', '--url', old), lull('doctor', old)];
+  for (const { ended } of [otherStore, ...commands])
+    expect(await ended).toMatch(/^exit 1[^]*The invite link has been replaced/);
 });
 
 test('SIGTERM to npm start ends the site and its store', async () => {
-  const flags = ['--port', '0', '--store', '--directory', join(home, 'lab')];
-  const npm = run('npm', ['start', '--', ...flags], root);
+  const flags = ['--port', '0', '--store', '--directory', join(lab.home, 'lab')];
+  const npm = run('npm', ['start', '--', ...flags], { cwd: root });
   const url = await npm.says(/http:\S+(?=\n)/);
   const lastLine = await npm.says(/The store .*\n/);
   // The output ends only when every process that inherited it has.

@@ -55,7 +55,7 @@ export async function runStore(
 
 /**
  * Restarts the store when it fails. Resolves if it is too damaged to run, or when interrupted.
- * @throws LullError if its folder or its version is wrong
+ * @throws LullError if its folder, its version or its invite link is wrong
  */
 export async function superviseStore(
   opened: OpenedSite,

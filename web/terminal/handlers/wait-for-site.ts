@@ -7,7 +7,7 @@ import { stderrReporter, type CommandContext } from '../command-context.ts';
 
 const retryMs = 2_000;
 
-/** Undefined if interrupted first. */
+/** Undefined if interrupted first. @throws LullError if the invite link has been replaced */
 export async function waitForSite(
   address: SiteAddress,
   context: CommandContext,
@@ -18,7 +18,7 @@ export async function waitForSite(
     try {
       return await openSite(address, env, signal);
     } catch (error) {
-      if (!(error instanceof LullError)) throw error;
+      if (!(error instanceof LullError) || error.code !== 'unreachable') throw error;
       if (error.message !== lastMessage && !signal.aborted)
         stderrReporter(context)(`${error.message} Waiting for the site.`);
       lastMessage = error.message;

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { backoffMs } from '../../../kernel/lib/async/backoff.ts';
+import { replacedLinkMessage } from '../../../kernel/lib/identity/invite-link.ts';
 import { defaultLimits } from '../../../kernel/protocol/contracts/default-limits.ts';
 import { LullError, messageOf } from '../../sdk/errors.ts';
 import type { Limits } from '../../api/types.ts';
@@ -142,6 +143,9 @@ async function openDonorTab(
     address.networkKey === null ? undefined : await followInvite(profile, siteLinkOf(address));
   await hideDashboard(profile.context);
   const page = invited ?? (await profile.tab(address.origin));
+  page.on('console', (message) => {
+    if (message.text() === replacedLinkMessage) console.error(`lull: ${replacedLinkMessage}`);
+  });
   await donate(page, { ...(await initialLimits(page)), ...limits });
   return page;
 }

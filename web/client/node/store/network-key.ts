@@ -2,11 +2,14 @@
 // the link outlives damage to that.
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { webDigest } from '../../../adapters/profile/web-crypto.ts';
 import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
 import {
   createRotatableKey,
   isRotatable,
+  keyFingerprintOf,
   rotateKey,
+  type KeyFingerprint,
 } from '../../../kernel/lib/identity/rotatable-key.ts';
 import { badInput } from '../../sdk/errors.ts';
 import { databaseFile, networkKeyFile, privateFolder } from './store-folder.ts';
@@ -19,6 +22,9 @@ export function openNetworkKey(folder: string): Promise<string> {
     ? file.read()
     : file.readOrCreate(createRotatableKey(randomBytes));
 }
+
+export const fingerprintOf = (key: string): Promise<KeyFingerprint> =>
+  keyFingerprintOf(webDigest.sha256, bytesOfHex(key));
 
 /** @throws LullError if the site is running, since it would go on serving the old link */
 export async function rotateNetworkKey(folder: string): Promise<void> {

@@ -1,5 +1,6 @@
 // The entry point of a store process: see store-process.ts.
 import { once } from 'node:events';
+import { replacedLinkMessage } from '../../../kernel/lib/identity/invite-link.ts';
 import { badInput, LullError, messageOf } from '../../sdk/errors.ts';
 import type { ServeTask, StoreEvent, StoreFailure, StoreTask } from './store-messages.ts';
 import { StoreError } from './store-status.ts';
@@ -40,7 +41,8 @@ async function serve({ folder, address, site, quotaMiB }: ServeTask): Promise<vo
     const proxy = address.proxy === undefined ? undefined : new URL(address.proxy);
     const name = await store.join({ address: { ...address, proxy }, site }, quotaMiB);
     void send({ kind: 'joined', name });
-    await Promise.race([once(process, 'message'), store.outdated]);
+    const ending = await Promise.race([once(process, 'message'), store.outdated]);
+    if (ending === 'link-replaced') throw new LullError('refused', replacedLinkMessage);
   } finally {
     await store.close();
   }

@@ -5,6 +5,7 @@ import { webDigest } from '../../../adapters/profile/web-crypto.ts';
 import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
 import { publicNetwork } from '../../../kernel/lib/identity/network-key-derivation.ts';
 import { networkNameOf } from '../../../kernel/lib/identity/rotatable-key.ts';
+import type { OutdatedCause } from '../../../kernel/lib/jobs/activity.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { manifestsMax } from '../../../kernel/limits.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
@@ -93,8 +94,8 @@ export class StoreNode {
     return peer.lull.self.name;
   }
 
-  /** Resolves if the site is upgraded to a version that this store cannot serve. */
-  get outdated(): Promise<void> {
+  /** Resolves if the site's peers no longer meet this store. */
+  get outdated(): Promise<OutdatedCause> {
     return this.#peer!.kernel.outdated;
   }
 

@@ -1,4 +1,5 @@
 // What the SDK needs from its environment, in a page, an embedded frame or Node.
+import type { OutdatedCause } from '../../../kernel/lib/jobs/activity.ts';
 import type { Cancel, Clock, Random, Signer } from '../../../kernel/platform.ts';
 import type { Rates } from '../../../kernel/protocol/operator/price-schema.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -8,8 +9,8 @@ import type { ProgramRewriter } from '../runtimes/make-programs-stoppable.ts';
 /** Gives access to the current kernel, which may be replaced by a restart. */
 export interface KernelHost {
   readonly started: Promise<void>;
-  /** Resolves if the site is upgraded to a version whose tabs do not meet this one. */
-  readonly outdated?: Promise<void>;
+  /** Resolves if the site's other peers no longer meet this one. */
+  readonly outdated?: Promise<OutdatedCause>;
   bus(): Bus;
   /** Calls the listener immediately, and again after each restart. */
   onKernel(listener: (bus: Bus) => void): Cancel;

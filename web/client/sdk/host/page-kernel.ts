@@ -6,6 +6,7 @@
 // page restored by the back button. Requests wait for the new kernel, and unanswered ones are
 // resent.
 import type { Kernel } from '../../../kernel/kernel.ts';
+import type { OutdatedCause } from '../../../kernel/lib/jobs/activity.ts';
 import { failure, success, type Fault, type Outcome } from '../../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Random } from '../../../kernel/platform.ts';
 import { dormancyContract } from '../../../kernel/protocol/contracts/dormancy.ts';
@@ -39,9 +40,9 @@ export class PageKernel implements KernelHost {
   /** Serialises starts and stops. */
   #queue: Promise<unknown> = Promise.resolve();
   readonly started = this.#started.promise;
-  readonly #outdated = deferred<void>();
+  readonly #outdated = deferred<OutdatedCause>();
   readonly outdated = this.#outdated.promise;
-  readonly markOutdated = (): void => this.#outdated.resolve();
+  readonly markOutdated = (cause: OutdatedCause): void => this.#outdated.resolve(cause);
 
   constructor(
     readonly clock: Clock,

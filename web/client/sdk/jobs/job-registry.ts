@@ -45,7 +45,7 @@ export class JobRegistry implements JobFeed {
   ) {
     const bus = () => host.bus();
     this.#stalls = new StallMonitor(bus, () => this.#updateHandles());
-    void host.outdated?.then(() => this.#stalls.markOutdated());
+    void host.outdated?.then((cause) => this.#stalls.markOutdated(cause));
     this.#jobHost = {
       bus,
       now: () => host.clock.now(),

@@ -3,6 +3,8 @@ import { expect, test } from 'vitest';
 import { networkIdOf } from '../../../kernel/lib/identity/network-key-derivation.ts';
 import {
   createRotatableKey,
+  isReplaced,
+  keyFingerprintOf,
   networkNameOf,
   rotateKey,
 } from '../../../kernel/lib/identity/rotatable-key.ts';
@@ -21,6 +23,17 @@ test('a plain key keeps its name, and rotatable networks have different ones', a
   expect(await networkNameOf(sha256, createRotatableKey(bytesOf(1)))).not.toBe(
     await networkNameOf(sha256, createRotatableKey(bytesOf(2))),
   );
+});
+
+test('a fingerprint tells only the holders of a replaced key, and names no network', async () => {
+  const old = createRotatableKey(bytesOf(1));
+  const key = rotateKey(old, bytesOf(2));
+  const fingerprint = await keyFingerprintOf(sha256, key);
+  const keys = [old, key, createRotatableKey(bytesOf(3)), bytesOf(1)(32)];
+  const replaced = await Promise.all(keys.map((each) => isReplaced(sha256, each, fingerprint)));
+  expect(replaced).toEqual([true, false, false, false]);
+  expect(Object.values(fingerprint)).not.toContain(await networkIdOf(sha256, key));
+  expect(Object.values(fingerprint)).not.toContain(await networkNameOf(sha256, key));
 });
 
 test('jobs and files keep their ids and owners, and the old key reaches nothing', async () => {

@@ -19,6 +19,7 @@ import {
   type JobActivity,
   type Loading,
   type MemoryShortfall,
+  type OutdatedCause,
   type WaitCause,
 } from '../../../kernel/lib/jobs/activity.ts';
 import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
@@ -49,15 +50,15 @@ export class StallMonitor {
   #stalls = new Map<JobId, Stall>();
   #nextProbeAt = 0;
   #isProbing = false;
-  #isOutdated = false;
+  #outdated: OutdatedCause | undefined;
 
   constructor(
     private readonly bus: () => Bus,
     private readonly onChange: () => void,
   ) {}
 
-  markOutdated(): void {
-    this.#isOutdated = true;
+  markOutdated(cause: OutdatedCause): void {
+    this.#outdated = cause;
     this.onChange();
   }
 
@@ -70,8 +71,8 @@ export class StallMonitor {
     if (stall?.decided !== decidedOf(job) || !hasWork(job)) return job;
     const { activity } = stall;
     const isUnexplained = job.activity.kind === 'running';
-    if (this.#isOutdated && !(isUnexplained && activity.kind === 'running'))
-      return { ...job, activity: { kind: 'waiting', cause: 'site-upgraded' } };
+    if (this.#outdated && !(isUnexplained && activity.kind === 'running'))
+      return { ...job, activity: { kind: 'waiting', cause: this.#outdated } };
     const applies = isWaitingFor(job, 'audit')
       ? activity.kind === 'auditing'
       : ['waiting', 'loading'].includes(activity.kind) &&

@@ -37,6 +37,8 @@ export interface SavedNetwork extends Invite {
   readonly cause?: Cause | undefined;
 }
 
+export const replacedLinkMessage = 'The invite link has been replaced. Ask for the new one.';
+
 export const networkTitleCharsMax = 60;
 export const senderCharsMax = 40;
 export const purposeCharsMax = 200;

@@ -31,3 +31,27 @@ export async function networkNameOf(sha256: Sha256, key: Uint8Array): Promise<st
   if (!isRotatable(key)) return networkIdOf(sha256, key);
   return hexOf(await sha256(encodeWire(['lull lineage v1', key.subarray(secretBytes)])));
 }
+
+/**
+ * What a site publishes about its current key. Holders of another key of that lineage can tell that
+ * theirs was replaced. Nobody learns a key, or the network's id or name, which are other hashes.
+ */
+export interface KeyFingerprint {
+  readonly lineage: string;
+  readonly key: string;
+}
+
+export async function keyFingerprintOf(sha256: Sha256, key: Uint8Array): Promise<KeyFingerprint> {
+  const hashOf = async (bytes: Uint8Array) =>
+    hexOf(await sha256(encodeWire(['lull key fingerprint v1', bytes])));
+  return { lineage: await hashOf(key.subarray(secretBytes)), key: await hashOf(key) };
+}
+
+export async function isReplaced(
+  sha256: Sha256,
+  key: Uint8Array,
+  current: KeyFingerprint,
+): Promise<boolean> {
+  const own = await keyFingerprintOf(sha256, key);
+  return own.lineage === current.lineage && own.key !== current.key;
+}

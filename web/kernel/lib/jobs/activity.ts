@@ -43,7 +43,10 @@ export type WaitCause =
   | { readonly cause: 'evictable-results' }
   /** The job, or an append to it, is still being stored. */
   | { readonly cause: 'slow-submission' }
-  | { readonly cause: 'last-checks' | 'audit' | 'offline-results' | 'site-upgraded' };
+  | { readonly cause: 'last-checks' | 'audit' | 'offline-results' | OutdatedCause };
+
+/** Why a running tab or program no longer meets the site's other peers. */
+export type OutdatedCause = 'site-upgraded' | 'link-replaced';
 
 /** Why donors' results differ, if the job's function is not to blame. */
 export type Disagreement =
