@@ -25,7 +25,10 @@ const sources = '{web,worker,signaling,e2e}';
 /** Tests of the full suite that use only virtual time, and so can run in the background. */
 const simulations = 'web/{sim,kernel/integration}/**/*.test.ts';
 /** These run the built programs, which another version of Node would build again under them. */
-const built = ['e2e/specs/clients/*.full.test.ts', 'web/terminal/handlers/store.full.test.ts'];
+const built = [
+  'e2e/specs/clients/*.full.test.ts',
+  'web/terminal/handlers/{store,service-user}.full.test.ts',
+];
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
 const fullSuite = [
   `${sources}/**/*.full.test.ts`,

@@ -115,6 +115,7 @@ async function nginxConfigOf(servers: readonly Server[], folder: string): Promis
       servers.map((one) => `server 127.0.0.1:${one.port}${options}`).join('\n'),
     )
     .replace(/^.*(?:hash |ssl_).*$/gm, '')
+    .replace(/server \{\s+listen 80;[^}]+\}/, '')
     .replace('listen 443 ssl http2;', `listen ${ownAddress}:${proxyPort};`);
   return `daemon off; user root; pid ${folder}/nginx.pid; error_log stderr crit; events {} http { access_log off; ${site} }`;
 }
