@@ -32,6 +32,8 @@ export interface StarterOptions extends Pick<
   readonly site: Site;
   readonly joined: Pick<KernelOptions, 'network' | 'networkKey'>;
   readonly relay: Pick<RelayOnly, 'isOn'>;
+  /** Without it, all links go through the site's relay. Default: true. */
+  readonly hasWebRtc?: boolean;
   /** Default: the site of this page. */
   readonly access?: SiteAccess;
   /** Default: the console. */
@@ -61,6 +63,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
     site,
     joined,
     relay,
+    hasWebRtc = true,
     sandbox,
     onSite,
     onOutdated,
@@ -108,7 +111,8 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       socket: directory.binary,
       ...(ports.mayGoDormant === true && { whileLinked: openLoopbackConnection }),
     });
-    return relayOnly && !site.hasTurn ? relayed : fallbackTransport(direct, relayed, clock);
+    const canDial = hasWebRtc && (!relayOnly || site.hasTurn);
+    return canDial ? fallbackTransport(direct, relayed, clock) : relayed;
   };
   const carried = new WeakSet<Storage>();
   return async (storage, profileRole, before) => {

@@ -3,6 +3,7 @@
 //
 // Both serve the messages of the /embed frame, so one client works with either.
 import { protocolVersion } from '../../kernel/limits.ts';
+import { LullError, messageOf } from '../sdk/errors.ts';
 import type { Channel } from './channel.ts';
 import type { Environment } from './folders.ts';
 import { iceUrlsOf, type OpenedSite } from './open-site.ts';
@@ -14,22 +15,21 @@ export async function openChannel(
   identity: string,
   env: Environment,
 ): Promise<Channel> {
-  let fallbackReason = await browserFallbackReason(opened, env);
+  const fallbackReason = await browserFallbackReason(opened, env);
   if (fallbackReason === undefined) {
-    const native = await import('./peer/peer.ts').catch(() => undefined);
-    if (native !== undefined) {
-      const { openPeerChannel } = await import('./peer/peer-channel.ts');
-      return openPeerChannel(await native.startPeer({ ...opened, identity }), identity);
-    }
-    fallbackReason = 'node-datachannel does not load on this machine';
+    const { startPeer } = await import('./peer/peer.ts');
+    const { openPeerChannel } = await import('./peer/peer-channel.ts');
+    return openPeerChannel(await startPeer({ ...opened, identity }), identity);
   }
   if (env['LULL_DEBUG'])
     console.error(`lull: ${fallbackReason}, so Lull is falling back to a browser.`);
-  return (await import('./chromium/browser-channel.ts')).openBrowserChannel(
-    opened.address,
-    identity,
-    fallbackReason,
+  const { openBrowserChannel } = await import('./chromium/browser-channel.ts').catch(
+    (error: unknown) => {
+      const advice = `"lull doctor ${opened.address.origin}" names the remedy`;
+      throw new LullError('unreachable', `${fallbackReason}: ${advice}. ${messageOf(error)}`);
+    },
   );
+  return openBrowserChannel(opened.address, identity, fallbackReason);
 }
 
 async function browserFallbackReason(
@@ -38,9 +38,11 @@ async function browserFallbackReason(
 ): Promise<string | undefined> {
   if (env['LULL_PEER'] === 'browser') return 'LULL_PEER is set';
   if (opened.site.protocol !== protocolVersion) return 'The site runs another version of Lull';
-  // All that a browser adds is TURN over TCP, which the server's own relay makes unnecessary.
-  const { hasTurn, relay } = opened.site;
-  if (hasTurn && !relay && !(await isReachableOverUdp(await iceUrlsOf(opened))))
+  // All that a browser adds is WebRTC, with TURN over TCP, which the server's own relay replaces.
+  if (opened.site.relay) return undefined;
+  if ((await import('./shims/native-webrtc.ts')).nativeWebRtc === undefined)
+    return 'node-datachannel does not load on this machine';
+  if (opened.site.hasTurn && !(await isReachableOverUdp(await iceUrlsOf(opened))))
     return 'UDP is blocked';
   return undefined;
 }

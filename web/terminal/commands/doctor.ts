@@ -14,7 +14,7 @@ export const doctor: CommandDefinition<DoctorCommand> = {
   usage: '[site]',
   summary: 'Check a site from this machine, and name the remedy for each problem',
   details:
-    'Checks https, versions, WebSockets, forwarded addresses, STUN, the relay, store nodes and donors. [site] is the same as --url. Exits with code 1 if a check fails, and 3 if the site is unreachable; warnings do not count.',
+    'Checks https, versions, WebSockets, forwarded addresses, STUN, the relay, the local runtime and WebRTC, store nodes and donors. [site] is the same as --url. Exits with code 1 if a check fails, and 3 if the site is unreachable; warnings do not count.',
   examples: ['lull doctor https://lull.example', 'lull doctor --json'],
   flags: { Output: { '--json': 'Print one line of JSON per check.' }, Site: urlFlag },
   parse(invocation) {

@@ -66,6 +66,8 @@ test('a sound site passes every check, in the network of the invite link', async
       'address',
       'stun',
       'relay',
+      'runtime',
+      'webrtc',
       'store',
       'donors',
     ].map((check) => [check, 'ok']),

@@ -1,6 +1,7 @@
 // Implements `lull doctor`: runs the checks of web/client/node/doctor, and prints each finding when it is known.
 import { openSite, type OpenedSite } from '../../client/node/open-site.ts';
 import { parseSiteUrl } from '../../client/node/site.ts';
+import { nativeWebRtc } from '../../client/node/shims/native-webrtc.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import { protocolVersion } from '../../kernel/limits.ts';
 import { exitCodes, untilInterrupted, type CommandContext } from '../command-context.ts';
@@ -9,6 +10,7 @@ import { checkAddress } from '../../client/node/doctor/check-address.ts';
 import { checkHeaders } from '../../client/node/doctor/check-headers.ts';
 import { checkHttps, explainUnreachable } from '../../client/node/doctor/check-https.ts';
 import { checkStun, checkTurn } from '../../client/node/doctor/check-ice.ts';
+import { checkRuntime, checkWebRtc } from '../../client/node/doctor/check-machine.ts';
 import { checkPeers } from '../../client/node/doctor/check-peers.ts';
 import { checkRelay, checkWithoutRelay } from '../../client/node/doctor/check-relay.ts';
 import { checkSiteStores } from '../../client/node/doctor/check-store-health.ts';
@@ -63,7 +65,7 @@ async function diagnose(
   await report('address', checkAddress(facts));
   await report('stun', checkStun(facts));
   if (facts.site.hasTurn) await report('turn', checkTurn(facts));
-  const cannotJoin =
+  let cannotJoin =
     facts.site.protocol !== protocolVersion
       ? skipped('This check needs the same protocol on both sides.')
       : sockets.status === 'failed'
@@ -73,6 +75,10 @@ async function diagnose(
     'relay',
     facts.site.relay ? (cannotJoin ?? (await checkRelay(facts))) : checkWithoutRelay(facts),
   );
+  await report('runtime', checkRuntime(process));
+  const webRtc = checkWebRtc(facts, nativeWebRtc !== undefined);
+  await report('webrtc', webRtc);
+  if (webRtc.status === 'failed') cannotJoin ??= skipped('This check needs WebRTC or a relay.');
   const [store, donors] = cannotJoin ? [cannotJoin, cannotJoin] : await checkNetwork(opened);
   await report('store', checkSiteStores(facts) ?? store);
   await report('donors', donors);

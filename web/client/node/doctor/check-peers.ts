@@ -17,7 +17,7 @@ import { obstacleAdvice } from '../../../kernel/protocol/contracts/obstacle-advi
 import type { Bus } from '../../../kernel/service.ts';
 import { plural } from '../../../data/text/format.ts';
 import { checkStoreOffers } from './check-store-health.ts';
-import { failed, passed, skipped, warning, type Finding } from './finding.ts';
+import { failed, passed, warning, type Finding } from './finding.ts';
 
 const otherGroupsMax = 3;
 const dialledMax = 8;
@@ -27,13 +27,9 @@ const peersMsMax = 40_000;
 
 /** Joins under a temporary identity. */
 export async function checkPeers(opened: OpenedSite): Promise<[store: Finding, donors: Finding]> {
-  const native = await import('../peer/peer.ts').catch(() => undefined);
-  if (native === undefined) {
-    const finding = skipped('This check needs node-datachannel, which does not load here.');
-    return [finding, finding];
-  }
+  const { startPeer } = await import('../peer/peer.ts');
   const deadline = AbortSignal.timeout(peersMsMax);
-  const peer = await native.startPeer({ ...opened, identity: randomBytes(32).toString('hex') });
+  const peer = await startPeer({ ...opened, identity: randomBytes(32).toString('hex') });
   const run = (check: (bus: Bus) => Promise<Finding>) =>
     unlessAborted(
       peer.lull.ready.then(() => check(peer.kernel.bus())),

@@ -1,6 +1,5 @@
-// Runs the kernel in Node, on node-datachannel. The peer submits, reads and stores; it has no
-// sandbox, so it never runs untrusted code. Importing this module fails if the library's binary
-// does not load.
+// Runs the kernel in Node, on node-datachannel or else on the site's relay. The peer submits, reads
+// and stores; it has no sandbox, so it never runs untrusted code.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { proxy } from 'comlink';
@@ -24,6 +23,7 @@ import { PageKernel } from '../../sdk/host/page-kernel.ts';
 import type { ProgramRewriter } from '../../sdk/runtimes/make-programs-stoppable.ts';
 import { cacheFolder } from '../folders.ts';
 import { isOffline } from '../offline.ts';
+import { nativeWebRtc } from '../shims/native-webrtc.ts';
 import { configureWebSockets } from '../shims/web-socket.ts';
 import { allowIceServer, probeStunServers, useLoopback } from '../shims/webrtc.ts';
 import { siteFetch, type SiteAddress } from '../site.ts';
@@ -118,6 +118,7 @@ export async function startPeer({
     machine: stubMachine,
     sandbox: () => noSandbox,
     relay: { isOn: () => false },
+    hasWebRtc: nativeWebRtc !== undefined,
     checkIceServer: allowIceServer,
     onOutdated: kernel.markOutdated,
   });

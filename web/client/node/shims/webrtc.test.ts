@@ -1,7 +1,22 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import { allowIceServer, probeStunServers, RTCPeerConnection } from './webrtc.ts';
+import { allowIceServer, probeStunServers, RTCPeerConnection as IfLoaded } from './webrtc.ts';
+
+const RTCPeerConnection = IfLoaded!;
+
+test('a candidate waits for the local description', async () => {
+  const connection = new RTCPeerConnection();
+  onTestFinished(() => connection.close());
+  const order: string[] = [];
+  const candidate = once(connection, 'icecandidate').then(() => order.push('candidate'));
+  connection.createDataChannel('control');
+  connection.dispatchEvent(new Event('icecandidate'));
+  await connection.setLocalDescription(await connection.createOffer());
+  order.push('description');
+  await candidate;
+  expect(order).toEqual(['description', 'candidate']);
+});
 
 test('closing a connection closes a channel that never opened, which would keep the process alive', async () => {
   const connection = new RTCPeerConnection();

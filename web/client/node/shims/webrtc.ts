@@ -1,11 +1,13 @@
 // WebRTC for the browser adapters and PeerJS. The build injects these in place of the globals, so
 // the user's process keeps its own.
-import * as native from 'node-datachannel/polyfill';
+import type * as Native from 'node-datachannel/polyfill';
+import { deferred } from '../../sdk/lib/deferred.ts';
 import { respondingOverUdp } from '../udp-probe.ts';
+import { nativeWebRtc } from './native-webrtc.ts';
 
 // The library's handler of channel errors expects this global, and would otherwise crash the
 // process.
-globalThis.RTCError ??= native.RTCError as unknown as typeof RTCError;
+globalThis.RTCError ??= nativeWebRtc?.RTCError as unknown as typeof RTCError;
 
 /**
  * PeerJS opens a test connection with public servers when it loads, so only servers configured by a
@@ -65,40 +67,59 @@ function usableServers(servers: readonly RTCIceServer[] = []): RTCIceServer[] {
   );
 }
 
-export class RTCPeerConnection extends native.RTCPeerConnection {
-  readonly #channels: RTCDataChannel[] = [];
+const adapted = (Base: typeof Native.RTCPeerConnection): typeof Base =>
+  class extends Base {
+    readonly #channels: RTCDataChannel[] = [];
+    readonly #described = deferred<void>();
 
-  constructor(config: RTCConfiguration = {}) {
-    super({
-      ...config,
-      iceServers: usableServers(config.iceServers),
-      ...(bindAddress && { bindAddress }),
-    });
-    // For the next connection, because this machine's network may have changed.
-    void probeStunServers(config.iceServers?.filter(isAllowed));
-  }
+    constructor(config: RTCConfiguration = {}) {
+      super({
+        ...config,
+        iceServers: usableServers(config.iceServers),
+        ...(bindAddress && { bindAddress }),
+      });
+      // For the next connection, because this machine's network may have changed.
+      void probeStunServers(config.iceServers?.filter(isAllowed));
+    }
 
-  override createDataChannel(label: string, options?: RTCDataChannelInit): native.RTCDataChannel {
-    const channel = super.createDataChannel(label, options);
-    this.#channels.push(channel);
-    return channel;
-  }
+    override async setLocalDescription(description: RTCSessionDescriptionInit): Promise<void> {
+      await super.setLocalDescription(description);
+      setImmediate(this.#described.resolve);
+    }
 
-  /**
-   * The library does not close channels that have no id yet, and their callbacks would keep the
-   * process alive.
-   */
-  override close(): void {
-    for (const channel of this.#channels.splice(0))
-      if (channel.readyState === 'connecting') channel.close();
-    super.close();
-  }
+    /**
+     * As in a browser, candidates follow the description. On Deno, the library's would overtake the
+     * offer, and the other peer would drop them.
+     */
+    override dispatchEvent(event: Event): boolean {
+      if (event.type !== 'icecandidate') return super.dispatchEvent(event);
+      void this.#described.promise.then(() => super.dispatchEvent(event));
+      return true;
+    }
 
-  /** The library calls a candidate's address `ip`. */
-  override async getStats(): Promise<RTCStatsReport> {
-    const report = (await super.getStats()) as ReadonlyMap<string, { readonly ip?: string }>;
-    return new Map([...report].map(([id, entry]) => [id, { address: entry.ip, ...entry }]));
-  }
-}
+    override createDataChannel(label: string, options?: RTCDataChannelInit): Native.RTCDataChannel {
+      const channel = super.createDataChannel(label, options);
+      this.#channels.push(channel);
+      return channel;
+    }
 
-export const { RTCSessionDescription } = native;
+    /**
+     * The library does not close channels that have no id yet, and their callbacks would keep the
+     * process alive.
+     */
+    override close(): void {
+      for (const channel of this.#channels.splice(0))
+        if (channel.readyState === 'connecting') channel.close();
+      super.close();
+    }
+
+    /** The library calls a candidate's address `ip`. */
+    override async getStats(): Promise<RTCStatsReport> {
+      const report = (await super.getStats()) as ReadonlyMap<string, { readonly ip?: string }>;
+      return new Map([...report].map(([id, entry]) => [id, { address: entry.ip, ...entry }]));
+    }
+  };
+
+/** Undefined without the library, as in a browser without WebRTC. */
+export const RTCPeerConnection = nativeWebRtc && adapted(nativeWebRtc.RTCPeerConnection);
+export const RTCSessionDescription = nativeWebRtc?.RTCSessionDescription;

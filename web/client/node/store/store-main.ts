@@ -34,6 +34,8 @@ async function run(task: StoreTask): Promise<void> {
 }
 
 async function serve({ folder, address, site, quotaMiB }: ServeTask): Promise<void> {
+  // Through the relay alone, a store would use up the site's quota.
+  await import('node-datachannel/polyfill').catch(explain);
   const { StoreNode } = await import('./store-node.ts').catch(explain);
   const store = new StoreNode(folder, (event) => void send(event));
   try {
