@@ -29,7 +29,7 @@ export async function trustedCertificate(
     .then((pem) => fingerprintOf(new X509Certificate(pem)))
     .catch(() => undefined);
   if (fingerprintOf(presented) === (pinned === undefined ? own : normalised(pinned)))
-    return presented.toString();
+    return anchorsOf(presented).join('\n');
   throw new LullError(
     'unreachable',
     pinned === undefined
@@ -37,6 +37,12 @@ export async function trustedCertificate(
       : `The certificate of ${origin} does not match the fingerprint in LULL_CERTIFICATE.`,
     { cause: { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' } },
   );
+}
+
+/** Deno cannot trust a certificate without its issuer. */
+function anchorsOf(certificate: X509Certificate): X509Certificate[] {
+  const issuer = 'deno' in process.versions ? certificate.issuerCertificate : undefined;
+  return issuer && certificate.verify(issuer.publicKey) ? [certificate, issuer] : [certificate];
 }
 
 /** The connection is unverified, so the response is discarded. */

@@ -22,7 +22,12 @@ const responseMsMax = 20_000;
 const turnMsMax = 10_000;
 /** A proxy responds with a 5xx status while the site behind it restarts. */
 const retryPausesMs = [100, 500, 1_000, 2_000, 4_000];
-const selfSigned = new Set(['DEPTH_ZERO_SELF_SIGNED_CERT', 'SELF_SIGNED_CERT_IN_CHAIN']);
+const selfSigned = new Set([
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  // Deno's code for the authority of `lull start --lan`.
+  'UNHANDLED_CRITICAL_EXTENSION',
+]);
 
 /** A site without a domain name is on this machine or its network, beyond a proxy's reach. */
 const isLocal = (url: URL): boolean =>

@@ -47,7 +47,7 @@ function launcherOf(env: Environment): string[] {
 
 /** In a process of its own, so that the command need not wait. */
 function removeLater(folder: string): void {
-  const script = `setTimeout(() => fs.rmSync(process.argv[1], { recursive: true }), ${fileLifeMs})`;
+  const script = `setTimeout(() => fs.rmSync(process.argv.at(-1), { recursive: true }), ${fileLifeMs})`;
   startDetached(process.execPath, ['-e', script, folder]);
 }
 
