@@ -62,14 +62,13 @@ test.each([
 });
 
 test.each(['0.2.0', '1.2.3+b99999999'])('uv gets this build as version %s', async (named) => {
-  const wheelAs = (as: string, level?: 0) =>
+  const wheelAs = (as: string) =>
     zipWheel(
       {
         'lull/__init__.py': Buffer.from('code'),
         [`lull-${as}.dist-info/METADATA`]: Buffer.from(`Name: lull\nVersion: ${as}\n`),
       },
       as,
-      level,
     );
   const site = await makeSite({ 'index.html': '' });
   onTestFinished(() => site.remove());
@@ -79,7 +78,7 @@ test.each(['0.2.0', '1.2.3+b99999999'])('uv gets this build as version %s', asyn
   const response = await server.get(`/lull-${encodeURIComponent(named)}-py3-none-any.whl`, {
     headers: { 'User-Agent': 'uv/0.12.21' },
   });
-  expect(new Uint8Array(await response.arrayBuffer())).toEqual(wheelAs(named, 0));
+  expect(new Uint8Array(await response.arrayBuffer())).toEqual(wheelAs(named));
 });
 
 test('a build that is newer than the running site is not served', async () => {
