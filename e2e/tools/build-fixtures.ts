@@ -1,6 +1,7 @@
 // Builds what the browser tests would otherwise build on first use, racing each other and starving
 // the test beside them.
 import { preparedProgram } from '../harness/compiled-programs.ts';
+import { cachedDeno } from '../harness/deno.ts';
 import { builtRelease, releases } from '../harness/past-releases.ts';
 import { wheelsFolder } from '../harness/python-wheels.ts';
 
@@ -14,4 +15,4 @@ async function buildReleases(): Promise<void> {
 }
 
 // Each takes about one core.
-await Promise.all([preparePrograms(), buildReleases(), wheelsFolder()]);
+await Promise.all([preparePrograms(), buildReleases(), wheelsFolder(), cachedDeno()]);

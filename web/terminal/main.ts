@@ -4,6 +4,7 @@ import { closeSync } from 'node:fs';
 import module from 'node:module';
 import { join } from 'node:path';
 import { cacheFolder } from '../client/node/folders.ts';
+import { needsNpmPackage } from '../client/node/needs-npm-package.ts';
 import { LullError } from '../client/sdk/errors.ts';
 import { watchNpmShell } from './npm-shell.ts';
 import { parseArguments, type Command } from './parse-arguments.ts';
@@ -61,9 +62,11 @@ async function main(): Promise<number> {
   const connect: CommandContext['connect'] = async (...args) =>
     (await import('../client/node/connect.ts')).connect(...args);
   try {
-    const command = parseArguments(process.argv.slice(2), env, (message) =>
-      report(`warning: ${message}`),
-    );
+    const args = process.argv.slice(2);
+    // In the npm package, lull.mjs passes this command to the server.
+    if (args[0] === 'operator' && !args.some((arg) => arg === '--help' || arg === '-h'))
+      throw needsNpmPackage('Operating a site', env);
+    const command = parseArguments(args, env, (message) => report(`warning: ${message}`));
     if (command.kind === 'start' || command.kind === 'store' || command.kind === 'donors')
       watchNpmShell(() => shutdown.abort(exitCodes.terminated));
     if (

@@ -61,6 +61,7 @@ export async function ensureBuilt() {
     await Promise.all([
       build('signaling/vite.config.ts', 'server'),
       build('web/dev/build/terminal.config.ts', 'command line'),
+      build('web/dev/build/wheel.config.ts', 'Python wheel'),
     ]);
     await writeFile(stampPath, sources);
   });

@@ -1,18 +1,14 @@
 /// <reference types="node" />
-// Generates the Python client that the site serves: a wheel, and public/lull.py, which scripts also
-// import straight from a checkout.
+// Generates the Python client as one file: public/lull.py, which the site serves, and which scripts
+// also import straight from a checkout.
 import { writeFile } from 'node:fs/promises';
 import type { Plugin } from 'vite';
 import { amalgamate } from './amalgamate.ts';
-import { clientWheel } from './python-wheel.ts';
 
 export const pythonClient = (): Plugin => ({
   name: 'lull:python-client',
   apply: (_, { mode }) => mode !== 'test',
   configResolved: ({ publicDir }) => writeFile(`${publicDir}/lull.py`, amalgamate('lull')),
-  generateBundle() {
-    this.emitFile({ type: 'asset', ...clientWheel() });
-  },
 });
 
 const terminalId = 'virtual:lull-terminal';

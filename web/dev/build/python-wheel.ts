@@ -1,41 +1,82 @@
 /// <reference types="node" />
-// The Python client as a wheel (PEP 427). It is zipped here, so that building the site needs no
-// Python.
-import { readdirSync, readFileSync } from 'node:fs';
+// The Python client as a wheel (PEP 427), with the command line that it runs as its gateway. It is
+// zipped here, so that building the site needs no Python.
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { strToU8 } from 'fflate';
+import type { Plugin } from 'vite';
 import { zipWheel } from '../../../signaling/http/wheel.ts';
 import { buildVersion } from './build-version.ts';
 
-const folder = `${import.meta.dirname}/../../python`;
-const read = (path: string) => readFileSync(`${folder}/${path}`);
-const project = (key: string) =>
-  new RegExp(`^${key} = "(.*)"$`, 'm').exec(read('pyproject.toml').toString())![1]!;
+type Files = Record<string, Uint8Array>;
+
+const root = `${import.meta.dirname}/../../..`;
+/** Where lull/_transport/command.py looks. */
+const commandFolder = 'lull/_command';
 const lines = (...all: string[]) => strToU8(all.map((line) => `${line}\n`).join(''));
 
-export function clientWheel(): { readonly fileName: string; readonly source: Uint8Array } {
-  const version = buildVersion();
-  const name = `lull-${version}`;
-  const paths = readdirSync(`${folder}/lull`, { recursive: true, encoding: 'utf8' })
-    .filter((path) => /\.py$|^py\.typed$/.test(path))
-    .map((path) => `lull/${path.replaceAll('\\', '/')}`);
-  const files: Record<string, Uint8Array> = {
-    ...Object.fromEntries(paths.toSorted().map((path) => [path, read(path)])),
-    [`${name}.dist-info/licenses/LICENSE`]: read('../../LICENSE'),
-    [`${name}.dist-info/METADATA`]: lines(
+/** Replaces the output of the command line's build with the wheel that contains it. */
+export const pythonWheel = (): Plugin => ({
+  name: 'lull:python-wheel',
+  enforce: 'post',
+  generateBundle(_, bundle) {
+    const version = buildVersion();
+    const files: Files = {
+      ...filesIn('web/python/lull', /\.py$|^py\.typed$/, 'lull'),
+      // npm has installed this machine's binary alone. Other machines use the site's relay.
+      ...filesIn(
+        'node_modules/@node-datachannel',
+        /\.(?:node|json)$/,
+        `${commandFolder}/node_modules/@node-datachannel`,
+      ),
+      [`${commandFolder}/package.json`]: lines('{ "type": "module" }'),
+    };
+    for (const [name, output] of Object.entries(bundle)) {
+      const content = output.type === 'chunk' ? output.code : output.source;
+      files[`${commandFolder}/terminal/${name}`] = Buffer.from(content);
+      delete bundle[name];
+    }
+    this.emitFile({
+      type: 'asset',
+      fileName: `lull-${version}-py3-none-any.whl`,
+      source: zipWheel({ ...files, ...distInfo(version) }, version),
+    });
+  },
+});
+
+function filesIn(folder: string, pattern: RegExp, destination: string): Files {
+  if (!existsSync(`${root}/${folder}`)) return {};
+  return Object.fromEntries(
+    readdirSync(`${root}/${folder}`, { recursive: true, encoding: 'utf8' })
+      .map((path) => path.replaceAll('\\', '/'))
+      .filter((path) => pattern.test(path))
+      .toSorted()
+      .map((path) => [`${destination}/${path}`, readFileSync(`${root}/${folder}/${path}`)]),
+  );
+}
+
+function distInfo(version: string): Files {
+  const project = readFileSync(`${root}/web/python/pyproject.toml`, 'utf8');
+  const field = (key: string) => new RegExp(`^${key} = \\[?"(.*)"]?$`, 'm').exec(project)![1]!;
+  const folder = `lull-${version}.dist-info`;
+  return {
+    [`${folder}/licenses/LICENSE`]: readFileSync(`${root}/LICENSE`),
+    [`${folder}/METADATA`]: lines(
       'Metadata-Version: 2.4',
       'Name: lull',
       `Version: ${version}`,
-      `Summary: ${project('description')}`,
-      `Requires-Python: ${project('requires-python')}`,
-      `License-Expression: ${project('license')}`,
+      `Summary: ${field('description')}`,
+      `Requires-Python: ${field('requires-python')}`,
+      `License-Expression: ${field('license')}`,
       'License-File: LICENSE',
+      'Provides-Extra: deno',
+      `Requires-Dist: ${field('deno')} and extra == 'deno'`,
     ),
-    [`${name}.dist-info/WHEEL`]: lines(
+    [`${folder}/entry_points.txt`]: lines('[console_scripts]', `lull = ${field('lull')}`),
+    [`${folder}/WHEEL`]: lines(
       'Wheel-Version: 1.0',
       'Generator: lull',
       'Root-Is-Purelib: true',
       'Tag: py3-none-any',
     ),
   };
-  return { fileName: `${name}-py3-none-any.whl`, source: zipWheel(files, version) };
 }

@@ -20,6 +20,7 @@ from lull._checking import sample_check
 from lull._jobs.open_job import job_registry
 from lull._progress.resume_suggestion import resume_suggestion
 from lull._shipping.local_packages import _LocalPackage
+from lull._transport.runtimes import _DENO_FLAGS
 from lull._transport.typed_json import dump_fields
 
 pytest_plugins = ["step_records"]
@@ -56,9 +57,9 @@ def forget_checks():
 
 
 @contextlib.contextmanager
-def node(program):
+def node(program, deno=None):
     """Yields a function that sends it a request, and returns the response."""
-    command = ["node", "--import", "tsx", program]
+    command = [deno, "run", *_DENO_FLAGS, program] if deno else ["node", "--import", "tsx", program]
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
     # Except for the donor's wheels, if they are not cached yet.
     env = {name: value for name, value in os.environ.items() if name != "PIP_NO_INDEX"}
@@ -81,7 +82,7 @@ def pyodide():
 
 @pytest.fixture(scope="session")
 def gateway_process():
-    with node("web/terminal/testing/stdio-gateway.ts") as request:
+    with node("web/terminal/testing/stdio-gateway.ts", os.environ.get("GATEWAY_DENO")) as request:
         yield request
 
 

@@ -11,8 +11,10 @@ in_oldest_python=(
   tests/test_sample_check.py::test_a_difference_is_reported_and_the_results_arrive
   tests/test_reconnection.py::test_a_pool_continues_its_job_after_a_cut
 )
-# On the core that the static checks leave idle.
-"${OLDEST_PYTHON:-python3.9}" -B -m pytest -q "${in_oldest_python[@]}" &
+# On the core that the static checks leave idle, and with the gateway on its other runtime.
+deno=$(node --import tsx ../../e2e/tools/deno.ts) || exit 1
+GATEWAY_DENO=$deno "${OLDEST_PYTHON:-python3.9}" -B -m pytest -q \
+  "${in_oldest_python[@]}" tests/test_gateway_contract.py &
 oldest=$!
 
 selection="not soak_only"

@@ -133,18 +133,11 @@ def test_a_stopped_private_gateway_is_not_replaced_by_a_public_one(lull, gateway
         lull.submit(abs, [1])
 
 
-@pytest.mark.parametrize(
-    "programs, message",
-    [
-        ((), "Node is not installed. Get version 22.12 or later from https://nodejs.org"),
-        (("node",), "npm package is not installed"),
-        (("node", "npx"), "npm package is not installed"),
-    ],
-)
-def test_says_what_is_missing(lull, tmp_path, programs, message):
+@pytest.mark.parametrize("programs", [(), ("node",), ("node", "npx")])
+def test_says_what_is_missing(lull, tmp_path, programs):
     for name in programs:
         (tmp_path / name).symlink_to(NODE_PROGRAMS[name])
-    with pytest.raises(lull.LullError, match=message):
+    with pytest.raises(lull.LullError, match="has no command line.*\n  pip install"):
         lull.Executor().submit(abs, 1)
 
 
@@ -163,12 +156,12 @@ def test_the_working_folder_supplies_the_gateway_only_in_a_clone(
 ):
     for name in ("bin/node", "lull", "node", "web/terminal/lull.mjs"):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / name).write_text('#!/bin/sh\necho "lull: $0 ran with $PATH" >&2')
+        (tmp_path / name).write_text('#!/bin/sh\necho v24.0.0; echo "lull: $0 ran with $PATH" >&2')
         (tmp_path / name).chmod(0o755)
     if project:
         (tmp_path / "package.json").write_text(json.dumps({"name": project}))
     monkeypatch.setenv("PATH", ".::bin")
-    message = "bin/node ran with bin" if project == "lull" else "npm package is not installed"
+    message = "bin/node ran with bin" if project == "lull" else "has no command line"
     with pytest.raises(lull.LullError, match=message):
         lull.job("j")
 
@@ -176,7 +169,12 @@ def test_the_working_folder_supplies_the_gateway_only_in_a_clone(
 @pytest.fixture
 def windows(lull, monkeypatch):
     """As far as the client can tell."""
-    monkeypatch.setattr(lull, "sys", mock.Mock(wraps=sys, platform="win32", modules=sys.modules))
+    monkeypatch.setattr(
+        lull,
+        "sys",
+        mock.Mock(wraps=sys, platform="win32", modules=sys.modules, executable=sys.executable),
+    )
+    monkeypatch.setattr(lull, "_runtime_version", lambda _: (24, 0))
     monkeypatch.setattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0x200, raising=False)
 
 

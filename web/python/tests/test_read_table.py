@@ -6,6 +6,7 @@ import pytest
 
 import lull
 from lull._transport import tables
+from lull._transport.command import LullCommand
 
 ECHO = "def run(row, task): return row"
 
@@ -14,7 +15,7 @@ ECHO = "def run(row, task): return row"
 def table(tmp_path, monkeypatch):
     monkeypatch.chdir(pathlib.Path(__file__).parents[3])
     command = ["node", "--import", "tsx", "web/terminal/main.ts"]
-    monkeypatch.setattr(tables, "_lull_command", lambda: (command, {}))
+    monkeypatch.setattr(tables, "find_command", lambda: LullCommand(command))
     lines = ["$name;2;1;ok;zip;mixed", "é;1,5;-0;true;1;1", "b;2;;false;2;2", "c;;3;;3;3"]
     lines += ["d;-0,0;900719925474099;true;4;4", "e;1e30;5;true;5;five"]
     (path := tmp_path / "rows.csv").write_text("\n".join(lines), encoding="utf-8")
@@ -39,8 +40,8 @@ def test_an_error_is_the_same(table, open_gateway):
     assert (str(here.value), here.value.code) == (str(there.value), there.value.code)
 
 
-@pytest.mark.parametrize("command", [[], ["node", "absent.mjs"]])
+@pytest.mark.parametrize("command", [None, LullCommand(["node", "absent.mjs"])])
 def test_missing_software_is_named(table, monkeypatch, command):
-    monkeypatch.setattr(tables, "_lull_command", lambda: (command, {}))
-    with pytest.raises(lull.LullError, match="table= needs Node"):
+    monkeypatch.setattr(tables, "find_command", lambda: command)
+    with pytest.raises(lull.LullError, match="table= needs a current version"):
         tables.read_table({"table": table})

@@ -6,24 +6,23 @@ import subprocess
 from typing import Any
 
 from lull._base.errors import LullError, warn
-from lull._transport.gateway_process import _lull_command, command_environment
+from lull._transport.command import command_environment, find_command
 from lull._transport.typed_json import dump_fields, load_typed
 from lull._values.decoder import Decoder
 
 _NO_TABLE_READER = (
-    "table= needs Node and a current version of Lull's npm package. Install them as your site's "
-    "/examples page shows, or read the table yourself and pass its rows."
+    "table= needs a current version of Lull's command line. Install it as your site's /examples "
+    "page shows, or read the table yourself and pass its rows."
 )
 
 
 def read_table(description: dict[str, Any]) -> list[Any]:
     """The rows of `Inputs.description`, as a donor's function gets them."""
     request = dump_fields(description)
-    command, settings = _lull_command()
-    if not command:
+    if not (command := find_command()):
         raise LullError(_NO_TABLE_READER, "unreachable")
-    environment = command_environment(settings)
-    ran = subprocess.run([*command, "rows"], input=request, capture_output=True, env=environment)
+    words, environment = [*command.words, "rows"], command_environment()
+    ran = subprocess.run(words, input=request, capture_output=True, env=environment)
     if ran.returncode != 0:
         output = "\n" + ran.stderr.decode(errors="replace").strip()
         message = output.rpartition("\nlull: ")[2]

@@ -1,0 +1,113 @@
+"""Finds Lull's command line: that of the npm package, which can do more, or else the wheel's."""
+
+from __future__ import annotations
+
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+from typing import NamedTuple, NoReturn
+
+from lull._base.errors import PACKAGE, LullError
+from lull._transport.programs import find_program, find_programs, path_folders
+from lull._transport.runtimes import find_deno, find_node, runtime_install_command
+
+_NPM_SCRIPT = "web/terminal/lull.mjs"
+_THIS_FILE = pathlib.Path(__file__).absolute()
+# A clone's folder lacks it.
+_WHEEL_SCRIPT = _THIS_FILE.parent.parent / "_command/terminal/main.js"
+
+
+class LullCommand(NamedTuple):
+    words: list[str]
+    is_guess: bool = False
+    """Only running it shows whether Lull is installed."""
+
+
+def find_command() -> LullCommand | None:
+    """Raises if the wheel's command line has no runtime."""
+    is_single_file = __name__ == PACKAGE
+    for installed in find_programs("lull", path_folders()):
+        # A wheel's `lull` would come back here, so a package accepts only npm's link or batch file.
+        if is_single_file or os.path.realpath(installed).lower().endswith((".mjs", ".cmd")):
+            return LullCommand([installed])
+    node = find_node()
+    # npx finds these too, but takes longer to start than the gateway itself.
+    if node and (script := _npm_script()):
+        return LullCommand([node, str(script)])
+    if not is_single_file and _WHEEL_SCRIPT.is_file():
+        if runtime := [node] if node else find_deno():
+            return LullCommand([*runtime, str(_WHEEL_SCRIPT)])
+        raise LullError(
+            "Lull needs Deno, or Node 22.12 or later, and found neither. To install one, run:\n"
+            f"  {runtime_install_command()}",
+            "unreachable",
+        )
+    if npx := find_program("npx"):
+        # It must not look for this name in the registry.
+        return LullCommand([npx, "--no", "--offline", "lull"], is_guess=True)
+    return None
+
+
+def command_environment() -> dict[str, str]:
+    """The command may be a script, which searches for Node in turn."""
+    return {
+        **os.environ,
+        "PATH": os.pathsep.join(path_folders()),
+        "NoDefaultCurrentDirectoryInExePath": "1",
+        "DENO_NO_UPDATE_CHECK": "1",
+    }
+
+
+def missing_command(site: str) -> str:
+    """`site` is an origin, or a placeholder for one."""
+    return (
+        "this copy of Lull has no command line. Install the one from your site, which has it:\n"
+        f'  pip install "lull[deno] @ {site}/lull-0.4.0-py3-none-any.whl"\n'
+        "If your site has another address or a self-signed certificate, follow its /examples page"
+    )
+
+
+def run_command() -> NoReturn:
+    """The wheel's `lull`."""
+    try:
+        command = find_command()
+        # npx might find this very program.
+        if command is None or command.is_guess:
+            raise LullError(missing_command("https://lull.example") + ".")
+    except LullError as error:
+        sys.exit(f"lull: {error}")
+    words = [*command.words, *sys.argv[1:]]
+    # Python jobs take their packages from this environment.
+    environment = {"PYTHON": sys.executable, **command_environment()}
+    if sys.platform == "win32":
+        # It cannot replace a process. Ctrl-C reaches both, and is for the command to handle.
+        signal.signal(signal.SIGINT, lambda *_: None)
+        sys.exit(subprocess.call(words, env=environment))
+    os.execve(words[0], words, environment)
+
+
+def _npm_script() -> pathlib.Path | None:
+    """In the npm project around the working folder, or around this file and its environment.
+
+    Donors can write neither node_modules nor package.json.
+    """
+    for start in (pathlib.Path.cwd(), _THIS_FILE.parent):
+        for folder in (start, *start.parents):
+            if os.path.isfile(script := folder / "node_modules/lull" / _NPM_SCRIPT):
+                return script
+            if os.path.isfile(folder / "package.json"):
+                if _is_clone(folder):
+                    return folder / _NPM_SCRIPT
+                break
+    return None
+
+
+def _is_clone(folder: pathlib.Path) -> bool:
+    try:
+        name = json.loads((folder / "package.json").read_bytes())["name"]
+    except (OSError, ValueError, LookupError):
+        return False
+    return name == "lull" and os.path.isfile(folder / _NPM_SCRIPT)

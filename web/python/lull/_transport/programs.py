@@ -1,0 +1,22 @@
+"""Finds programs, but never in the working folder, where donors' files may lie."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Iterator, Sequence
+
+
+def path_folders() -> list[str]:
+    return [folder for folder in os.get_exec_path() if os.path.normpath(folder) != "."]
+
+
+def find_programs(name: str, folders: Sequence[str]) -> Iterator[str]:
+    """On Windows, shutil.which would try the working folder first, and accept a lull.py."""
+    names = (f"{name}.exe", f"{name}.cmd") if sys.platform == "win32" else (name,)
+    paths = (os.path.join(folder, file) for file in names for folder in folders)
+    return (path for path in paths if os.path.isfile(path) and os.access(path, os.X_OK))
+
+
+def find_program(name: str) -> str | None:
+    return next(find_programs(name, path_folders()), None)
