@@ -10,6 +10,7 @@ import { expect, test, type Page } from '@playwright/test';
 import manifest from '../../../package.json' with { type: 'json' };
 import { buildVersion } from '../../../web/dev/build/build-version.ts';
 import { openCluster } from '../../harness/cluster.ts';
+import { cachedDeno } from '../../harness/deno.ts';
 import { NpmProject } from '../../harness/npm-project.ts';
 import { portIn } from '../../harness/server.ts';
 
@@ -36,7 +37,7 @@ function installFromSite(npmMajor: number): void {
   useEmptyFolder();
   test.beforeAll(async () => {
     await project.switchToNpm(npmMajor);
-    await paste('Install');
+    await paste('Install with npm');
   });
 
   test('the first job in a terminal finishes without donors', async () => {
@@ -67,7 +68,9 @@ test.describe('from a site, with npm 12', () => {
   installFromSite(12);
 
   test('the first jobs in Python and Node finish too', async () => {
-    expect(await paste('First job in Python')).toMatch(/\n\[1, 4, 9]\n$/);
+    const offline = `export PIP_FIND_LINKS='${(await cachedDeno()).wheels}'`;
+    const python = `${offline}\n${await commandsOf('First job in Python')}`;
+    expect(await project.run('sh', '-ec', python)).toMatch(/\n\[1, 4, 9]\n$/);
     expect(await paste('First job in Node')).toBe('[ 1, 4, 9 ]\n');
     await requireDefaultPortFree();
     expect(await project.run('node', 'squares.mjs'), 'with no site').toBe('[ 1, 4, 9 ]\n');

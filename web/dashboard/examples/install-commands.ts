@@ -81,13 +81,12 @@ export function installCommands(
     python: [
       // A system's own Python may refuse to install packages (PEP 668).
       `${shell.python} -m venv .venv`,
-      `${shell.venvPython} -m pip install ${isTrusted ? origin : '.'}/${wheel}`,
+      `${shell.venvPython} -m pip install "${isTrusted ? `lull[deno] @ ${origin}/${wheel}` : `./${wheel}[deno]`}"`,
       ...chooseSite,
       shell.writeFile(
         'squares.py',
         'import lull',
-        'lull.local = True',
-        'print(lull.map(lambda n: n**2, [1, 2, 3]))',
+        'print(lull.map(lambda n: n**2, [1, 2, 3], local=True))',
       ),
       `${shell.venvPython} squares.py`,
     ].join('\n'),

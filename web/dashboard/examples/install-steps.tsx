@@ -21,15 +21,16 @@ export function InstallSteps() {
   const commands = installCommands({ origin: location.origin, networkKey, fingerprint }, shell);
   return (
     <ul className="examples">
-      <CodeCard title="Install" code={commands.install}>
+      <CodeCard title="First job in Python" code={commands.python}>
         <p className="mute sm">
-          Start here, for Python too. You need <a href="https://nodejs.org">Node</a> 20.19, or 22.12
-          or later. Run all commands in one folder, and copy them from here again to update.
+          Needs only Python 3.10 or later, or 3.9 with Node. It also installs the <code>lull</code>{' '}
+          command. Copy the commands from here again to update. With <code>local</code>, the first
+          jobs also use your own cores, so they finish even if nobody is donating.
         </p>
         {fingerprint === null ? null : (
           <p className="sm">
             npm and pip do not trust this site’s certificate, so first save{' '}
-            <Download file={tarball} /> and, for Python, <Download file={wheel} /> in that folder.
+            <Download file={wheel} /> or, for npm, <Download file={tarball} /> in your folder.
           </p>
         )}
         {networkKey === null ? null : (
@@ -48,17 +49,15 @@ export function InstallSteps() {
           ))}
         </select>
       </CodeCard>
-      <CodeCard title="First job in a terminal" code={commands.terminal}>
+      <CodeCard title="Install with npm" code={commands.install}>
         <p className="mute sm">
-          With <code>local</code>, these jobs also use your own cores, so they finish even if nobody
-          is donating. That needs Chromium, Chrome or Edge.
+          For JavaScript, and for hosting a site. You need <a href="https://nodejs.org">Node</a>{' '}
+          20.19, or 22.12 or later. Run the following commands in the same folder.
         </p>
       </CodeCard>
-      <CodeCard title="First job in Python" code={commands.python}>
+      <CodeCard title="First job in a terminal" code={commands.terminal}>
         <p className="mute sm">
-          Needs Python 3.9 or later. If yours lacks <code>venv</code>, save{' '}
-          <Download file="lull.py" /> beside the script instead, and run{' '}
-          <code className="nowrap">{shell.python} squares.py</code>.
+          Here and in Node, <code>local</code> needs Chromium, Chrome or Edge.
         </p>
       </CodeCard>
       <CodeCard title="First job in Node" code={commands.node} />
