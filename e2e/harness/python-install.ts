@@ -1,7 +1,5 @@
 // Installs the Python client with pip, in a fresh virtual environment.
 import assert from 'node:assert/strict';
-import { mkdir, symlink } from 'node:fs/promises';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import manifest from '../../package.json' with { type: 'json' };
 import type { Shell } from './user-shell.ts';
@@ -29,7 +27,4 @@ export async function installFromSite(
 ): Promise<void> {
   await succeed(shell, ['python3', '-m', 'venv', '--without-pip', ...venvOptions, 'venv']);
   await succeed(shell, [...pipInstall, `${site}/${wheel}`]);
-  // As `npm install` leaves it.
-  await mkdir(join(shell.folder, 'node_modules'));
-  await symlink(root, join(shell.folder, 'node_modules/lull'));
 }

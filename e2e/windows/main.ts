@@ -8,10 +8,11 @@ import { after, before, test } from 'node:test';
 import { openNetworkKey } from '../../web/client/node/store/network-key.ts';
 import { privateFolder } from '../../web/client/node/store/store-folder.ts';
 import { cachedBuild, testCache } from '../harness/build-cache.ts';
-import { examplesOf } from '../harness/markdown-examples.ts';
+import { guide } from '../harness/python-guide.ts';
 import { root, wheel } from '../harness/python-install.ts';
 import { wheelsFolder } from '../harness/python-wheels.ts';
 import { lull, Shell } from '../harness/user-shell.ts';
+import { checkFreshInstall } from './fresh-install.ts';
 import { onDriveZ, preallocateStore, Wine } from './wine.ts';
 
 const limits = { timeout: 1_200_000 };
@@ -126,18 +127,16 @@ def run(n):
 });
 
 void test("the guide's script finds the periods and saves the spectra", limits, async () => {
-  const { code } = examplesOf(new URL('../../docs/guides/python.md', import.meta.url))[0]!;
-  await mkdir(join(work, 'guide/data'), { recursive: true });
-  for (const period of [4, 8]) {
-    const series = Array.from({ length: 64 }, (_, at) => Math.sin((2 * Math.PI * at) / period));
-    await writeFile(join(work, `guide/data/é${period}.txt`), series.join('\r\n'));
-  }
-  await writeFile(join(work, 'guide/spectra.py'), code);
+  await new Shell(join(work, 'guide')).write(guide.files);
   const { stdout, stderr } = await inWork(['python', 'spectra.py'], 'guide');
-  assert.equal(stdout, '[16, 8]\n');
+  assert.equal(stdout, guide.output);
   assert.doesNotMatch(stderr, /warning|traceback/i);
-  assert.deepEqual(await readdir(join(work, 'guide/results')), ['é4.txt.npy', 'é8.txt.npy']);
+  assert.deepEqual(await readdir(join(work, 'guide/results')), guide.results);
 });
+
+void test("without Node, the manual's command is enough for that script", limits, () =>
+  checkFreshInstall(wine, invite),
+);
 
 void test('paths and text files on donors are those of a plain loop', limits, async () => {
   await cp(join(root, 'web/python/tests/windows_cases.py'), join(work, 'rules/windows_cases.py'));

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import manifest from '../../../package.json' with { type: 'json' };
 import { installCommands, posixShell } from '../../../web/dashboard/examples/install-commands.ts';
 import { NpmProject, tool } from '../../harness/npm-project.ts';
+import { pipCommand } from '../../harness/python-guide.ts';
 import { startServer, type Server } from '../../harness/server.ts';
 
 let server: Server;
@@ -26,16 +27,13 @@ test('a TypeScript program imports it and type-checks', async () => {
   await expect(project.compileProgram()).resolves.toBeUndefined();
 });
 
-test("without it, Python's error has the manual's commands", async () => {
+test("without it, Python's error has the manual's command", async () => {
   const { url } = server;
   const script = `mkdir elsewhere; cd elsewhere; echo {} > package.json
       cp ../node_modules/lull/dist/site/lull.py .
       LULL_URL=${url} python3 -c 'import lull, os; os.environ["PATH"] = ""; lull.map(abs, [1])' 2>&1 || true`;
   const error = await project.run('sh', '-ec', script);
-  const manual = await readFile(new URL('../../../docs/start/install.md', import.meta.url), 'utf8');
-  const [, commands] = /^```\n(.*?)\n```/ms.exec(manual)!;
-  for (const line of commands!.replace('https://lull.example', url).split('\n'))
-    expect(error).toContain(`  ${line}\n`);
+  expect(error).toContain(`  ${pipCommand(url)}\n`);
 });
 
 test('it has its version and its notices, and none of the development tools', async () => {

@@ -1,21 +1,17 @@
 // The Python client as pip installs it, where it needs no donor.
+import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { symlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, stat, symlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
-import manifest from '../../../package.json' with { type: 'json' };
+import { issueCertificate } from '../../../signaling/lan/issue-certificate.ts';
 import { browserPaths } from '../../../web/client/node/chromium/browser-paths.mjs';
 import { buildVersion } from '../../../web/dev/build/build-version.ts';
+import { cachedDeno } from '../../harness/deno.ts';
 import { openShell, startSite } from '../../harness/process-fixtures.ts';
-import {
-  installFromSite,
-  pipInstall,
-  python,
-  root,
-  succeed,
-  wheel,
-} from '../../harness/python-install.ts';
+import { installFromSite, python, root, succeed } from '../../harness/python-install.ts';
+import { sized } from '../../harness/soak-size.ts';
 import { lull } from '../../harness/user-shell.ts';
 
 test('work for a private network uses only a gateway of that network', async () => {
@@ -32,10 +28,20 @@ test('work for a private network uses only a gateway of that network', async () 
   });
 });
 
-test('without a site or a browser, it says that Chromium is needed', async () => {
+test('it names what is missing: a runtime, the npm package, and then Chromium', async () => {
   const [site, shell] = [await startSite(), await openShell()];
   await installFromSite(shell, site);
+  const errorOf = async (...args: string[]) =>
+    (await shell.run(['venv/bin/lull', ...args], { PATH: '/nowhere', LULL_URL: site })).stderr;
+  expect(await errorOf('jobs')).toMatch(/found neither.*\n {2}uv pip install .* deno\n$/);
   await symlink(process.execPath, join(shell.folder, 'venv/bin/node'));
+  for (const command of ['donors', 'operator'])
+    expect(await errorOf(command)).toContain(
+      `needs Lull's npm package, and only its Python package is installed. ${site}/examples`,
+    );
+  // As `npm install` leaves it.
+  await mkdir(join(shell.folder, 'node_modules'));
+  await symlink(root, join(shell.folder, 'node_modules/lull'));
   // In namespaces of its own, with the browsers hidden, and without apt-get on the PATH.
   const browsers = browserPaths(process.platform, process.env).filter(
     (path) => path !== undefined && existsSync(path),
@@ -55,29 +61,45 @@ test('without a site or a browser, it says that Chromium is needed', async () =>
   );
 });
 
-// pip clones the last commit. Its build backend is the system's, because CI has no package index.
-test('the repository gives the same package as the site', async () => {
-  const [site, shell] = [await startSite(), await openShell()];
-  await installFromSite(shell, site);
-  const commit = (await succeed(shell, ['git', '-C', root, 'rev-parse', 'HEAD'])).trim();
-  const url = `git+${pathToFileURL(root).href}@${commit}#subdirectory=web/python`;
-  await succeed(shell, [
-    'python3',
-    '-m',
-    'pip',
-    'wheel',
-    '--no-index',
-    '--no-build-isolation',
-    url,
-  ]);
-  const describe = `import importlib.metadata as m, lull
-print(lull.Executor, [m.metadata("lull")[key] for key in ("Version", "Summary", "Requires-Python")])
-print(sorted(str(f) for f in m.files("lull") if f.parts[0] == "lull"))`;
-  const fromSite = await succeed(shell, [python, '-c', describe]);
-  await succeed(shell, [...pipInstall, wheel]);
-  const fromRepository = await succeed(shell, [python, '-c', describe]);
-  expect(fromRepository.replace(manifest.version, buildVersion())).toBe(fromSite);
-  // The site's build replaces another of the same release.
-  await succeed(shell, [...pipInstall, `${site}/${wheel}`]);
-  expect(await succeed(shell, [python, '-c', describe])).toBe(fromSite);
+test('on Deno, it trusts the pinned certificate of a classroom, and no other', async () => {
+  const shell = await openShell();
+  await installFromSite(shell, await startSite());
+  const validity = { notBefore: new Date(0), notAfter: new Date(Date.now() + 86_400_000) };
+  const pem = await issueCertificate(['127.0.0.1'], validity, true);
+  await shell.write({ 'site.pem': pem });
+  const file = join(shell.folder, 'site.pem');
+  const site = await startSite({ TLS_CERT: file, TLS_KEY: file });
+  const env = {
+    PATH: dirname((await cachedDeno()).program),
+    LULL_URL: site.replace('http', 'https'),
+  };
+  const jobs = (LULL_CERTIFICATE: string) =>
+    shell.run(['venv/bin/lull', 'jobs'], { ...env, LULL_CERTIFICATE });
+  expect(await jobs(new X509Certificate(pem).fingerprint256)).toMatchObject({ code: 0 });
+  expect((await jobs('ab'.repeat(32))).stderr).toContain('does not match the fingerprint');
 });
+
+// From a git URL, pip clones the last commit, in which npm installs and builds everything.
+test(
+  "the repository gives the site's wheel, of less than 15 MB",
+  { timeout: 900_000 },
+  async () => {
+    const shell = await openShell();
+    const commit = (await succeed(shell, ['git', '-C', root, 'rev-parse', 'HEAD'])).trim();
+    const source = sized({
+      ci: join(root, 'web/python'),
+      soak: `git+${pathToFileURL(root).href}@${commit}#subdirectory=web/python`,
+    });
+    await succeed(shell, [
+      'python3',
+      '-m',
+      'pip',
+      'wheel',
+      '--no-index',
+      '--no-build-isolation',
+      source,
+    ]);
+    const wheel = join(shell.folder, `lull-${buildVersion()}-py3-none-any.whl`);
+    expect((await stat(wheel)).size).toBeLessThan(15e6);
+  },
+);

@@ -1,15 +1,30 @@
-// The Python client as pip installs it, in fresh virtual environments, with scripts that were
-// written for other libraries.
-import { readFile } from 'node:fs/promises';
+// The Python client as pip and uv install it, in fresh virtual environments outside the checkout.
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect } from '@playwright/test';
+import { expect, test as base } from '@playwright/test';
+import { testCache } from '../../harness/build-cache.ts';
 import { openCluster } from '../../harness/cluster.ts';
+import { cachedDeno } from '../../harness/deno.ts';
+import { guide, pipCommand } from '../../harness/python-guide.ts';
 import { installFromSite, python, root, succeed } from '../../harness/python-install.ts';
-import { lull, test } from '../../harness/shell.ts';
+import { siteWithWheels } from '../../harness/python-wheels.ts';
 import { sized } from '../../harness/soak-size.ts';
+import { Shell } from '../../harness/user-shell.ts';
+
+// Inside the checkout, the client would use the checkout's command line.
+const test = base.extend<{ shell: Shell }>({
+  // oxlint-disable-next-line no-empty-pattern -- Playwright reads the pattern to learn what a fixture needs
+  shell: async ({}, use) => {
+    const shell = new Shell(await mkdtemp(join(tmpdir(), 'lull python ')));
+    await use(shell);
+    await shell.close();
+    await rm(shell.folder, { recursive: true, maxRetries: 3 });
+  },
+});
 
 let site: Awaited<ReturnType<typeof openCluster>>;
-test.beforeAll(async () => void (site = await openCluster()));
+test.beforeAll(async () => void (site = await openCluster(await siteWithWheels())));
 test.afterAll(() => site.close());
 
 test(
@@ -67,9 +82,51 @@ with lull.Executor(limits={"itemMs": 3_600_000}) as pool:
   },
 );
 
-test('the jobs of a script that is killed end with it', async ({ shell }) => {
-  const { cluster } = site;
-  await Promise.all([cluster.donor(), installFromSite(shell, site.cluster.server.url)]);
+const uv = join(testCache, 'uv/bin/uv');
+
+/** Leaves only the virtual environment on the PATH, and so no Node. */
+function activate(shell: Shell): void {
+  const VIRTUAL_ENV = join(shell.folder, 'venv');
+  const LULL_URL = site.cluster.server.url;
+  Object.assign(shell.env, { VIRTUAL_ENV, PATH: join(VIRTUAL_ENV, 'bin'), LULL_URL });
+}
+
+async function runGuide(shell: Shell): Promise<void> {
+  await shell.write(guide.files);
+  expect(await succeed(shell, ['python', 'spectra.py'])).toBe(guide.output);
+  expect(await readdir(join(shell.folder, 'results'))).toEqual(guide.results);
+}
+
+/** As on a machine of another kind than the one that built the wheel. */
+const removeWebRtc = (shell: Shell) =>
+  succeed(shell, [
+    '/bin/sh',
+    '-c',
+    '/bin/rm -r venv/lib/*/site-packages/lull/_command/node_modules',
+  ]);
+
+test("without Node, the manual's command is enough for the guide's script, and for a killed one's jobs to end", async ({
+  shell,
+}) => {
+  await site.cluster.donor();
+  // NumPy is the system's.
+  await succeed(shell, [
+    'python3',
+    '-m',
+    'venv',
+    '--without-pip',
+    '--system-site-packages',
+    'venv',
+  ]);
+  const offline = `--no-index --find-links '${(await cachedDeno()).wheels}'`;
+  activate(shell);
+  await succeed(shell, [
+    '/bin/sh',
+    '-c',
+    `'${uv}' ${pipCommand(site.cluster.server.url)} ${offline}`,
+  ]);
+  await runGuide(shell);
+
   await shell.write({
     'killed.py': `import lull, os, signal, time
 def work(forever):
@@ -81,9 +138,54 @@ endless = busy.submit(work, True)
 while not endless.running(): time.sleep(0.01)
 os.kill(os.getpid(), signal.SIGKILL)`,
   });
-  const env = { LULL_URL: cluster.server.url };
-  await shell.run([python, 'killed.py'], env);
-  const jobs = expect.poll(() => succeed(shell, lull('jobs'), env), { timeout: 60_000 });
-  await jobs.toMatch(/cancelled.*busy|busy.*cancelled/);
-  await jobs.toMatch(/done.*idle|idle.*done/);
+  await shell.run(['python', 'killed.py']);
+  const jobs = expect.poll(() => succeed(shell, ['lull', 'jobs']), { timeout: 60_000 });
+  await jobs.toMatch(/^(?=[^]*(?:cancelled.*busy|busy.*cancelled))[^]*(?:done.*idle|idle.*done)/);
+
+  await removeWebRtc(shell);
+  const findings = await succeed(shell, ['lull', 'doctor']);
+  expect(findings).toMatch(/^runtime +ok +Deno /m);
+  expect(findings).toMatch(/^webrtc +warning .* the site's relay carries/m);
+  expect(findings).toMatch(/^donors +ok .* through a relay/m);
 });
+
+// These download NumPy and the latest Deno from the package index, as a user does.
+for (const [age, installer, more] of [
+  ['oldest', 'pip', 'deno --ignore-requires-python'],
+  ['oldest', 'uv', '--python-version 3.10'],
+  ['newest', 'pip', ''],
+  ['newest', 'uv', ''],
+] as const)
+  test(
+    `${installer} installs it for the ${age} Python`,
+    { tag: '@soak-only' },
+    async ({ shell }) => {
+      await site.cluster.donor();
+      const prefix = installer === 'uv' ? `'${uv}' ` : '';
+      const install = (command: string) => succeed(shell, ['/bin/sh', '-c', prefix + command]);
+      const options = installer === 'uv' ? ['--without-pip'] : [];
+      await succeed(shell, [
+        join(testCache, `${age}-python/bin/python`),
+        '-m',
+        'venv',
+        ...options,
+        'venv',
+      ]);
+      activate(shell);
+      await install('pip install numpy');
+      const began = performance.now();
+      await install(`${pipCommand(site.cluster.server.url)} ${more}`);
+      const seconds = () => `${((performance.now() - began) / 1000).toFixed(1)} s`;
+      const installed = seconds();
+      await runGuide(shell);
+      console.log(
+        `${installer}, ${age} Python: installed after ${installed}, results after ${seconds()}`,
+      );
+      expect(await succeed(shell, ['lull', 'jobs'])).toMatch(/done/);
+      const findings = await succeed(shell, ['lull', 'doctor']);
+      expect(findings).toMatch(/^runtime +ok +Deno .*\nwebrtc +ok/m);
+      expect(findings).toMatch(/^donors +ok .* directly/m);
+      await removeWebRtc(shell);
+      await runGuide(shell);
+    },
+  );

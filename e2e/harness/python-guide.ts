@@ -1,0 +1,28 @@
+// What the manual tells a Python user to run first.
+import { readFileSync } from 'node:fs';
+import { examplesOf } from './markdown-examples.ts';
+
+const page = (path: string) => new URL(`../../docs/${path}`, import.meta.url);
+
+/** The manual's command for pip, with the address of `site`. */
+export function pipCommand(site: string): string {
+  const [command] = /^pip install .*/m.exec(readFileSync(page('start/install.md'), 'utf8'))!;
+  return command.replace('https://lull.example', site);
+}
+
+/** What that command installs. */
+export const pipRequirement = (site: string): string => pipCommand(site).split('"')[1]!;
+
+const sineOf = (period: number) =>
+  Array.from({ length: 64 }, (_, at) => Math.sin((2 * Math.PI * at) / period)).join('\r\n');
+
+/** The guide's first script with its data, and what it prints and saves. */
+export const guide = {
+  files: {
+    'spectra.py': examplesOf(page('guides/python.md'))[0]!.code,
+    'data/é4.txt': sineOf(4),
+    'data/é8.txt': sineOf(8),
+  },
+  output: '[16, 8]\n',
+  results: ['é4.txt.npy', 'é8.txt.npy'],
+};
