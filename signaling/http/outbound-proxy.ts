@@ -2,6 +2,8 @@
 import type { Agent, IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { BlockList, isIPv4 } from 'node:net';
+import { pipeline, type Transform } from 'node:stream';
+import { createBrotliDecompress, createUnzip } from 'node:zlib';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -53,9 +55,24 @@ export async function getThrough(
   );
 }
 
-/** As `fetch` would return it: the body is read on demand. */
+const decoders = new Map<string | undefined, () => Transform>([
+  ['gzip', createUnzip],
+  ['x-gzip', createUnzip],
+  ['deflate', createUnzip],
+  ['br', createBrotliDecompress],
+]);
+
+const decoderOf = ({ headers }: IncomingMessage) =>
+  decoders.get(headers['content-encoding']?.toLowerCase());
+
+export const isCompressed = (message: IncomingMessage): boolean => decoderOf(message) !== undefined;
+
+/** As `fetch` would return it: the body is read on demand, and decompressed. */
 export function toResponse(message: IncomingMessage): Response {
-  const chunks: AsyncIterator<Uint8Array> = message[Symbol.asyncIterator]();
+  const decoder = decoderOf(message)?.();
+  // Errors reach the reader through the decoder.
+  const source = decoder ? pipeline(message, decoder, () => undefined) : message;
+  const chunks: AsyncIterator<Uint8Array> = source[Symbol.asyncIterator]();
   // `Readable.toWeb` may throw an uncaught error when its stream is cancelled.
   const body = new ReadableStream<Uint8Array>({
     async pull(controller) {

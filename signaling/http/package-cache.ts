@@ -16,9 +16,10 @@ import {
   type LockedPackage,
 } from '../../web/data/values/python/pyodide-lock-file.ts';
 import type { ServerLimits } from '../limits.ts';
-import { getThrough, toResponse } from './outbound-proxy.ts';
+import { getThrough, isCompressed, toResponse } from './outbound-proxy.ts';
 
 const redirectsMax = 20;
+const brokenConnection = /^(?:ECONNRESET|EPIPE|ETIMEDOUT)$/;
 
 export interface MirrorOptions {
   /** Ends with a slash. */
@@ -28,7 +29,15 @@ export interface MirrorOptions {
 }
 
 /** Its message is shown to visitors, so it names neither the mirror nor a path. */
-export class DownloadError extends Error {}
+export class DownloadError extends Error {
+  constructor(
+    message: string,
+    /** See `PackageProblem`. */
+    readonly isTransient = false,
+  ) {
+    super(message);
+  }
+}
 
 type Package = Pick<LockedPackage, 'file_name' | 'sha256' | 'release_url'>;
 
@@ -134,16 +143,26 @@ export class PackageCache {
   }
 
   async *#chunksOf(url: URL): AsyncGenerator<Uint8Array> {
-    const download = new ResumableDownload(
-      async (options) => toResponse(await this.#open(url, options)),
-      this.limits.packageStallMs,
-    );
+    // A CDN may store files compressed, and send them so whatever the request accepts. Its ranges
+    // then count compressed bytes, so such a download can only start over.
+    let takesRanges = true;
+    const download = new ResumableDownload(async ({ signal, headers }) => {
+      const message = await this.#open(url, { signal, headers: takesRanges ? headers : {} });
+      takesRanges &&= !isCompressed(message);
+      if (!takesRanges && message.statusCode === 206) throw new Error('a compressed range');
+      return toResponse(message);
+    }, this.limits.packageStallMs);
     try {
       yield* download.chunks(this.#closed.signal);
     } catch (error) {
       if (error instanceof DownloadError) throw error;
-      if (error instanceof StallError) throw new DownloadError('the mirror stopped responding');
-      throw new DownloadError(`the connection to the mirror failed (${codeOf(error)})`);
+      if (error instanceof StallError)
+        throw new DownloadError('the mirror stopped responding', true);
+      const code = codeOf(error);
+      throw new DownloadError(
+        `the connection to the mirror failed (${code})`,
+        download.doneBytes > 0 || brokenConnection.test(code),
+      );
     }
   }
 
@@ -172,6 +191,7 @@ export class PackageCache {
       return this.#get(new URL(location, url), options, proxyFor, redirects + 1);
     throw new DownloadError(
       `the ${status === 407 ? 'proxy' : 'mirror'} answered with status ${status}`,
+      status >= 500 || status === 408 || status === 429,
     );
   }
 }

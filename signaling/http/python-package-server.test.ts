@@ -6,6 +6,8 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { brotliCompressSync, gzipSync } from 'node:zlib';
+import { strToU8, zipSync } from 'fflate';
 import { expect, onTestFinished, test } from 'vitest';
 import { optionsFromEnvironment } from '../options-from-environment.ts';
 import type { ServerLimits } from '../limits.ts';
@@ -145,12 +147,13 @@ test('a cached file that is damaged or deleted is downloaded again', async () =>
   expect(mirror.asked).toHaveLength(3);
 });
 
-test.each<[string, (response: ServerResponse) => void]>([
+test.each<[string, (response: ServerResponse) => void, true?]>([
   ["the file's SHA-256 differs from the lock file's", (response) => response.end('another')],
   ['the mirror sent a file that is too large', (response) => response.write('x'.repeat(101))],
   ['the mirror answered with status 404', (response) => response.writeHead(404).end()],
-  ['the connection to the mirror failed', (response) => response.destroy()],
-])('if %s, nothing is cached, and the next request retries', async (error, fail) => {
+  ['the mirror answered with status 503', (response) => response.writeHead(503).end(), true],
+  ['the connection to the mirror failed', (response) => response.destroy(), true],
+])('if %s, nothing is cached, and the next request retries', async (error, fail, transient) => {
   const mirror = await mirrorThat((response) =>
     mirror.asked.length === 1 ? fail(response) : response.end(content),
   );
@@ -158,7 +161,7 @@ test.each<[string, (response: ServerResponse) => void]>([
   const answer = await site.get(path);
   expect([answer.status, await answer.json()]).toEqual([
     502,
-    { problem: expect.stringContaining(error) },
+    { problem: expect.stringContaining(error), transient },
   ]);
   expect(site.reports).toEqual([
     expect.stringContaining(`Could not download ${wheel} from ${mirror.env.PYTHON_MIRROR}/`),
@@ -177,6 +180,36 @@ test('a broken download from the mirror resumes', async () => {
   expect(mirror.asked).toHaveLength(2);
 });
 
+test.each([
+  ['gzip', gzipSync],
+  ['br', brotliCompressSync],
+])('a file that the mirror sends as %s is decoded', async (coding, compress) => {
+  const { env } = await mirrorThat((response) =>
+    response.writeHead(200, { 'Content-Encoding': coding }).end(compress(content)),
+  );
+  expect(await (await siteWith(env)).text()).toBe(content);
+});
+
+test('a compressed download that stalls starts over, since ranges count other bytes', async () => {
+  const compressed = gzipSync(content, { level: 0 });
+  const mirror = await mirrorThat((response) => {
+    if (response.req.headers.range) return void response.writeHead(416).end();
+    response.writeHead(200, { 'Content-Encoding': 'gzip' });
+    if (mirror.asked.length > 1) response.end(compressed);
+    else response.write(compressed.subarray(0, compressed.indexOf('heel')));
+  });
+  expect(await (await siteWith(mirror.env, { packageStallMs: 1_000 })).text()).toBe(content);
+});
+
+test("a wheel's metadata is served without the wheel", async () => {
+  const PYTHON_PACKAGES = await folder();
+  const files = { 'six-1.dist-info/METADATA': strToU8('Name: six'), 'six.py': strToU8('pass') };
+  await writeFile(join(PYTHON_PACKAGES, wheel), zipSync(files));
+  const site = await siteWith({ PYTHON_PACKAGES });
+  expect(await (await site.get(`${path}.metadata`)).text()).toBe('Name: six');
+  expect((await site.get('/engines/packages/other.whl.metadata')).status).toBe(404);
+});
+
 test('a client can resume a package', async () => {
   const site = await siteWith((await mirrorThat()).env);
   const rest = await site.get(path, { headers: { Range: 'bytes=3-' } });
@@ -185,8 +218,8 @@ test('a client can resume a package', async () => {
 
 test('reports a stalled mirror and an unwritable cache', async () => {
   const { env } = await mirrorThat(() => undefined);
-  expect(await (await siteWith(env, { packageStallMs: 20 })).text()).toContain(
-    'the mirror stopped responding',
+  expect(await (await siteWith(env, { packageStallMs: 20 })).text()).toBe(
+    JSON.stringify({ problem: 'the mirror stopped responding', transient: true }),
   );
   await writeFile(join(env.CACHE_DIRECTORY, 'file'), '');
   expect(

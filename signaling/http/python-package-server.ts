@@ -9,6 +9,7 @@ import {
   formerLockFileName,
   formerPackagesUrl,
   lockFileName,
+  metadataSuffix,
   officialPackagesUrl,
   packagesPath,
   type LockedPackage,
@@ -20,6 +21,7 @@ import { selectBytes } from './byte-range.ts';
 import { DownloadError, PackageCache, type MirrorOptions } from './package-cache.ts';
 import { fileHeaders } from './security-headers.ts';
 import type { BuiltSite } from './site-files.ts';
+import { wheelMetadata } from './wheel-metadata.ts';
 
 export interface PackageSources {
   /** Holds wheels that the operator provides. */
@@ -107,11 +109,15 @@ export class PythonPackageServer {
       sendJson(response, 200, this.formerLock);
       return true;
     }
-    const [provided, locked] = [this.provided.get(name), this.locked.get(name)];
+    const isMetadata = name.endsWith(metadataSuffix);
+    const file = isMetadata ? name.slice(0, -metadataSuffix.length) : name;
+    const send = (found: string) =>
+      isMetadata ? sendMetadata(found, response) : sendFile(found, request, response);
+    const [provided, locked] = [this.provided.get(file), this.locked.get(file)];
     let responding: Promise<void>;
-    if (provided !== undefined) responding = sendFile(provided, request, response);
+    if (provided !== undefined) responding = send(provided);
     else if (locked !== undefined && this.cache !== undefined)
-      responding = this.#fromCache(this.cache, locked, request, response);
+      responding = this.#fromCache(this.cache, locked, send, response);
     else return false;
     responding.catch(() => response.destroy());
     return true;
@@ -125,7 +131,7 @@ export class PythonPackageServer {
   async #fromCache(
     cache: PackageCache,
     locked: LockedPackage,
-    request: IncomingMessage,
+    send: (path: string) => Promise<void>,
     response: ServerResponse,
   ): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
@@ -137,13 +143,16 @@ export class PythonPackageServer {
         clearTimeout(timer),
       );
       if (path === undefined) sendJson(response, 503, { downloading: true });
-      else await sendFile(path, request, response);
+      else await send(path);
     } catch (error) {
       if (error instanceof DownloadError)
-        return sendJson(response, 502, { problem: error.message });
+        return sendJson(response, 502, {
+          problem: error.message,
+          ...(error.isTransient && { transient: true }),
+        });
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       cache.evict(locked);
-      await this.#fromCache(cache, locked, request, response);
+      await this.#fromCache(cache, locked, send, response);
     }
   }
 }
@@ -196,6 +205,12 @@ async function sendFile(
   } finally {
     await file.close();
   }
+}
+
+async function sendMetadata(path: string, response: ServerResponse): Promise<void> {
+  const metadata = await wheelMetadata(path);
+  const headers = { 'Content-Type': 'text/plain; charset=utf-8', 'Cache-Control': 'no-cache' };
+  response.writeHead(200, { ...fileHeaders(), ...headers }).end(metadata);
 }
 
 function sendJson(

@@ -10,6 +10,8 @@ export const formerLockFileName = 'former-lock.json';
 /** Where a site serves the lock file and the packages. */
 export const packagesPath = '/engines/packages/';
 export const lockFileName = 'pyodide-lock.json';
+/** After a wheel's address, it gives the wheel's METADATA file, as in PEP 658. */
+export const metadataSuffix = '.metadata';
 
 /** The Python that wheels have to fit. */
 export interface PythonBuild {
@@ -19,6 +21,8 @@ export interface PythonBuild {
 
 export interface LockedPackage {
   readonly name: string;
+  /** An operator's own lock file may omit it. */
+  readonly version?: string;
   readonly file_name: string;
   readonly sha256: string;
   readonly imports: readonly string[];
@@ -42,4 +46,10 @@ export interface LockFile {
  * The JSON body with which a site responds when it cannot send a package: retry later, or why its
  * download failed.
  */
-export type PackageDelay = { readonly downloading: true } | { readonly problem: string };
+export type PackageDelay = { readonly downloading: true } | PackageProblem;
+
+export interface PackageProblem {
+  readonly problem: string;
+  /** The mirror stalled or broke off. Otherwise it lacks the file, or the site has no route to it. */
+  readonly transient?: true;
+}
