@@ -230,12 +230,49 @@ test.each([
   ['jinja2', 'jinja2'],
   ['pydantic', 'pydantic_core'],
   ['zoneinfo', 'tzdata'],
-  ['xarray', 'tzdata'],
   ['_yaml', 'pyyaml'],
 ])('import %s fetches the wheel of %s, however the lock file spells it', async (module, wheel) => {
   const site = folderWith(...Object.values(lock.packages).map((one) => one.file_name));
   const { packages } = await pythonPackages(`import ${module}`, [], {}, site);
   expect(names(packages).map((name) => name.toLowerCase().split('-')[0])).toContain(wheel);
+});
+
+test.each([
+  ['rich', 'rich', 'pygments'],
+  ['xarray', 'pandas', 'tzdata'],
+])('import %s adds what %s declares and the lock file omits', async (module, wheel, omitted) => {
+  const [fileName, added] = [wheel, omitted].map((name) => lock.packages[name]!.file_name);
+  const metadata = `Requires-Dist: ${omitted}\nRequires-Dist: unlisted\nRequires-Dist: h11; extra == "a"`;
+  const site = siteThat(
+    (name) => new Response(name === fileName ? fakeWheel(name, {}, metadata) : name),
+  );
+  const { packages, errors } = await pythonPackages(`import ${module}`, [], {}, site);
+  expect(errors).toEqual([]);
+  expect(names(packages)).toContain(added);
+  expect(names(packages)).not.toContain(lock.packages['h11']!.file_name);
+});
+
+test('a stalled download is an error, where a missing package has an alternative', async () => {
+  const code = 'try:\n  import numpy\nexcept ImportError: pass';
+  const failing = (more: object) =>
+    siteThat(() => Response.json({ problem: 'why', ...more }, { status: 502 }));
+  const [missing, stalled] = [failing({}), failing({ transient: true })];
+  expect((await pythonPackages(code, [], {}, missing)).errors).toEqual([]);
+  expect((await pythonPackages(code, [], {}, stalled)).errors).toHaveLength(1);
+  expect(await (await SitePackages.open(missing.request)).requirements('numpy')).toBeNull();
+  const site = await SitePackages.open(stalled.request);
+  await expect(site.has('numpy')).rejects.toThrow('could not download numpy: why');
+  await expect(site.requirements('numpy')).rejects.toThrow('could not download numpy: why');
+});
+
+test("a compiled package's requirements are known without the site's pure packages", async () => {
+  const metadata = 'Requires-Dist: NumPy<2; python_version < "3"\nRequires-Dist: NumPy>=2.3';
+  const { request } = siteThat((name) => {
+    if (name.endsWith('.metadata')) return new Response(metadata);
+    return new Response('', { status: name.endsWith('any.whl') ? 504 : 200 });
+  });
+  const site = await SitePackages.open(request);
+  expect(await site.requirements('pandas')).toEqual(['numpy>=2.3', 'python-dateutil', 'pytz']);
 });
 
 test("each of the site's packages is installed after its dependencies", async () => {

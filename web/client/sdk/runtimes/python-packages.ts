@@ -8,10 +8,15 @@ import { badInput } from '../errors.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
 import { importsOf, isForValues, type OwnPythonModules } from './scan-python-imports.ts';
 import { untracked, type TrackTransfer } from '../storage/transfers.ts';
-import { SitePackages, type SiteRequest, type UnavailablePackage } from './site-packages.ts';
+import {
+  offlineRemedy,
+  SitePackages,
+  type SiteRequest,
+  type UnavailablePackage,
+} from './site-packages.ts';
 import type { JobSpec, ObjectRef, SharedData } from '../../api/types.ts';
 import { givenPackage, inInstallOrder, lockedPackage, type JobPackage } from './job-package.ts';
-import { packageName, WheelError } from './read-wheel.ts';
+import { packageName, readWheel, WheelError } from './read-wheel.ts';
 
 export interface PythonPackages {
   /** For `JobSpec.packages`: the submitter's valid wheels and the site's, in install order. */
@@ -25,6 +30,8 @@ export interface PackageSources {
   readonly request?: SiteRequest | undefined;
   /** Follows the downloads from the site. */
   readonly track?: TrackTransfer;
+  /** Names the packages whose first byte has yet to arrive, whenever they change. */
+  readonly onWait?: (names: readonly string[]) => void;
   readonly read: (ref: ObjectRef) => Promise<Uint8Array>;
 }
 
@@ -36,7 +43,7 @@ export async function pythonPackages(
   code: string,
   ownWheels: readonly (File | ObjectRef)[],
   shared: Readonly<Record<string, SharedData>>,
-  { request, read, track = untracked }: PackageSources,
+  { request, read, track = untracked, onWait }: PackageSources,
 ): Promise<PythonPackages> {
   const { imports } = await importsOf(code, ownFilesIn(shared, read));
   // Most scripts need none, and then nothing is fetched.
@@ -96,18 +103,33 @@ export async function pythonPackages(
           `${fileName} needs the package ${name}. Add its wheel too: \`pip download --no-deps ${name}\` gets the file.`,
         );
   }
-  // The lock file omits this dependency.
-  if ([...wheels, ...required.keys()].some(({ name }) => name === 'pandas'))
-    addRequired('tzdata', 'pandas needs tzdata', true);
+
+  const awaited = new Set<string>();
+  const download = async (locked: LockedPackage) => {
+    onWait?.([...awaited.add(locked.name)]);
+    const arrived = () => void (awaited.delete(locked.name) && onWait?.([...awaited]));
+    return track((report) =>
+      site.file(locked, (...progress) => (arrived(), report(...progress))),
+    ).finally(arrived);
+  };
+  const files = new Map<LockedPackage, File | UnavailablePackage>();
+  // The lock file omits many dependencies, so each wheel may add to the next round.
+  while (files.size < required.size) {
+    const round = [...required.keys()].filter((locked) => !files.has(locked));
+    for (const [index, file] of (await Promise.all(round.map(download))).entries()) {
+      const locked = round[index]!;
+      files.set(locked, file);
+      for (const name of file instanceof File ? await requirementsOf(file, site) : [])
+        addRequired(name, `${locked.name} needs ${name}`, true);
+    }
+  }
 
   const fromSite: JobPackage[] = [];
-  const files = await Promise.all(
-    [...required.keys()].map((locked) => track((report) => site.file(locked, report))),
-  );
-  for (const [index, [locked, { reason, optional }]] of [...required].entries()) {
-    const file = files[index]!;
+  for (const [locked, { reason, optional }] of required) {
+    const file = files.get(locked)!;
     if (file instanceof File) fromSite.push(lockedPackage(locked, file));
-    else if (!optional) errors.push(`${reason}, ${remedyFor(locked, file)}`);
+    // A slow mirror must not decide whether an optional import succeeds.
+    else if (!optional || file.transient) errors.push(`${reason}, ${remedyFor(locked, file)}`);
   }
   return { packages: inInstallOrder([...fromSite, ...wheels]).map(({ file }) => file), errors };
 }
@@ -139,12 +161,21 @@ export async function someModule(
   return test(code);
 }
 
+/** None for a C library, which is no wheel. */
+async function requirementsOf(file: File, site: SitePackages): Promise<readonly string[]> {
+  try {
+    return (await readWheel(file, site.lock.info)).requires;
+  } catch (error) {
+    if (error instanceof WheelError) return [];
+    throw error;
+  }
+}
+
 function remedyFor(locked: LockedPackage, { problem }: UnavailablePackage): string {
   const download = `${packageFolderUrl(locked)}${locked.file_name} and add it to the job's packages`;
   return problem === undefined
     ? `and this site does not have it. Download ${download}.`
-    : `and this site could not download it: ${problem}. Try again later, or download ${download}. ` +
-        'A site without internet access needs PYTHON_PACKAGES or PYTHON_MIRROR.';
+    : `and this site could not download it: ${problem}. Try again later, or download ${download}. ${offlineRemedy}`;
 }
 
 function ownFilesIn(

@@ -84,18 +84,23 @@ export async function readWheel(file: File, build: PythonBuild): Promise<Wheel> 
   }
   if (metadata === undefined)
     throw new WheelError(`${file.name} is damaged or is not a wheel. Download it again.`);
-  const requires = requirementsIn(new TextDecoder().decode(metadata), build);
+  const requires = requirementsIn(new TextDecoder().decode(metadata), build).map((one) => one.name);
   return { fileName: file.name, name, modules: [...modules], requires };
 }
 
 /** A name, then extras with a version or a URL (which may contain a semicolon), then a marker. */
-const requirement = /^Requires-Dist:\s*([\w.-]+)[^;@\r\n]*(?:@ *\S+ *)?(?:;(.*))?$/gim;
+const requirement = /^Requires-Dist:\s*([\w.-]+)([^;@\r\n]*)(?:@ *\S+ *)?(?:;(.*))?$/gim;
 
-function requirementsIn(metadata: string, { python }: PythonBuild): string[] {
+/** Those that apply on donors. `versions` is the text after the name, such as '>=1.2'. */
+export function requirementsIn(
+  metadata: string,
+  { python }: PythonBuild,
+): { name: string; versions: string }[] {
   const headers = metadata.split(/\r?\n\r?\n/, 1)[0]!.replaceAll(/\r?\n[ \t]+/g, ' ');
-  return [...headers.matchAll(requirement)].flatMap(([, name, marker]) => {
+  return [...headers.matchAll(requirement)].flatMap(([, name, versions, marker]) => {
     try {
-      return marker === undefined || markerHolds(marker, python) ? [packageName(name!)] : [];
+      const applies = marker === undefined || markerHolds(marker, python);
+      return applies ? [{ name: packageName(name!), versions: versions!.trim() }] : [];
     } catch {
       // The wheel may well work. If it does need the package, its import will name it.
       return [];
