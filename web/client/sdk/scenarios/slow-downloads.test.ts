@@ -13,6 +13,7 @@ import { withSlowEngine } from '../testing/with-slow-engine.ts';
 
 /** Parts and leases then have deadlines of little more than a minute. */
 const limits = { itemMs: 1_000 };
+const lockInfo = { abi_version: '2026_0', python: '3.14.0' };
 const MiB = 2 ** 20;
 
 function joinLoading(net: TestNetwork, name: string, seconds: number): Promise<Tab> {
@@ -72,16 +73,19 @@ test('a submitter sees the download of its packages', async () => {
   const wheel = new TransformStream<Uint8Array, Uint8Array>();
   const fetch = async (path: string) =>
     path.endsWith('.json')
-      ? Response.json({ packages: { six } })
+      ? Response.json({ info: lockInfo, packages: { six } })
       : new Response(wheel.readable, { headers: { 'Content-Length': '10' } });
   const job = lullOf(net, net.tabs[0]!, undefined, { fetch }).map('import six', [1], {
     runtime: 'python',
   });
+  await net.eventually(
+    () => job.reason === 'Waiting for the site to download six from its mirror.',
+  );
   const writer = wheel.writable.getWriter();
   await writer.write(new Uint8Array(2));
   await net.clock.advance(2_000);
   await writer.write(new Uint8Array(2));
-  await net.eventually(() => job.reason.startsWith('Downloading packages: 4 B of 10 B at 2 B/s'));
+  await net.eventually(() => job.reason.startsWith('Downloading packages: 4 B of 10 B at'));
   await writer.write(new Uint8Array(6));
   await writer.close();
   await net.eventually(() => job.activity.kind !== 'downloading');

@@ -122,9 +122,7 @@ export class JobSubmitter {
     );
     const { manifest, notes } = await kernel.retryOnRestart(() =>
       uploads.staged.abandonOnError(() =>
-        uploadJob(this.#uploadDeps, resolved, files, uploads, (download) =>
-          handle.lifecycle.report('download', download && { ...download, what: 'packages' }),
-        ),
+        uploadJob(this.#uploadDeps, resolved, files, uploads, handle.lifecycle),
       ),
     );
     handle.addNotes(notes);

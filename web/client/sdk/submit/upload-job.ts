@@ -23,8 +23,8 @@ import type { JobUploads } from './job-uploads.ts';
 import { toManifest } from './to-manifest.ts';
 import { runtimeOfFile } from '../../api/runtimes.ts';
 import type { ObjectRef } from '../../api/types.ts';
-import type { Transfer } from '../../../kernel/lib/jobs/activity.ts';
-import { shownAfterMs, Transfers } from '../storage/transfers.ts';
+import type { JobLifecycle } from '../jobs/job-lifecycle.ts';
+import { packageProgress } from './package-progress.ts';
 import type { ObjectId } from '../../../kernel/lib/ids.ts';
 
 export interface JobUploadDeps {
@@ -44,16 +44,13 @@ export async function uploadJob(
   resolved: ResolvedSpec,
   preparedFiles: readonly SharedFileInput[] | undefined,
   { put, hold, nonce }: JobUploads,
-  onPackages: (download: Transfer | undefined) => void,
+  lifecycle: Pick<JobLifecycle, 'report'>,
 ): Promise<UploadedJob> {
   const bus = () => host.bus();
-  const packages: Transfers = new Transfers(host.clock, (sum) =>
-    onPackages(packages.meter.elapsedMs < shownAfterMs ? undefined : sum),
-  );
   const spec = ((await preparationOf(resolved).complete?.(resolved, {
     request: host.fetch,
-    track: packages.track,
     read: readObject,
+    ...packageProgress(host, lifecycle),
   })) ?? resolved) as ResolvedSpec;
   const now = host.clock.wall();
   const expires = checkedExpiry(spec, now);
