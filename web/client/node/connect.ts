@@ -19,6 +19,7 @@ import { outerNamesOf } from './outer-names.ts';
 import { namesOf, noticeUnknown, optionNames } from '../sdk/option-names.ts';
 import { variableNames } from './variable-names.ts';
 import { checkConnectOptions, establish } from '../sdk/remote/establish.ts';
+import type { ListedPackage } from '../sdk/runtimes/site-packages.ts';
 import { deferred } from '../sdk/lib/deferred.ts';
 
 export interface NodeConnectOptions extends ConnectOptions {
@@ -48,6 +49,10 @@ export interface NodeNet extends Omit<Net, 'close'>, Handover {
    * if necessary.
    */
   hasPythonPackage(name: string): Promise<boolean>;
+  /** The packages of the site's lock file. It downloads none. */
+  pythonPackages(): Promise<ListedPackage[]>;
+  /** What the site's wheel of this package requires, or null if the site cannot supply it. */
+  pythonRequirements(name: string): Promise<string[] | null>;
   /** The site's Python and its packages, each as a name with a version. */
   pythonVersions(): Promise<string[]>;
 }
@@ -162,6 +167,8 @@ async function open(
     embedded,
     closed,
     hasPythonPackage: async (name: string) => (await sitePackages()).has(name),
+    pythonPackages: async () => (await sitePackages()).listing(),
+    pythonRequirements: async (name: string) => (await sitePackages()).requirements(name),
     pythonVersions: async () => (await sitePackages()).versions(),
   });
 }

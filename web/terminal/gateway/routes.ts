@@ -92,6 +92,30 @@ export const routes: readonly GatewayRoute[] = [
   },
   {
     method: 'get',
+    path: '/python-packages',
+    summary: "Lists the packages of the site's lock file",
+    responses: json(
+      list(
+        object({
+          name: text(),
+          version: text(),
+          compiled: { type: 'boolean' },
+          imports: list(text()),
+          depends: list(text()),
+        }),
+      ),
+    ),
+    handle: ({ net }) => net.pythonPackages(),
+  },
+  {
+    method: 'get',
+    path: '/python-packages/{id}/requirements',
+    summary: "Lists what the site's wheel requires, or gives null if the site cannot supply it",
+    responses: json({ ...list(text()), type: ['array', 'null'] }),
+    handle: ({ net, id }) => net.pythonRequirements(id),
+  },
+  {
+    method: 'get',
     path: '/python-packages/{id}',
     summary: 'Checks whether the site can supply the named Python package',
     responses: json({ type: 'boolean' }),

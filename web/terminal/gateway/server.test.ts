@@ -116,6 +116,8 @@ const { net, calls } = fakeNet(
     deleteFile: nothing,
     storage: async () => ({ bytes: 5, jobs: { [id]: 5 }, files: [] }),
     pythonVersions: async () => ['python-3.14.0'],
+    pythonPackages: async () => [],
+    pythonRequirements: async () => ['six'],
     hasPythonPackage: async () => true,
     async put(data, options) {
       stored = [await (data as Blob).text(), options];

@@ -204,6 +204,9 @@ export class TestGateway {
       close: stop,
       soleCopies: async () => soleCopies.ids,
       pythonVersions: async () => (await SitePackages.open(fetch)).versions(),
+      pythonPackages: async () => (await SitePackages.open(fetch)).listing(),
+      pythonRequirements: async (name: string) =>
+        (await SitePackages.open(fetch)).requirements(name),
       hasPythonPackage: async (name: string) => (await SitePackages.open(fetch)).has(name),
       submit: async (spec: JobSpec) => this.#withLog(await submit(spec), spec),
     });

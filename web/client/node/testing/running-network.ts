@@ -130,6 +130,8 @@ export class RunningNetwork {
       embedded: false,
       closed: closed.promise,
       pythonVersions: async () => [],
+      pythonPackages: async () => [],
+      pythonRequirements: async () => null,
       hasPythonPackage: async () => false,
     });
   }
