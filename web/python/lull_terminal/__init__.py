@@ -21,19 +21,23 @@ from lull._options.file_rules import FileRules
 from lull._protocol.caller_platform import PLATFORM_REVISION, platform_files
 from lull._protocol.effects import WITH_EFFECTS, WORKSPACE_FILE, split_effects
 from lull._protocol.revision import revision_check
-from lull._shipping.local_packages import local_wheels
+from lull._shipping.package_choice import compiled_uses, local_wheels
+from lull._shipping.site_index import SiteIndex
 from lull._transport.typed_json import load_typed
 from lull._values.decoder import Decoder
 
 Send = Callable[[dict[str, Any]], None]
 
 
-def _pack(send: Send, modules: list[str], given: list[str], folder: str) -> list[str]:
-    def site_has(name: str) -> bool:
-        send({"siteHas": name})
-        return bool(json.loads(sys.stdin.buffer.readline()))
+def _pack(
+    send: Send, modules: list[str], code: str, given: list[str], listing: list[Any], folder: str
+) -> list[str]:
+    def requirements_of(name: str) -> Any:
+        send({"requirementsOf": name})
+        return json.loads(sys.stdin.buffer.readline())
 
-    wheels = local_wheels(modules, given, site_has)
+    site = SiteIndex(listing, requirements_of)
+    wheels = local_wheels(modules, given, site, compiled_uses(tuple(modules), code))
     for name, data in wheels.items():
         pathlib.Path(folder, name).write_bytes(data)
     return list(wheels)

@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import importlib.metadata
 import itertools
 import json
 import os
@@ -19,7 +20,7 @@ import lull
 from lull._checking import sample_check
 from lull._jobs.open_job import job_registry
 from lull._progress.resume_suggestion import resume_suggestion
-from lull._shipping.local_packages import _LocalPackage
+from lull._shipping.local_packages import LocalPackage
 from lull._transport.runtimes import _DENO_FLAGS
 from lull._transport.typed_json import dump_fields
 
@@ -34,13 +35,13 @@ os.environ.update(PYTHON_MIRROR="off", PIP_NO_INDEX="1")
 @pytest.fixture(autouse=True)
 def no_pip_for_the_environments_packages(monkeypatch):
     """Without an index, pip would fail anew for every job that mentions NumPy."""
-    wheel = _LocalPackage.wheel
+    wheel = LocalPackage.wheel
 
-    def unless_in_environment(package):
+    def unless_in_environment(package, *lacking):
         is_in_environment = package._distribution.locate_file("").is_relative_to(sys.prefix)
-        return None if is_in_environment and not package.is_pure else wheel(package)
+        return None if is_in_environment and not package.is_portable else wheel(package, *lacking)
 
-    monkeypatch.setattr(_LocalPackage, "wheel", unless_in_environment)
+    monkeypatch.setattr(LocalPackage, "wheel", unless_in_environment)
 
 
 @pytest.fixture(autouse=True)
@@ -108,7 +109,9 @@ def network(pyodide, monkeypatch):
 
 @pytest.fixture
 def scientific(network, with_wheels):
-    network.donor, network.site_packages = with_wheels, SCIENTIFIC_PACKAGES
+    network.donor = with_wheels
+    for name in SCIENTIFIC_PACKAGES:
+        network.add_site_package(name, importlib.metadata.version(name))
     return network
 
 
@@ -132,6 +135,29 @@ def script(tmp_path, monkeypatch):
     for name in set(sys.modules) - before:
         if list(tmp_path.glob(f"{name.partition('.')[0]}*")):
             del sys.modules[name]
+
+
+@pytest.fixture
+def install(tmp_path, monkeypatch):
+    """Puts a distribution into a site-packages folder, as pip does; or as Debian does."""
+    folder = tmp_path / "site-packages"
+    folder.mkdir()
+    monkeypatch.syspath_prepend(folder)
+
+    def install(name, files, requires=(), record=True, from_index=False, version="1.0", python=""):
+        info = f"{name}-{version}.dist-info"
+        metadata = [f"Name: {name}", f"Version: {version}", f"Requires-Python: {python}"]
+        metadata += [f"Requires-Dist: {requirement}" for requirement in requires]
+        files = {**files, f"{info}/METADATA": "\n".join(metadata), f"{info}/direct_url.json": "{}"}
+        if from_index:
+            del files[f"{info}/direct_url.json"]
+        if record:
+            files[f"{info}/RECORD"] = "".join(f"{path},,\n" for path in [*files, "../../bin/tool"])
+        for path, text in files.items():
+            (folder / path).parent.mkdir(exist_ok=True, parents=True)
+            (folder / path).write_text(textwrap.dedent(text))
+
+    return install
 
 
 @pytest.fixture

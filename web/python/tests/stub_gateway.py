@@ -23,7 +23,13 @@ class StubGateway:
 
     def __init__(self, donor):
         self.donor, self.workers, self.jobs = donor, 1, []
-        self.site_packages = set()
+        self._listing, self._requirements = [], {}
+
+    def add_site_package(self, name, version, requires=(), compiled=True):
+        """The donor must have it already."""
+        listed = dict(name=name, version=version, compiled=compiled, imports=[name], depends=[])
+        self._listing.append(listed)
+        self._requirements[name] = list(requires)
 
     def send(self, _address, method, path, body=None, *_, **__):
         """Replaces `lull._transport.gateway._send`."""
@@ -34,7 +40,7 @@ class StubGateway:
         if parts[0] in ("", "uploads"):
             return [[] if parts[0] else INFO]
         if parts[0] == "python-packages":
-            return [parts[1] in self.site_packages]
+            return [self._requirements.get(parts[1]) if parts[1:] else self._listing]
         if parts == ["jobs"]:
             self.jobs.append(_spec_of(body))
             return [{"id": len(self.jobs) - 1}]

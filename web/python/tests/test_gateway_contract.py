@@ -23,7 +23,7 @@ def test_the_client_takes_the_same_paths():
     gateway = lull.current_gateway()
     features = {name for name, value in gateway.request("GET", "/").items() if value is True}
     assert features == {name for name, value in INFO.items() if value is True}
-    assert gateway.request("GET", "/python-packages/absent") is False
+    assert gateway.request("GET", "/python-packages/absent/requirements") is None
 
 
 def test_items_args_files_and_wheels_arrive_and_values_return_exactly():

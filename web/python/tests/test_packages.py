@@ -22,28 +22,6 @@ from lull._checking.cross_check import mismatches, spread
 from lull._shipping import local_packages
 
 
-@pytest.fixture
-def install(tmp_path, monkeypatch):
-    """Puts a distribution into a site-packages folder, as pip does; or as Debian does."""
-    folder = tmp_path / "site-packages"
-    folder.mkdir()
-    monkeypatch.syspath_prepend(folder)
-
-    def install(name, files, requires=(), record=True, from_index=False):
-        info = f"{name}-1.0.dist-info"
-        metadata = [f"Name: {name}", "Version: 1.0", *(f"Requires-Dist: {r}" for r in requires)]
-        files = {**files, f"{info}/METADATA": "\n".join(metadata), f"{info}/direct_url.json": "{}"}
-        if from_index:
-            del files[f"{info}/direct_url.json"]
-        if record:
-            files[f"{info}/RECORD"] = "".join(f"{path},,\n" for path in [*files, "../../bin/tool"])
-        for path, text in files.items():
-            (folder / path).parent.mkdir(exist_ok=True)
-            (folder / path).write_text(textwrap.dedent(text))
-
-    return install
-
-
 def wheels_of(job):
     return {wheel.name: wheel.bytes() for wheel in job.get("packages", ())}
 
@@ -87,11 +65,11 @@ def test_a_change_to_a_librarys_requirement_is_reported(network, install, script
         lull.submit(fn, [0])
 
 
-def test_the_site_supplies_what_it_has_and_compiled_packages_stay(network, install):
+def test_compiled_packages_come_from_the_site_or_stay(network, install):
     install("wrapper", {"wrapper.py": ""}, ["on-site", "native"])
-    install("on_site", {"on_site.py": ""})
+    install("on_site", {"on_site.so": ""})
     install("native", {"native/__init__.py": "", "native/fast.so": ""})
-    network.site_packages = {"on_site"}
+    network.add_site_package("on_site", "1.0")
     with pytest.warns(lull.LullWarning, match="wrapper needs native, which is compiled"):
         lull.submit("import native, on_site, wrapper\ndef run(x): pass", [1])
     assert list(wheels_of(network.jobs[0])) == ["wrapper-1.0-py3-none-any.whl"]
@@ -163,7 +141,7 @@ def test_a_package_from_conda_or_pip_runs_in_the_sandbox(network, script):
 
 
 def test_time_zones_that_items_name_work_without_the_site(network, script, monkeypatch):
-    monkeypatch.setattr(local_packages, "_packages_providing", lambda module: [])
+    monkeypatch.setattr(local_packages, "package_named", lambda name: None)
     main = script("""
         from datetime import datetime
         from zoneinfo import ZoneInfo

@@ -7,7 +7,7 @@ import zipfile
 
 import pytest
 
-from lull._shipping.local_packages import _LocalPackage, _make_wheel
+from lull._shipping.local_packages import LocalPackage, _make_wheel
 from lull._shipping.published_wheels import DONOR_PLATFORM
 
 NATIVE, WASM = "py3-none-linux_x86_64", f"py3-none-{DONOR_PLATFORM}"
@@ -35,7 +35,7 @@ def package(tmp_path, monkeypatch):
     with zipfile.ZipFile(publish(tmp_path / "origin", NATIVE, INSTALLED)) as wheel:
         wheel.extractall(tmp_path)
     (tmp_path / "core-1.0.dist-info/WHEEL").write_text(f"Tag: {NATIVE}\n")
-    return _LocalPackage(importlib.metadata.Distribution.at(tmp_path / "core-1.0.dist-info"))
+    return LocalPackage(importlib.metadata.Distribution.at(tmp_path / "core-1.0.dist-info"))
 
 
 def test_a_wheel_beside_the_installed_build_is_used(package, tmp_path):

@@ -173,7 +173,13 @@ class JobRunner {
     const parse = jsonParserFor(program, this.net.encodedValues);
     this.#source = submission.source;
     return this.#unlessInterrupted(async () => {
-      const wheels = await localWheels(python, program.libraries ?? [], program.packages, this.net);
+      const wheels = await localWheels(
+        python,
+        program.libraries ?? [],
+        program.code,
+        program.packages,
+        this.net,
+      );
       const records =
         resumeFolder === undefined
           ? undefined

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { NodeNet } from '../../client/node/connect.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { InputFiles } from '../input/input-files.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
@@ -27,8 +28,10 @@ export interface Workspace {
   readonly code: string;
 }
 
+export type PackageIndex = Pick<NodeNet, 'pythonPackages' | 'pythonRequirements'>;
+
 type Message<Answer> =
-  | { readonly siteHas: string }
+  | { readonly requirementsOf: string }
   | { readonly refusal: string }
   | { readonly answer: Answer };
 
@@ -43,10 +46,7 @@ export class PythonSession {
   }
 
   /** @throws LocalPythonError */
-  async request<Answer>(
-    request: object,
-    siteHas?: (name: string) => Promise<boolean>,
-  ): Promise<Answer> {
+  async request<Answer>(request: object, site?: PackageIndex): Promise<Answer> {
     const { stdin, spawnfile } = this.child;
     stdin.write(await toJsonLine(request, typedJsonReplacer));
     for (;;) {
@@ -55,7 +55,7 @@ export class PythonSession {
       const message = JSON.parse(line) as Message<Answer>;
       if ('answer' in message) return message.answer;
       if ('refusal' in message) throw new PythonRefusal(message.refusal);
-      stdin.write(`${await siteHas!(message.siteHas)}\n`);
+      stdin.write(`${JSON.stringify(await site!.pythonRequirements(message.requirementsOf))}\n`);
     }
   }
 
@@ -106,18 +106,26 @@ export class LocalPython {
   }
 
   /**
-   * Wheels of the pure-Python packages that provide `modules`, if the site lacks them. `ownWheels`:
-   * the names of the job's other wheels.
+   * Wheels of this environment's packages that `modules` need on donors. `ownWheels`: the names
+   * of the job's other wheels.
    */
   async wheels(
     modules: readonly string[],
+    code: string,
     ownWheels: readonly string[],
-    siteHas: (name: string) => Promise<boolean>,
+    site: PackageIndex,
   ): Promise<File[]> {
     const folder = await this.files.folder();
     const names = await this.#request<string[]>(
-      { command: 'pack', modules, given: ownWheels, folder },
-      siteHas,
+      {
+        command: 'pack',
+        modules,
+        code,
+        given: ownWheels,
+        listing: await site.pythonPackages(),
+        folder,
+      },
+      site,
     );
     return Promise.all(names.map((name) => this.files.add(join(folder, name))));
   }
@@ -138,13 +146,10 @@ export class LocalPython {
   }
 
   /** @throws LocalPythonError */
-  async #request<Answer>(
-    request: object,
-    siteHas?: (name: string) => Promise<boolean>,
-  ): Promise<Answer> {
+  async #request<Answer>(request: object, site?: PackageIndex): Promise<Answer> {
     const session = await this.start(this.context.signal);
     try {
-      return await session.request(request, siteHas);
+      return await session.request(request, site);
     } finally {
       await session.close();
     }

@@ -1,11 +1,10 @@
 // Collects a Python job's local modules and packages, and samples its results for --cross-check.
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { NodeNet } from '../../client/node/connect.ts';
 import { importsOf } from '../../client/sdk/runtimes/scan-python-imports.ts';
 import type { Job } from '../../client/api/types.ts';
 import { pathExists, type InputFiles } from '../input/input-files.ts';
-import { LocalPythonError, type LocalPython } from './local-python.ts';
+import { LocalPythonError, type LocalPython, type PackageIndex } from './local-python.ts';
 
 export interface PythonImports {
   /**
@@ -43,12 +42,14 @@ export async function pythonImportsOf(
 export async function localWheels(
   python: LocalPython | undefined,
   libraries: readonly string[],
+  code: string,
   ownWheels: readonly File[],
-  net: Pick<NodeNet, 'hasPythonPackage'>,
+  site: PackageIndex,
 ): Promise<File[]> {
+  if (libraries.length === 0) return [];
   const names = ownWheels.map(({ name }) => name);
   try {
-    return (await python?.wheels(libraries, names, (name) => net.hasPythonPackage(name))) ?? [];
+    return (await python?.wheels(libraries, code, names, site)) ?? [];
   } catch (error) {
     if (error instanceof LocalPythonError) return [];
     throw error;

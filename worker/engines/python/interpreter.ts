@@ -6,6 +6,7 @@ import { allowAnyFileName } from './allow-any-file-name.ts';
 import type { BytecodeCache } from './bytecode-cache.ts';
 import { explainInstallError } from './explain-install-error.ts';
 import { FileJournal } from './file-journal.ts';
+import { linkSystemZones } from './link-system-zones.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { RestorePoint } from './restore-point.ts';
 import { speedUpLinking } from './speed-up-linking.ts';
@@ -79,6 +80,7 @@ export class Interpreter {
         throw explainInstallError(error, path);
       });
     }
+    linkSystemZones(this.python, sitePackages);
     if (cache !== undefined)
       this.#function('lull_cached_imports.cache_imports')(sitePackages, cache);
   }

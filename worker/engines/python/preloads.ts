@@ -4,11 +4,12 @@ import type { EngineContext } from '../engine.ts';
 
 /**
  * What these do at import depends on nothing else of a job, as python-rewind.full.test.ts checks.
- * Any other wheel might be an optional dependency of theirs, or prepare their import.
+ * Any other wheel might be an optional dependency of theirs, or prepare their import. The pure ones may
+ * be the submitter's versions: only jobs with identical wheels share an interpreter (`reuseKeyOf`).
  */
 const knownWheels = new Set([
   ...['numpy', 'pandas', 'python_dateutil', 'pytz', 'six', 'tzdata'],
-  ...['scipy', 'scikit_learn', 'joblib', 'threadpoolctl'],
+  ...['scipy', 'scikit_learn', 'joblib', 'cloudpickle', 'threadpoolctl'],
   ...['matplotlib', 'contourpy', 'cycler', 'fonttools', 'kiwisolver', 'packaging', 'pillow'],
   'pyparsing',
 ]);

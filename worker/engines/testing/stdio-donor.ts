@@ -1,6 +1,7 @@
 /// <reference types="node" />
 // The Python engine for the tests in web/python: one request and one response per line, in typed
 // JSON.
+import { createHash } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { wheelsImportedBy } from '../../../e2e/harness/python-wheels.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
@@ -42,12 +43,16 @@ const failure = ({ name, message, stack }: Error) => ({ error: { name, message, 
 
 /** Like a donor, rewinds the last interpreter where it may, which is far cheaper than a new one. */
 async function open({ withWheels, ...job }: Omit<Job, 'items'>): Promise<void> {
-  const wheels = withWheels ? await wheelsImportedBy(job.code) : [];
   // The test gateway's site serves empty files in their place.
-  const others = job.shared.filter(({ path }) => !wheels.some((wheel) => wheel.path === path));
+  const others = job.shared.filter(({ role, content }) => role !== 'package' || content.length > 0);
+  const own = others.filter(({ role }) => role === 'package');
+  const wheels = (withWheels ? await wheelsImportedBy(job.code) : []).filter(
+    (wheel) => !own.some(({ path }) => path.split('-')[0] === wheel.path.split('-')[0]),
+  );
   const { seeded, checked } = job.semantics ?? {};
-  const isRewindable = others.every(({ role }) => role !== 'package') && !seeded && !checked;
-  const key = isRewindable ? wheels.map(({ path }) => path).join() : undefined;
+  const isRewindable = !seeded && !checked;
+  const hashes = own.map(({ content }) => createHash('sha256').update(content).digest('hex'));
+  const key = isRewindable ? [...wheels.map(({ path }) => path), ...hashes].join() : undefined;
   const isRewound = key !== undefined && key === reuseKey && (await engine.rewind());
   reuseKey = undefined;
   if (!isRewound) {

@@ -14,8 +14,9 @@ from lull._options.options import Options
 from lull._protocol.revision import revision_check, worker_call
 from lull._shipping.bundle import Bundle
 from lull._shipping.local_limits import LocalLimits
-from lull._shipping.local_packages import is_unavailable, local_wheels
+from lull._shipping.package_choice import compiled_uses, is_unavailable, local_wheels
 from lull._shipping.requirements import without_libraries
+from lull._shipping.site_index import OpaqueSiteIndex, SiteIndex
 from lull._transport.gateway import Gateway
 
 PICKLING_CODE = f"{revision_check(5)}{worker_call('pickle_results')}"
@@ -28,12 +29,15 @@ class JobNeeds(NamedTuple):
     uncertain: set[str]
     """Libraries that its code requires, but may never use."""
     files: dict[str, Any]
+    imported: tuple[str, ...]
+    """The dotted names of modules, some of which only its pickle has."""
 
     @staticmethod
     def of(bundle: Bundle) -> JobNeeds:
         found = bundle.job.requirements
         required = {library for library, is_optional in found.imports if not is_optional}
-        return JobNeeds(tuple(bundle.libraries), required - found.certain, dict(bundle.files))
+        libraries, uncertain = tuple(bundle.libraries), required - found.certain
+        return JobNeeds(libraries, uncertain, dict(bundle.files), tuple(found.imported))
 
 
 class Session:
@@ -55,7 +59,7 @@ class Session:
         self.received_paths: dict[int, pathlib.PurePath] = {}
         self._own_paths: set[pathlib.PurePath] = set()
         self._is_unavailable: dict[str, bool] = {}
-        self._wheels: dict[tuple[str, ...], dict[str, Any]] = {}
+        self._wheels: dict[object, dict[str, Any]] = {}
 
     @functools.cached_property
     def files(self) -> FileSession:
@@ -79,12 +83,13 @@ class Session:
             self._own_paths.add(path)
         return path in self._own_paths and not path.is_dir() and not self.files.covers(path)
 
-    def wheels_for(self, libraries: tuple[str, ...]) -> dict[str, Any]:
-        """Those of `packages=`, and those that the site lacks."""
-        if libraries not in self._wheels:
-            local = local_wheels(libraries, self.wheel_names, self._site_has)
-            self._wheels[libraries] = {**self.packages, **local}
-        return self._wheels[libraries]
+    def wheels_for(self, libraries: tuple[str, ...], code: str = "") -> dict[str, Any]:
+        """Those of `packages=`, and those of this environment."""
+        uses = compiled_uses(libraries, code)
+        if (key := (libraries, uses)) not in self._wheels:
+            local = local_wheels(libraries, self.wheel_names, self._site, uses) if libraries else {}
+            self._wheels[key] = {**self.packages, **local}
+        return self._wheels[key]
 
     def result_code(self) -> str:
         """Tells donors what to put in their results."""
@@ -103,9 +108,10 @@ class Session:
 
     def spec(self, name: str, needs: JobNeeds, code: str, shared: dict[str, Any]) -> dict[str, Any]:
         """All of a job but its input."""
-        wheels, uncertain = self.wheels_for(needs.libraries), needs.uncertain
+        wheels = self.wheels_for(needs.libraries, " ".join((code, *needs.imported)))
+        uncertain = needs.uncertain
         for library in uncertain - self._is_unavailable.keys():
-            self._is_unavailable[library] = is_unavailable(library, wheels, self._site_has)
+            self._is_unavailable[library] = is_unavailable(library, wheels, self._site)
             if self._is_unavailable[library]:
                 warn(f"This site does not have {library}. If calls use it, pass it in packages=.")
         missing = sorted(filter(self._is_unavailable.get, uncertain))
@@ -115,11 +121,30 @@ class Session:
             spec["packages"] = wheels
         return {**spec, "shared": {**needs.files, **shared}}
 
-    def _site_has(self, package: str) -> bool:
-        try:
-            return self.gateway.request("GET", f"/python-packages/{package}") is True
-        except LullError as error:
-            # An older gateway cannot tell. Its site will name what is missing.
-            if error.code != "not-found":
-                raise
-            return True
+    @functools.cached_property
+    def _site(self) -> SiteIndex:
+        (index := _site_index_of(self.gateway)).forget_missing()
+        return index
+
+
+@functools.cache
+def _site_index_of(gateway: Gateway) -> SiteIndex:
+    try:
+        return SiteIndex(
+            gateway.request("GET", "/python-packages"),
+            lambda name: gateway.request("GET", f"/python-packages/{name}/requirements"),
+        )
+    except LullError as error:
+        if error.code != "not-found":
+            raise
+        return OpaqueSiteIndex(functools.partial(_site_has, gateway))
+
+
+def _site_has(gateway: Gateway, package: str) -> bool:
+    try:
+        return gateway.request("GET", f"/python-packages/{package}") is True
+    except LullError as error:
+        # An older gateway cannot tell. Its site will name what is missing.
+        if error.code != "not-found":
+            raise
+        return True

@@ -1,0 +1,93 @@
+"""Tells from a package's source whether its compiled modules only make it faster."""
+
+from __future__ import annotations
+
+import ast
+import pathlib
+import re
+from collections.abc import Iterable, Iterator
+
+from lull._shipping.published_wheels import COMPILED_FILE
+
+_EXTENSION_MODULE = re.compile(r"((?:\w+/)*(?!lib)\w+)(\.[\w-]+)?\.(so|pyd)")
+# Wheels keep the libraries that their extension modules link to in such folders.
+_LINKED_LIBRARY = re.compile(r"\.(libs|dylibs)/")
+_TEST_FILE = re.compile(r"(^|/)(tests?/|conftest\.py$)")
+_CATCHES_IMPORTS = {"ImportError", "ModuleNotFoundError", "Exception", "BaseException"}
+
+
+def accelerated_names(root: pathlib.Path, files: list[str]) -> set[str] | None:
+    """The modules and classes that it lacks without compiled code. None if it cannot do without.
+
+    It can if each compiled module has a twin in Python, or the package survives a failed import.
+    """
+    binaries = [f for f in files if COMPILED_FILE.search(f) and not _LINKED_LIBRARY.search(f)]
+    stems = [found[1] for name in binaries if (found := _EXTENSION_MODULE.fullmatch(name))]
+    if len(stems) < len(binaries):
+        # ctypes may load the others.
+        return None
+    compiled = {stem.replace("/", ".") for stem in stems if f"{stem}.py" not in files}
+    sources = [name for name in files if name.endswith(".py") and not _TEST_FILE.search(name)]
+    # The top of a package shows soonest that it cannot do without them.
+    sources.sort(key=lambda name: name.count("/"))
+    has_fallback, lost = len(compiled) < len(stems), set(compiled)
+    try:
+        for module, tree, is_guarded in _importers(root, sources, compiled):
+            if is_guarded:
+                has_fallback = True
+            elif not _is_dispensable(root, sources, module):
+                return None
+            elif not module.startswith("_"):
+                has_fallback = True
+                lost |= {module, *(one.name for one in tree.body if isinstance(one, ast.ClassDef))}
+    except (OSError, SyntaxError, ValueError):
+        return None
+    return lost if has_fallback else None
+
+
+def _is_dispensable(root: pathlib.Path, sources: list[str], module: str) -> bool:
+    """As `yaml.cyaml` is. A public module that the package never imports is for its users."""
+    is_optional = module.startswith("_")
+    for _, _, is_optional in _importers(root, sources, {module}):
+        if not is_optional:
+            break
+    return is_optional and ("." in module or module.startswith("_"))
+
+
+def _importers(
+    root: pathlib.Path, sources: Iterable[str], modules: set[str]
+) -> Iterator[tuple[str, ast.Module, bool]]:
+    """For each import of one of `modules`: the importing module, and whether it has a fallback."""
+    words = {module.rpartition(".")[2].encode() for module in modules}
+    for name in sources if modules else ():
+        source = (root / name).read_bytes()
+        if any(word in source for word in words):
+            path = name.removesuffix(".py").split("/")
+            # An invalid escape sequence would cause a warning.
+            tree = ast.parse(re.sub(rb"\\[^\r\n]", b"__", source))
+            for imported, is_guarded in _guarded_imports(tree, path, False):
+                if imported in modules:
+                    yield ".".join(path).removesuffix(".__init__"), tree, is_guarded
+
+
+def _guarded_imports(
+    node: ast.AST, path: list[str], is_guarded: bool
+) -> Iterator[tuple[str, bool]]:
+    if isinstance(node, ast.Import):
+        yield from ((alias.name, is_guarded) for alias in node.names)
+    elif isinstance(node, ast.ImportFrom):
+        base = ".".join([*path[: -node.level], *filter(None, [node.module])])
+        names = [base, *(f"{base}.{alias.name}" for alias in node.names)]
+        yield from ((name, is_guarded) for name in names)
+    elif not isinstance(node, ast.expr):
+        tried = node.body if isinstance(node, ast.Try) and _survives_import_error(node) else []
+        for child in ast.iter_child_nodes(node):
+            yield from _guarded_imports(child, path, is_guarded or child in tried)
+
+
+def _survives_import_error(statement: ast.Try) -> bool:
+    for handler in statement.handlers:
+        caught = re.findall(r"\w+", ast.unparse(handler.type)) if handler.type else ["Exception"]
+        if _CATCHES_IMPORTS.intersection(caught):
+            return not any(isinstance(node, ast.Raise) for node in ast.walk(handler))
+    return False

@@ -1,0 +1,214 @@
+"""Chooses between this environment's version of each package and the site's.
+
+This environment's wins if it runs without compiled code, unless it conflicts with a package that
+must come from the site. The choice follows from versions alone: a stalled download is an error.
+"""
+
+from __future__ import annotations
+
+import functools
+import os
+from collections.abc import Iterable, Iterator, Set
+
+from lull._base.errors import notify, warn
+from lull._base.modules import is_standard_module
+from lull._shipping.local_packages import (
+    LocalPackage,
+    package_named,
+    packages_providing,
+    time_zone_wheel,
+)
+from lull._shipping.published_wheels import DONOR_PYTHON
+from lull._shipping.site_index import SiteIndex, SiteRelease
+from lull._shipping.specifiers import Requirement, canonical_name, is_same_minor, satisfies
+
+# They read the system's time zones, which donors lack.
+_ZONE_READERS = ("pandas", "python_dateutil", "pytz")
+
+_announced: set[tuple[str, str]] = set()
+
+
+class _Selection:
+    """All that `modules` need. `overruled` says why a package must be the site's."""
+
+    def __init__(
+        self, modules: list[str], given: set[str], site: SiteIndex, overruled: dict[str, str]
+    ) -> None:
+        self._given, self._site, self._overruled = given, site, overruled
+        self.own: dict[str, LocalPackage] = {}
+        self.from_site: dict[str, str] = {}
+        """Their versions."""
+        self.unsent: dict[str, str] = {}
+        """Compiled requirements that donors cannot get, each with a package that needs it."""
+        self.has_zones = False
+        self._requirements: dict[str, list[Requirement]] = {}
+        self._seen: set[tuple[str, frozenset[str]]] = set()
+        for module in modules:
+            names = [one.name for one in packages_providing(module)] or site.providing(module)
+            for name in [module] if module == "tzdata" else names:
+                self._add(Requirement(name))
+
+    def _add(self, wanted: Requirement, needed_by: str | None = None) -> None:
+        name, local = wanted.name, package_named(wanted.name)
+        if (name, wanted.extras) in self._seen:
+            return
+        release = self._site.release(name)
+        required: list[Requirement] = []
+        implied = [*release.depends] if release else []
+        if name in self._given:
+            # Its wheel may be of another version, with other requirements.
+            implied += [one.name for one in local.requirements()] if local else []
+        elif name == "tzdata" and time_zone_wheel() is not None:
+            self.has_zones = True
+            return
+        elif (found := self._take(wanted, local, release)) is not None:
+            required = found
+        else:
+            # The site names a missing import.
+            if local is not None and needed_by in self.own:
+                self.unsent.setdefault(name, needed_by)
+            return
+        self._seen.add((name, wanted.extras))
+        self._requirements.setdefault(name, []).extend(required)
+        for requirement in required:
+            if name in self.from_site or package_named(requirement.name):
+                self._add(requirement, name)
+        # The site would add its own version of these.
+        for other in implied:
+            if (package := package_named(other)) and (
+                package.is_portable or self._is_on_site(other)
+            ):
+                self._add(Requirement(other))
+        if name in _ZONE_READERS:
+            self._add(Requirement("tzdata"))
+
+    def _take(
+        self, wanted: Requirement, local: LocalPackage | None, release: SiteRelease | None
+    ) -> list[Requirement] | None:
+        """Chooses its source, and returns what that version requires. None if no source has it."""
+        prefers_local = local is not None and self._prefers(local)
+        if release is not None and not prefers_local and self._is_on_site(wanted.name):
+            self.from_site[wanted.name] = release.version
+            return self._site.requirements(wanted.name)
+        if local is not None and (prefers_local or local.wheel()):
+            self.own[wanted.name] = local
+            return local.requirements(wanted.extras)
+        return None
+
+    def _prefers(self, local: LocalPackage) -> bool:
+        if local.name in self._overruled or not local.is_portable:
+            return False
+        if (release := self._site.release(local.name)) is None or not release.is_compiled:
+            return True
+        # A compiled build of the same version is only faster. An unknown one allows no choice.
+        return not (release.version in (local.version, "") and self._is_on_site(local.name))
+
+    def _is_on_site(self, name: str) -> bool:
+        return self._site.requirements(name) is not None
+
+    def conflict(self, uses: Set[str]) -> tuple[str, str] | None:
+        """A package of this environment that the site's should replace, and why."""
+        conflicts = self._conflicts(uses)
+        return next((one for one in conflicts if self._is_on_site(one[0])), None)
+
+    def _conflicts(self, uses: Set[str]) -> Iterator[tuple[str, str]]:
+        for name, package in self.own.items():
+            if used := uses & (package.compiled_names or set()):
+                yield name, f"whose {min(used)} is compiled"
+            if not package.has_files:
+                yield name, "whose files are elsewhere"
+            if not satisfies(DONOR_PYTHON, package.requires_python):
+                yield name, f"which needs Python{package.requires_python}"
+            for other, specifiers in self._specifiers_of(name).items():
+                if self.from_site.get(other) and not _fits(self.from_site[other], specifiers):
+                    yield name, f"which needs {_spelled(other)}{specifiers[0]}"
+        for name in self.from_site:
+            for other, specifiers in self._specifiers_of(name).items():
+                if other in self.own and not _fits(self.own[other].version, specifiers):
+                    yield other, f"but {_spelled(name)} needs {specifiers[0]}"
+
+    def _specifiers_of(self, name: str) -> dict[str, list[str]]:
+        found: dict[str, list[str]] = {}
+        for requirement in self._requirements[name]:
+            found.setdefault(requirement.name, []).append(requirement.specifier)
+        return found
+
+
+def _fits(version: str, specifiers: list[str]) -> bool:
+    """A package that is required several times has one specifier for each kind of system."""
+    return any(satisfies(version, specifier) for specifier in specifiers)
+
+
+def compiled_uses(modules: tuple[str, ...], code: str) -> frozenset[str]:
+    """What `code` names, such as PyYAML's CLoader, that would stay behind with compiled modules."""
+    return frozenset(name for name in _compiled_names(modules) if name in code)
+
+
+@functools.cache
+def _compiled_names(modules: tuple[str, ...]) -> list[str]:
+    libraries = (module for module in modules if not is_standard_module(module))
+    packages = (package for module in libraries for package in packages_providing(module))
+    return [name for package in packages for name in package.compiled_names or ()]
+
+
+def local_wheels(
+    modules: Iterable[str], given: Iterable[str], site: SiteIndex, uses: Set[str] = frozenset()
+) -> dict[str, bytes]:
+    """By file name. `given` are the names of the job's other wheels, `uses` its `compiled_uses`."""
+    # Donors have their own part of Lull.
+    libraries = sorted(one for one in set(modules) - {"lull"} if not is_standard_module(one))
+    names, overruled = _packages_in(given), dict[str, str]()
+    while conflict := (chosen := _Selection(libraries, names, site, overruled)).conflict(uses):
+        overruled.update([conflict])
+
+    for name, needed_by in chosen.unsent.items():
+        warn(
+            f"{needed_by} needs {name}, which is compiled for this machine, and the "
+            "site does not have it. If calls use it, pass a wheel for Pyodide."
+        )
+    wheels = [package.wheel(frozenset(chosen.unsent)) for package in chosen.own.values()]
+    if chosen.has_zones:
+        wheels.append(time_zone_wheel())
+    _announce_choice(chosen, overruled)
+    return dict(filter(None, wheels))
+
+
+def is_unavailable(module: str, wheels: Iterable[str], site: SiteIndex) -> bool:
+    """Whether neither the site nor these wheels have the installed package that provides it."""
+    names, sent = [package.name for package in packages_providing(module)], _packages_in(wheels)
+    return bool(names) and not any(
+        name in sent or site.requirements(name) is not None
+        for name in (*names, *site.providing(module))
+    )
+
+
+def _packages_in(wheels: Iterable[str]) -> set[str]:
+    return {canonical_name(os.path.basename(name).partition("-")[0]) for name in wheels}
+
+
+def _announce_choice(chosen: _Selection, overruled: dict[str, str]) -> None:
+    sent, downloaded, replaced = ["time zones"] if chosen.has_zones else [], [], []
+    for name, package in chosen.own.items():
+        label = f"{_spelled(name)} {package.version}"
+        if package.is_portable:
+            sent.append(label if package.is_pure else f"{label} (without compiled modules)")
+        else:
+            downloaded.append(label)
+    for name, version in chosen.from_site.items():
+        local = package_named(name)
+        if local and version and (name in overruled or not is_same_minor(local.version, version)):
+            yours = ", ".join(filter(None, [local.version, overruled.get(name)]))
+            replaced.append(f"{_spelled(name)} {version} (you have {yours})")
+    _announce("sending {} from your Python environment", sent)
+    _announce("sending {} for Pyodide, downloaded with pip", downloaded)
+    _announce("donors run the site's {}", replaced)
+
+
+def _announce(template: str, entries: list[str]) -> None:
+    if new := sorted(entry for entry in entries if (template, entry) not in _announced):
+        _announced.update((template, entry) for entry in new)
+        notify(template.format(", ".join(new)))
+
+
+def _spelled(name: str) -> str:
+    return name.replace("_", "-")

@@ -1,0 +1,82 @@
+"""What the site says about its Python packages."""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+from collections.abc import Iterator
+from typing import Any, Callable, NamedTuple
+
+from lull._base.errors import notify
+from lull._shipping.specifiers import Requirement, canonical_name
+
+_SILENT_SECONDS = 3.0
+
+
+class SiteRelease(NamedTuple):
+    """An entry of the site's lock file."""
+
+    version: str
+    """Empty if it is unknown."""
+    is_compiled: bool
+    modules: list[str]
+    depends: list[str]
+
+
+class SiteIndex:
+    """`listing` and `ask` are GET /python-packages and /python-packages/{id}/requirements."""
+
+    def __init__(self, listing: list[Any], ask: Callable[[str], list[str] | None]) -> None:
+        self._releases = {
+            canonical_name(one["name"]): SiteRelease(
+                one["version"],
+                one["compiled"],
+                one["imports"],
+                [canonical_name(name) for name in one["depends"]],
+            )
+            for one in listing
+        }
+        self._ask = ask
+        self._requirements: dict[str, list[Requirement] | None] = {}
+
+    def release(self, name: str) -> SiteRelease | None:
+        return self._releases.get(name)
+
+    def providing(self, module: str) -> list[str]:
+        return [name for name, one in self._releases.items() if module in one.modules][-1:]
+
+    def requirements(self, name: str) -> list[Requirement] | None:
+        """None if the site cannot supply the package. Raises LullError if its download stalls."""
+        if self.release(name) and name not in self._requirements:
+            with explaining_wait(f"the site to download {name.replace('_', '-')} from its mirror"):
+                lines = self._ask(name)
+            parsed = [Requirement.parse(line) for line in lines or ()]
+            self._requirements[name] = None if lines is None else parsed
+        return self._requirements.get(name)
+
+    def forget_missing(self) -> None:
+        """The site's mirror may be back by the next job."""
+        for name, found in list(self._requirements.items()):
+            if found is None:
+                self._requirements.pop(name, None)
+
+
+class OpaqueSiteIndex(SiteIndex):
+    """Behind an older gateway, which says only whether the site has a package."""
+
+    def __init__(self, has: Callable[[str], bool]) -> None:
+        super().__init__([], lambda name: [] if has(name) else None)
+
+    def release(self, name: str) -> SiteRelease:
+        return SiteRelease("", True, [], [])
+
+
+@contextlib.contextmanager
+def explaining_wait(cause: str) -> Iterator[None]:
+    timer = threading.Timer(_SILENT_SECONDS, notify, [f"waiting for {cause}"])
+    timer.daemon = True
+    timer.start()
+    try:
+        yield
+    finally:
+        timer.cancel()

@@ -1,0 +1,196 @@
+"""Whether donors get this environment's version of a package, or the site's."""
+
+import queue
+import struct
+import zoneinfo
+
+import pytest
+from compare import assert_like_loop
+
+import lull
+from lull._shipping import local_packages, package_choice, site_index
+from lull._shipping.package_choice import local_wheels
+from lull._shipping.site_index import OpaqueSiteIndex, SiteIndex
+from lull._shipping.specifiers import satisfies
+
+
+@pytest.fixture(autouse=True)
+def new_process(monkeypatch):
+    monkeypatch.setattr(package_choice, "_announced", set())
+    local_packages._package_at.cache_clear()
+
+
+def site_with(compiled=(), pure=(), ask=None):
+    """Each package is "name version requirement..."."""
+    entries = {
+        line.split()[0]: (line in compiled, *line.split()[1:]) for line in (*compiled, *pure)
+    }
+    listing = [
+        dict(name=name, version=version, compiled=is_compiled, imports=[name], depends=[])
+        for name, (is_compiled, version, *_) in entries.items()
+    ]
+    return SiteIndex(listing, ask or (lambda name: list(entries[name][2:])))
+
+
+def sent(modules, site):
+    return sorted(name.partition("-")[0] for name in local_wheels(modules.split(), [], site))
+
+
+def stall(name):
+    raise lull.LullError(f"The site could not download {name}.")
+
+
+def test_pure_packages_win_with_all_they_require_and_need_no_download(install):
+    install("shell", {"shell.py": ""}, ["paint[wide]", "unused; extra == 'docs'"])
+    install("paint", {"paint.py": ""}, ["widths; extra == 'wide'"])
+    for name in ("widths", "unused"):
+        install(name, {f"{name}.py": ""})
+    site = site_with(pure=["shell 2", "paint 1.0"], ask=stall)
+    assert sent("shell", site) == ["paint", "shell", "widths"]
+
+
+def test_the_sites_compiled_package_gets_the_users_pure_ones_that_it_accepts(install, capsys):
+    install("frame", {"frame.so": ""}, version="2.3.1")
+    install("grid", {"grid.so": ""}, version="2.4.0")
+    install("dates", {"dates.py": ""}, version="2.9")
+    install("loops", {"loops.py": ""}, version="1.2")
+    site = site_with(["frame 3.0.2 grid dates>=2.8 loops>=1.3", "grid 2.4.3"], ["loops 1.5"])
+    assert sent("frame", site) == sent("frame", site) == ["dates"]
+    assert capsys.readouterr().err.splitlines() == [
+        "lull: sending dates 2.9 from your Python environment",
+        "lull: donors run the site's frame 3.0.2 (you have 2.3.1), "
+        "loops 1.5 (you have 1.2, but frame needs >=1.3)",
+    ]
+
+
+def test_a_package_that_cannot_work_on_donors_yields_with_those_that_need_it(install, capsys):
+    install("server", {"server.py": ""}, ["models>=2", "plain", "dated"])
+    install("models", {"models.py": ""}, ["kernel==2.0"], version="2.0")
+    install("kernel", {"kernel.so": ""}, version="2.0")
+    install("plain", {"plain.py": ""}, ["kernel<1; os_name == 'nt'", "kernel>=1"])
+    install("dated", {"dated.py": ""}, python="<3.13")
+    pure = ["server 0.9 models plain dated", "models 1.0 kernel", "plain 3", "dated 2"]
+    assert sent("server", site_with(["kernel 1.0"], pure)) == ["plain"]
+    assert "models 1.0 (you have 2.0, which needs kernel==2.0)" in capsys.readouterr().err
+    assert sent("server", site_with(["kernel 1.0"])) == ["dated", "models", "plain", "server"]
+
+
+def test_a_given_wheel_gets_the_users_pure_packages_too(install):
+    install("tool", {"tool.so": ""}, ["helper", "binary"])
+    install("helper", {"helper.py": ""})
+    install("binary", {"binary.so": ""})
+    wheels = local_wheels(["tool"], ["tool-2-py3-none-any.whl"], site_with(pure=["helper 2"]))
+    assert list(wheels) == ["helper-1.0-py3-none-any.whl"]
+
+
+def test_an_editable_requirement_is_left_to_the_site(install):
+    install("linked", {"__editable___linked_finder.py": ""})
+    assert sent("native", site_with(["native 1 linked"], ["linked 2"])) == []
+
+
+def test_a_slow_download_is_explained_and_a_stalled_one_changes_no_version(install, monkeypatch):
+    install("slow", {"slow.so": ""})
+    notices = queue.Queue()
+    monkeypatch.setattr(site_index, "notify", notices.put)
+    monkeypatch.setattr(site_index, "_SILENT_SECONDS", 0)
+
+    def ask(name):
+        assert notices.get(timeout=60) == "waiting for the site to download slow from its mirror"
+        stall(name)
+
+    with pytest.raises(lull.LullError, match="could not download slow"):
+        sent("slow", site_with(["slow 2"], ask=ask))
+
+
+def test_an_older_gateway_leaves_the_choice_to_the_site(install):
+    install("outer", {"outer.py": ""}, ["inner>=1"])
+    install("inner", {"inner.py": ""})
+    assert sent("outer", OpaqueSiteIndex("inner".__eq__)) == ["outer"]
+
+
+TRIED = "try:\n from .{} import f\nexcept ImportError:\n {}"
+
+
+@pytest.mark.parametrize(
+    ("files", "travels"),
+    [
+        ({"fast.py": ""}, True),
+        ({"a.py": TRIED.format("fast", "f = abs")}, True),
+        ({"a.py": TRIED.format("b", "pass"), "b.py": "from quick import fast"}, True),
+        ({"a.py": TRIED.format("fast", "pass"), "tests/b.py": "import quick.fast"}, True),
+        ({}, False),
+        ({"a.py": TRIED.format("fast", "raise")}, False),
+        ({"a.py": TRIED.format("fast", "pass"), "b.py": "import quick.fast"}, False),
+        ({"a.py": TRIED.format("fast", "pass"), "libcore.so": ""}, False),
+        ({"__init__.py": "from .b import *", "b.py": "from . import fast"}, False),
+    ],
+)
+def test_a_package_travels_if_its_compiled_modules_are_optional(install, files, travels):
+    files = {"__init__.py": "", "fast.cpython-312-x86_64-linux-gnu.so": "", **files}
+    install("quick", {f"quick/{name}": text for name, text in files.items()})
+    assert sent("quick", site_with(["quick 0.9"])) == ["quick"] * travels
+    assert sent("quick", site_with(["quick 1.0"])) == []
+
+
+def test_pyyaml_runs_without_its_compiled_module(network, script):
+    main = script("import yaml\ndef fn(text): return yaml.safe_load(text), yaml.__version__")
+    assert_like_loop(main.fn, ["a: [1, 2.5]"])
+
+
+@pytest.mark.parametrize(
+    ("source", "travels"),
+    [
+        ("def fn(text): return yaml.safe_load(text)", True),
+        ("def fn(text): return yaml.load(text, yaml.CSafeLoader)", False),
+        ("Loader = yaml.CSafeLoader\ndef fn(text): return yaml.load(text, Loader)", False),
+    ],
+)
+def test_a_job_that_uses_a_compiled_module_gets_the_sites_build(network, script, source, travels):
+    network.add_site_package("pyyaml", "6.0")
+    lull.submit(script(f"import yaml\n{source}").fn, [""])
+    assert ("packages" in network.jobs[0]) == travels
+
+
+@pytest.fixture
+def system_zone(tmp_path):
+    """Vancouver is five hours ahead here, and in no package."""
+    (tmp_path / "zones/America").mkdir(parents=True)
+    header = b"TZif" + bytes(16) + struct.pack(">6l", 0, 0, 0, 0, 1, 4)
+    (tmp_path / "zones/America/Vancouver").write_bytes(
+        header + struct.pack(">lbb4s", 18000, 0, 0, b"X")
+    )
+    zoneinfo.reset_tzpath([tmp_path / "zones"])
+    yield "America/Vancouver"
+    zoneinfo.reset_tzpath()
+
+
+def test_the_sites_pandas_runs_with_the_users_zones_and_dateutil(
+    scientific_gateway, script, system_zone
+):
+    main = script("""
+        import pandas as pd
+        def fn(zone):
+            noon = pd.Timestamp("2026-12-15 12:00", tz="UTC")
+            hours = [noon.tz_convert(prefix + zone).hour for prefix in ("", "dateutil/")]
+            from importlib.metadata import distribution
+            return hours, distribution("python-dateutil").read_text("WHEEL")
+    """)
+    with lull.Pool() as pool:
+        hours, wheel = pool.apply(main.fn, [system_zone])
+    assert hours == [17, 17]
+    assert "Generator: lull" in wheel
+
+
+@pytest.mark.parametrize(
+    ("specifier", "accepted", "refused"),
+    [
+        (">=2.8.2", "2.9.0.post0 2.8.2 10", "2.8.1 2.8.2rc1"),
+        ("(<2.8, >=2.0.0)", "2 2.7.9", "2.8 1.26"),
+        ("~=1.4.2", "1.4.9", "1.5 1.4.1"),
+        ("==1.*,!=1.3.*", "1.0 1.30", "2.0 1.3.1"),
+        ("==2.41", "2.41.0 2.41+local", "2.41.5"),
+    ],
+)
+def test_specifiers(specifier, accepted, refused):
+    versions = f"{accepted} {refused}".split()
+    assert [one for one in versions if satisfies(one, specifier)] == accepted.split()
