@@ -3,7 +3,7 @@
 // make the cache larger than Pyodide's distribution.
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
-import { mkdir, open, rename, rm, type FileHandle } from 'node:fs/promises';
+import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import {
@@ -16,6 +16,7 @@ import {
   type LockedPackage,
 } from '../../web/data/values/python/pyodide-lock-file.ts';
 import type { ServerLimits } from '../limits.ts';
+import { inheritOwner, makePrivateFolder } from '../owned-files.ts';
 import { getThrough, isCompressed, toResponse } from './outbound-proxy.ts';
 
 const redirectsMax = 20;
@@ -104,13 +105,14 @@ export class PackageCache {
     // Several servers may share the folder.
     const partial = `${path}.${randomUUID()}.part`;
     try {
-      await mkdir(cacheDirectory, { recursive: true });
+      makePrivateFolder(cacheDirectory);
       const file = await open(partial, 'wx');
       try {
         await this.#download(requested, file);
       } finally {
         await file.close();
       }
+      inheritOwner(partial);
       await rename(partial, path);
       return path;
     } catch (error) {
