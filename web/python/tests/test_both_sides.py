@@ -236,7 +236,8 @@ def test_without_node_one_line_says_so(monkeypatch, tmp_path, capsys):
     with pool(local=True, processes=1) as map:
         assert map(abs, range(6)) == [*range(6)]
     assert capsys.readouterr().err == (
-        "lull: abs() runs on this machine only. Could not start a gateway: Node is not installed.\n"
+        "lull: abs() runs on this machine only. Could not start a gateway: "
+        "this copy of Lull has no command line.\n"
     )
 
 

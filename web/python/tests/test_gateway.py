@@ -146,7 +146,7 @@ def test_passes_on_why_the_installed_command_cannot_start(lull, tmp_path):
     script = tmp_path / "node_modules/lull/web/terminal/lull.mjs"
     script.parent.mkdir(parents=True)
     script.write_text("console.error('Lull needs Node 99 or later.'); process.exit(1);")
-    with pytest.raises(lull.LullError, match="gateway: Lull needs Node 99 or later.\n"):
+    with pytest.raises(lull.LullError, match="gateway: Lull needs Node 99 or later.$"):
         lull.submit(abs, [1])
 
 

@@ -33,10 +33,8 @@ def start_gateway(site: str, is_named: bool, is_local: bool) -> str:
 
     Unless the user has named the site, the gateway computes on this machine if none is running.
     """
-    parts = urllib.parse.urlsplit(site)
-    missing = missing_command(f"{parts.scheme}://{parts.netloc}")
     if not (command := find_command()):
-        raise _start_failure(missing, site)
+        raise _start_failure(_missing_command_advice(site))
     print("lull: starting the gateway", file=sys.stderr)
     # A settings folder of its own keeps its address from other programs, which may outlive it.
     folder = pathlib.Path(tempfile.mkdtemp(prefix="lull-"))
@@ -65,13 +63,13 @@ def start_gateway(site: str, is_named: bool, is_local: bool) -> str:
             return address
         if time.monotonic() > deadline:
             child.stdin.close()
-            raise _start_failure(f"it was not ready after {_START_TIMEOUT_SECONDS} s", site)
+            raise _start_failure(f"it was not ready after {_START_TIMEOUT_SECONDS} s")
         time.sleep(0.01)
     output = (folder / "log").read_text(errors="replace").splitlines()
     messages = [line.removeprefix("lull: ") for line in output if line.startswith("lull: ")]
     if not messages and command.is_guess:
-        raise _start_failure(missing, site)
-    raise _start_failure((messages or output or ["it exited"])[-1].rstrip("."), site)
+        raise _start_failure(_missing_command_advice(site))
+    raise _start_failure((messages or output or ["it exited"])[-1].rstrip("."))
 
 
 def _shielded_from_ctrl_c() -> dict[str, Any]:
@@ -81,10 +79,14 @@ def _shielded_from_ctrl_c() -> dict[str, Any]:
     return {"start_new_session": True}
 
 
-def _start_failure(cause: str, site: str) -> LullError:
+def _missing_command_advice(site: str) -> str:
+    parts = urllib.parse.urlsplit(site)
     url = "<your invite link>" if "#" in site else site
-    return LullError(
-        f"Could not start a gateway: {cause}.\n"
-        f'Or run this where Lull is installed, and leave it open: lull gateway --url "{url}"',
-        "unreachable",
+    return (
+        f"{missing_command(f'{parts.scheme}://{parts.netloc}')}.\n"
+        f'Or run lull gateway --url "{url}" where Lull is installed, and leave it open'
     )
+
+
+def _start_failure(cause: str) -> LullError:
+    return LullError(f"Could not start a gateway: {cause}.", "unreachable")
