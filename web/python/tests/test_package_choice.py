@@ -1,14 +1,18 @@
 """Whether donors get this environment's version of a package, or the site's."""
 
+import datetime
+import io
 import queue
 import struct
+import zipfile
 import zoneinfo
 
+import dateutil.tz
 import pytest
 from compare import assert_like_loop
 
 import lull
-from lull._shipping import local_packages, package_choice, site_index
+from lull._shipping import local_packages, package_choice, site_index, time_zones
 from lull._shipping.package_choice import local_wheels
 from lull._shipping.site_index import OpaqueSiteIndex, SiteIndex
 from lull._shipping.specifiers import satisfies
@@ -73,6 +77,23 @@ def test_a_package_that_cannot_work_on_donors_yields_with_those_that_need_it(ins
     assert sent("server", site_with(["kernel 1.0"], pure)) == ["plain"]
     assert "models 1.0 (you have 2.0, which needs kernel==2.0)" in capsys.readouterr().err
     assert sent("server", site_with(["kernel 1.0"])) == ["dated", "models", "plain", "server"]
+
+
+def test_a_release_that_fails_on_the_donors_python_yields(install, capsys):
+    install("six", {"old_six.py": ""}, version="1.15.0")
+    install("dates", {"dates.py": ""}, ["six"])
+    assert sent("dates", site_with(pure=["six 1.17.0"])) == ["dates"]
+    assert "six 1.17.0 (you have 1.15.0, which fails on Python 3.14)" in capsys.readouterr().err
+
+
+def test_the_sites_compiled_package_gets_no_later_major_version(install, capsys):
+    install("frame", {"frame.so": ""}, version="3.0")
+    install("dates", {"dates.py": ""}, version="4.0")
+    install("holidays", {"holidays.py": ""}, version="2027.1")
+    site = site_with(["frame 3.0 dates holidays"], ["dates 2.9", "holidays 2026.1"])
+    assert sent("dates", site) == ["dates"]
+    assert sent("frame", site) == ["holidays"]
+    assert "(you have 4.0, which is too new for the site's frame)" in capsys.readouterr().err
 
 
 def test_a_given_wheel_gets_the_users_pure_packages_too(install):
@@ -152,14 +173,16 @@ def test_a_job_that_uses_a_compiled_module_gets_the_sites_build(network, script,
 
 
 @pytest.fixture
-def system_zone(tmp_path):
-    """Vancouver is five hours ahead here, and in no package."""
-    (tmp_path / "zones/America").mkdir(parents=True)
+def system_zone(tmp_path, monkeypatch):
+    """Vancouver is five hours ahead for `zoneinfo`, and six in the system's folder."""
     header = b"TZif" + bytes(16) + struct.pack(">6l", 0, 0, 0, 0, 1, 4)
-    (tmp_path / "zones/America/Vancouver").write_bytes(
-        header + struct.pack(">lbb4s", 18000, 0, 0, b"X")
-    )
-    zoneinfo.reset_tzpath([tmp_path / "zones"])
+    for folder, hours in ("conda", 5), ("system", 6):
+        (tmp_path / folder / "America").mkdir(parents=True)
+        (tmp_path / folder / "America/Vancouver").write_bytes(
+            header + struct.pack(">lbb4s", 3600 * hours, 0, 0, b"X")
+        )
+    monkeypatch.setattr(time_zones, "SYSTEM_FOLDERS", (tmp_path / "system",))
+    zoneinfo.reset_tzpath([tmp_path / "conda"])
     yield "America/Vancouver"
     zoneinfo.reset_tzpath()
 
@@ -177,8 +200,23 @@ def test_the_sites_pandas_runs_with_the_users_zones_and_dateutil(
     """)
     with lull.Pool() as pool:
         hours, wheel = pool.apply(main.fn, [system_zone])
-    assert hours == [17, 17]
+    assert hours == [17, 18]
     assert "Generator: lull" in wheel
+
+
+def test_the_sites_older_dateutil_gets_the_rules_of_the_users_newer_one(install):
+    install("frame", {"frame.so": ""})
+    install("python_dateutil", {"later_dateutil.py": ""}, version="4.0")
+    site = site_with(["frame 1.0 python_dateutil"], ["python_dateutil 2.9"])
+    (wheel,) = local_wheels(["frame"], [], site).values()
+    start = datetime.datetime(1950, 1, 1, tzinfo=datetime.timezone.utc)
+    times = [start + datetime.timedelta(hours=hours) for hours in range(0, 750_000, 251)]
+    for key in ("UTC", "America/Vancouver", "Australia/Lord_Howe", "Europe/Berlin"):
+        with zipfile.ZipFile(io.BytesIO(wheel)).open(f"tzdata/system/{key}") as file:
+            theirs, ours = dateutil.tz.tzfile(file), zoneinfo.ZoneInfo(key)
+        assert [f"{time.astimezone(theirs):%c %z %Z}" for time in times] == [
+            f"{time.astimezone(ours):%c %z %Z}" for time in times
+        ]
 
 
 @pytest.mark.parametrize(

@@ -3,12 +3,15 @@ import type { PyodideAPI } from 'pyodide';
 const systemFolder = '/usr/share/zoneinfo';
 
 /**
- * A job's tzdata may hold the submitter's system database (lull/_shipping/system_zones.py). dateutil
- * looks for that only in its usual place, and else takes older rules of its own.
+ * A job's tzdata may also hold the submitter's system database (lull/_shipping/time_zones.py).
+ * dateutil 2 looks for that only in its usual place, and else takes older rules of its own.
  */
-export function linkSystemZones({ FS }: PyodideAPI, sitePackages: string): void {
-  const exists = (path: string) => FS.analyzePath(path).exists;
-  if (!exists(`${sitePackages}/tzdata/system`) || exists(systemFolder)) return;
+export function linkSystemZones(python: PyodideAPI, sitePackages: string): void {
+  const { FS } = python;
+  const database = `${sitePackages}/tzdata/system`;
+  if (!FS.analyzePath(database).exists || FS.analyzePath(systemFolder).exists) return;
   FS.mkdirTree('/usr/share');
-  FS.symlink(`${sitePackages}/tzdata/zoneinfo`, systemFolder);
+  FS.symlink(database, systemFolder);
+  // The submitter's `zoneinfo` may have other rules, as in conda. Those are the package's.
+  python.runPython('__import__("zoneinfo").reset_tzpath([])');
 }

@@ -6,6 +6,7 @@ import csv
 import functools
 import importlib.metadata
 import io
+import os
 import pathlib
 import re
 import zipfile
@@ -14,11 +15,11 @@ from collections.abc import Mapping
 
 from lull._base.errors import notify
 from lull._base.modules import is_standard_module
+from lull._shipping import time_zones
 from lull._shipping.accelerators import accelerated_names
 from lull._shipping.published_wheels import COMPILED_FILE, WheelError, published_wheel
 from lull._shipping.site_index import explaining_wait
 from lull._shipping.specifiers import Requirement, canonical_name
-from lull._shipping.system_zones import system_zone_files
 
 # RECORD and direct_url.json are left out: they name folders of this machine.
 _METADATA_FILES = ("entry_points.txt", "top_level.txt")
@@ -103,21 +104,31 @@ def _report_once(message: str) -> None:
     notify(f"{message}. If the job needs one, pass it in packages=.")
 
 
-def time_zone_wheel() -> tuple[str, bytes] | None:
-    """A tzdata with the rules that `zoneinfo` finds here: the system's, and else the package's."""
-    return _time_zone_wheel(package_named("tzdata"), tuple(zoneinfo.TZPATH))
+def has_time_zones() -> bool:
+    return bool(package_named("tzdata")) or any(map(os.path.isdir, zoneinfo.TZPATH))
+
+
+def time_zone_wheel(reads_system: bool, has_older_dateutil: bool) -> tuple[str, bytes]:
+    """A tzdata with the rules that `zoneinfo` finds here: the system's, and else the package's.
+
+    `has_older_dateutil`: donors get dateutil 2, while this environment's follows `zoneinfo`.
+    """
+    system = time_zones.SYSTEM_FOLDERS if reads_system else ()
+    package, folders = package_named("tzdata"), tuple(zoneinfo.TZPATH)
+    return _time_zone_wheel(package, folders, None if has_older_dateutil else system)
 
 
 @functools.cache
 def _time_zone_wheel(
-    package: LocalPackage | None, folders: tuple[str, ...]
-) -> tuple[str, bytes] | None:
-    if not (system := system_zone_files(folders)):
-        return package.wheel() if package else None
+    package: LocalPackage | None, folders: tuple[str, ...], system: tuple[str, ...] | None
+) -> tuple[str, bytes]:
     paths, version = (package.portable_paths(), package.version) if package else ({}, "0")
     files = {name: path.read_bytes() for name, path in paths.items()}
+    files = {"tzdata/__init__.py": b"", **files, **time_zones.zoneinfo_files(folders)}
+    files |= (
+        time_zones.as_system_files(files) if system is None else time_zones.system_files(system)
+    )
     metadata = f"Metadata-Version: 2.1\nName: tzdata\nVersion: {version}\n"
-    files = {"tzdata/__init__.py": b"", **files, **system}
     return _make_wheel("tzdata", version, files, {"METADATA": metadata})
 
 

@@ -14,16 +14,40 @@ from lull._base.errors import notify, warn
 from lull._base.modules import is_standard_module
 from lull._shipping.local_packages import (
     LocalPackage,
+    has_time_zones,
     package_named,
     packages_providing,
     time_zone_wheel,
 )
 from lull._shipping.published_wheels import DONOR_PYTHON
 from lull._shipping.site_index import SiteIndex, SiteRelease
-from lull._shipping.specifiers import Requirement, canonical_name, is_same_minor, satisfies
+from lull._shipping.specifiers import (
+    Requirement,
+    canonical_name,
+    is_same_minor,
+    major_of,
+    satisfies,
+)
 
 # They read the system's time zones, which donors lack.
 _ZONE_READERS = ("pandas", "python_dateutil", "pytz")
+
+# Earlier releases of these packages of the site fail on Python 3.14, and do not declare that.
+_OLDEST_ON_DONORS = {
+    "cloudpickle": "3.1.1",
+    "future": "1.0",
+    "httpcore": "1.0.8",
+    "httpx": "0.27",
+    "joblib": "1.4",
+    "pydantic": "2.12",
+    "setuptools": "67.7",
+    "six": "1.16",
+    "sympy": "1.13",
+    "typing_extensions": "4.14",
+    "uncertainties": "3.2",
+}
+# Larger ones are years, which say nothing about compatibility.
+_MAJOR_VERSION_MAX = 19
 
 _announced: set[tuple[str, str]] = set()
 
@@ -58,7 +82,7 @@ class _Selection:
         if name in self._given:
             # Its wheel may be of another version, with other requirements.
             implied += [one.name for one in local.requirements()] if local else []
-        elif name == "tzdata" and time_zone_wheel() is not None:
+        elif name == "tzdata" and has_time_zones():
             self.has_zones = True
             return
         elif (found := self._take(wanted, local, release)) is not None:
@@ -119,6 +143,8 @@ class _Selection:
                 yield name, "whose files are elsewhere"
             if not satisfies(DONOR_PYTHON, package.requires_python):
                 yield name, f"which needs Python{package.requires_python}"
+            if not satisfies(package.version, f">={_OLDEST_ON_DONORS.get(name, 0)}"):
+                yield name, f"which fails on Python {DONOR_PYTHON}"
             for other, specifiers in self._specifiers_of(name).items():
                 if self.from_site.get(other) and not _fits(self.from_site[other], specifiers):
                     yield name, f"which needs {_spelled(other)}{specifiers[0]}"
@@ -126,6 +152,24 @@ class _Selection:
             for other, specifiers in self._specifiers_of(name).items():
                 if other in self.own and not _fits(self.own[other].version, specifiers):
                     yield other, f"but {_spelled(name)} needs {specifiers[0]}"
+                elif other in self.own and self._is_later_major(other) and self._is_compiled(name):
+                    yield other, f"which is too new for the site's {_spelled(name)}"
+
+    def _is_later_major(self, name: str) -> bool:
+        """A build cannot declare what came after it: pandas 3.0 miscomputes with dateutil 4."""
+        release = self._site.release(name)
+        if release is None or not release.version:
+            return False
+        return major_of(release.version) < major_of(self.own[name].version) <= _MAJOR_VERSION_MAX
+
+    def _is_compiled(self, name: str) -> bool:
+        return (release := self._site.release(name)) is not None and release.is_compiled
+
+    def time_zone_wheel(self) -> tuple[str, bytes]:
+        local, theirs = package_named("python_dateutil"), self.from_site.get("python_dateutil")
+        is_older = bool(local and theirs and major_of(theirs) <= 2 < major_of(local.version))
+        reads_system = any(name in self._requirements for name in _ZONE_READERS)
+        return time_zone_wheel(reads_system, is_older)
 
     def _specifiers_of(self, name: str) -> dict[str, list[str]]:
         found: dict[str, list[str]] = {}
@@ -168,7 +212,7 @@ def local_wheels(
         )
     wheels = [package.wheel(frozenset(chosen.unsent)) for package in chosen.own.values()]
     if chosen.has_zones:
-        wheels.append(time_zone_wheel())
+        wheels.append(chosen.time_zone_wheel())
     _announce_choice(chosen, overruled)
     return dict(filter(None, wheels))
 

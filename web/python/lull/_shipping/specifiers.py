@@ -45,6 +45,10 @@ def is_same_minor(version: str, other: str) -> bool:
     return _version_key(version)[:2] == _version_key(other)[:2]
 
 
+def major_of(version: str) -> int:
+    return _version_key(version)[0]
+
+
 def _clause_holds(version: str, operator: str, bound: str) -> bool:
     left, right = _version_key(version), _version_key(bound)
     # The parts before the last, which may be a wildcard.
