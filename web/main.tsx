@@ -106,7 +106,10 @@ async function run(): Promise<void> {
     loadSite().then((loaded) => {
       if (!loaded.ok) return loaded;
       // An invitation shows these, and holds up everything else.
-      snapshots.setState({ siteDescription: loaded.value.description });
+      snapshots.setState({
+        siteDescription: loaded.value.description,
+        siteInvite: loaded.value.invite,
+      });
       const offered = loaded.value.relay || loaded.value.hasTurn;
       const showRelay = () => snapshots.setState({ relay: { offered, only: relay.isOn() } });
       showRelay();

@@ -1,7 +1,14 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { webDigest } from '../../adapters/profile/web-crypto.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
+import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import {
+  createRotatableKey,
+  keyFingerprintOf,
+  rotateKey,
+} from '../../kernel/lib/identity/rotatable-key.ts';
 import type { Invitation, ProfileSource } from '../sources/profile-source.ts';
-import { openPage, publicProfile } from '../testing/test-page.ts';
+import { openPage, pageSnapshots, publicProfile } from '../testing/test-page.ts';
 
 const cause = { from: 'Ada', purpose: '<img src=x> Bed nets' };
 const network = { name: 'Lab', key: 'a'.repeat(64), network: 'lab', cause };
@@ -35,6 +42,15 @@ test('a newcomer reads who asks, what for and at what cost, and gets no warning'
   await page.shows('Up to 7 of 8 cores, 2 GB of memory and 1 GB of storage.');
   await page.shows(/not on battery.*10 GB down.*Python, about 21 MB/);
   expect(page.text).not.toContain('This browser leaves');
+});
+
+test('a replaced link is named before the visitor accepts it', async () => {
+  const old = createRotatableKey((length) => new Uint8Array(length));
+  const current = rotateKey(old, (length) => new Uint8Array(length).fill(1));
+  const { page } = await openInvitation({ network: { ...network, key: hexOf(old) } });
+  expect(page.text).not.toContain('replaced');
+  pageSnapshots().setState({ siteInvite: await keyFingerprintOf(webDigest.sha256, current) });
+  await page.shows('The invite link has been replaced.');
 });
 
 test('a phone that reports neither battery nor connection is promised neither', async () => {

@@ -10,6 +10,7 @@ import { Heading } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import type { Invitation } from '../sources/profile-source.ts';
 import { CauseClaim } from '../components/cause-claim.tsx';
+import { ReplacedLinkNotice } from './replaced-link-notice.tsx';
 import { termsOf } from './terms.ts';
 
 export function InvitationPage({ invitation }: { invitation: Invitation }) {
@@ -40,6 +41,7 @@ export function InvitationPage({ invitation }: { invitation: Invitation }) {
             ? 'You are invited to help'
             : `You are invited to help with “${network.name}”`}
         </Heading>
+        <ReplacedLinkNotice network={network} />
         <CauseClaim cause={network.cause} />
         <p>
           Lull lends this device’s idle time to other people’s computations, from this browser tab.
