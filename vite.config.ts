@@ -29,6 +29,8 @@ const built = [
   'e2e/specs/clients/*.full.test.ts',
   'web/terminal/handlers/{store,service-user}.full.test.ts',
 ];
+/** These load node-datachannel, which crashes if two threads of one process load it. */
+const native = ['web/client/node/shims/webrtc.test.ts', 'web/terminal/handlers/doctor.test.ts'];
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
 const fullSuite = [
   `${sources}/**/*.full.test.ts`,
@@ -38,13 +40,15 @@ const fullSuite = [
   // Python, compilers and compiled programs.
   '{worker/rewriter,web/dashboard/samples,worker/codec,worker/engines,worker/machine}/**/*.test.ts',
   'signaling/process.test.ts',
+  ...native,
   'web/kernel/services/{resources/aimd-worker-limit,scheduler/selection/fair-share,usage/anomalies/anomaly-detection}.test.ts',
 ];
 /**
- * Tests of the full suite that mock a shared module, which has no effect once another file has
- * loaded it.
+ * Tests of the full suite that get a process each. Mocking a shared module has no effect once
+ * another file has loaded it.
  */
 const isolated = [
+  ...native,
   'web/client/sdk/scenarios/job-history.test.ts',
   'web/client/sdk/scenarios/ledger-limits.full.test.ts',
   'web/client/node/old-jobs.full.test.ts',
@@ -125,7 +129,11 @@ export default defineConfig({
         },
       },
       { extends: true, root: '.', test: { name: 'built', include: built } },
-      { extends: true, root: '.', test: { name: 'isolated', include: isolated, isolate: true } },
+      {
+        extends: true,
+        root: '.',
+        test: { name: 'isolated', include: isolated, isolate: true, pool: 'forks' },
+      },
     ],
     reporters: ['default', './web/dev/runners/summary-reporter.ts'],
     environment: 'node',
