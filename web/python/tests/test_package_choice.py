@@ -204,6 +204,17 @@ def test_the_sites_pandas_runs_with_the_users_zones_and_dateutil(
     assert "Generator: lull" in wheel
 
 
+@pytest.mark.parametrize(
+    ("imports", "is_pytz"), [(["pandas"], True), (["pandas", "tzdata"], False)]
+)
+def test_the_sites_pandas_gets_the_zones_of_the_users_older_one(install, imports, is_pytz):
+    install("pandas", {"older_pandas.so": ""}, version="2.3")
+    install("pytz", {"pytz/zoneinfo/Europe/Berlin": "of pytz"})
+    (wheel,) = local_wheels(imports, [], site_with(["pandas 3.0"])).values()
+    rules = zipfile.ZipFile(io.BytesIO(wheel)).read("tzdata/zoneinfo/Europe/Berlin")
+    assert (rules == b"of pytz") == is_pytz
+
+
 def test_the_sites_older_dateutil_gets_the_rules_of_the_users_newer_one(install):
     install("frame", {"frame.so": ""})
     install("python_dateutil", {"later_dateutil.py": ""}, version="4.0")

@@ -13,5 +13,5 @@ export function linkSystemZones(python: PyodideAPI, sitePackages: string): void 
   FS.mkdirTree('/usr/share');
   FS.symlink(database, systemFolder);
   // The submitter's `zoneinfo` may have other rules, as in conda. Those are the package's.
-  python.runPython('__import__("zoneinfo").reset_tzpath([])');
+  python.runPython('__import__("os").environ["PYTHONTZPATH"] = ""');
 }

@@ -11,7 +11,7 @@ import pathlib
 import re
 import zipfile
 import zoneinfo
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from lull._base.errors import notify
 from lull._base.modules import is_standard_module
@@ -73,6 +73,9 @@ class LocalPackage:
                 _report_once(f"no wheel of {self.name} {self.version} is sent: {error}")
         return self._published
 
+    def locate(self, name: str) -> str:
+        return str(self._root / name)
+
     def portable_paths(self) -> dict[str, pathlib.Path]:
         names = (name for name in self._files if self.is_pure or not _C_FILE.search(name))
         return {name: path for name in names if (path := self._root / name).is_file()}
@@ -108,14 +111,16 @@ def has_time_zones() -> bool:
     return bool(package_named("tzdata")) or any(map(os.path.isdir, zoneinfo.TZPATH))
 
 
-def time_zone_wheel(reads_system: bool, has_older_dateutil: bool) -> tuple[str, bytes]:
-    """A tzdata with the rules that `zoneinfo` finds here: the system's, and else the package's.
+def time_zone_wheel(
+    folders: Iterable[str], *, reads_system: bool, has_older_dateutil: bool
+) -> tuple[str, bytes]:
+    """A tzdata with the rules in `folders`, and else with those of this environment's package.
 
     `has_older_dateutil`: donors get dateutil 2, while this environment's follows `zoneinfo`.
     """
     system = time_zones.SYSTEM_FOLDERS if reads_system else ()
-    package, folders = package_named("tzdata"), tuple(zoneinfo.TZPATH)
-    return _time_zone_wheel(package, folders, None if has_older_dateutil else system)
+    package = package_named("tzdata")
+    return _time_zone_wheel(package, tuple(folders), None if has_older_dateutil else system)
 
 
 @functools.cache

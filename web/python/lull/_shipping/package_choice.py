@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import functools
 import os
+import zoneinfo
 from collections.abc import Iterable, Iterator, Set
 
 from lull._base.errors import notify, warn
@@ -165,11 +166,20 @@ class _Selection:
     def _is_compiled(self, name: str) -> bool:
         return (release := self._site.release(name)) is not None and release.is_compiled
 
-    def time_zone_wheel(self) -> tuple[str, bytes]:
-        local, theirs = package_named("python_dateutil"), self.from_site.get("python_dateutil")
-        is_older = bool(local and theirs and major_of(theirs) <= 2 < major_of(local.version))
-        reads_system = any(name in self._requirements for name in _ZONE_READERS)
-        return time_zone_wheel(reads_system, is_older)
+    def time_zone_wheel(self, uses_zoneinfo: bool) -> tuple[str, bytes]:
+        has_newer_pandas = self._follows_zoneinfo("pandas") == (False, True)
+        pytz = package_named("pytz") if has_newer_pandas and not uses_zoneinfo else None
+        return time_zone_wheel(
+            (pytz.locate("pytz/zoneinfo"), *zoneinfo.TZPATH) if pytz else zoneinfo.TZPATH,
+            reads_system=any(name in self._requirements for name in _ZONE_READERS),
+            has_older_dateutil=self._follows_zoneinfo("python_dateutil") == (True, False),
+        )
+
+    def _follows_zoneinfo(self, name: str) -> tuple[bool, ...]:
+        """Here, and in the site's version. pandas and dateutil both do from version 3."""
+        local, theirs = package_named(name), self.from_site.get(name)
+        versions = [local.version, theirs] if local and theirs else []
+        return tuple(major_of(version) >= 3 for version in versions)
 
     def _specifiers_of(self, name: str) -> dict[str, list[str]]:
         found: dict[str, list[str]] = {}
@@ -212,7 +222,7 @@ def local_wheels(
         )
     wheels = [package.wheel(frozenset(chosen.unsent)) for package in chosen.own.values()]
     if chosen.has_zones:
-        wheels.append(chosen.time_zone_wheel())
+        wheels.append(chosen.time_zone_wheel(uses_zoneinfo="tzdata" in libraries))
     _announce_choice(chosen, overruled)
     return dict(filter(None, wheels))
 

@@ -26,7 +26,7 @@ _SEARCH_STEP_SECONDS = 2**22
 
 
 def zoneinfo_files(folders: Iterable[str]) -> dict[str, bytes]:
-    """`folders` is `zoneinfo.TZPATH`."""
+    """The first folder that has a zone counts."""
     found = _read_zones(folders)
     files = {_RULES + key: data for key, data in found.items()}
     files.update({f"{name.rpartition('/')[0]}/__init__.py": b"" for name in files})
