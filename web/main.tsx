@@ -13,6 +13,7 @@ import { missingFeature } from './adapters/browser/feature-check.ts';
 import { sessionStorageIfAllowed, tabChannel } from './adapters/storage/site-data.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
+import { isLinkReplaced } from './adapters/server/replaced-link.ts';
 import { loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import { openIdentity, signerOfSeed } from './adapters/profile/web-crypto.ts';
@@ -22,6 +23,7 @@ import { reloadOnNewerSite } from './dashboard/shell/auto-reload.ts';
 import { isHeadless } from './dashboard/shell/headless.ts';
 import { prefetchPages } from './dashboard/shell/lazy-page.tsx';
 import { connectSnapshots, createSnapshotStore } from './dashboard/snapshot-store.ts';
+import { bytesOfHex } from './kernel/lib/bytes/bytes.ts';
 import { replacedLinkMessage } from './kernel/lib/identity/invite-link.ts';
 import { success } from './kernel/lib/outcome.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
@@ -83,12 +85,17 @@ async function run(): Promise<void> {
     team.serve(bus);
   });
   const durable = durableStorage();
+  const loadingSite = loadSite();
   mountDashboard(root, {
     lull,
     snapshots,
     ...kernelSources(() => host.bus()),
     durable,
     profile,
+    isInviteReplaced: async (key) => {
+      const loaded = await loadingSite;
+      return loaded.ok && isLinkReplaced(loaded.value, bytesOfHex(key));
+    },
     openOperator: async (...key) =>
       (await import('./startup/operator-session.ts')).operatorSession(
         () => host.bus(),
@@ -103,13 +110,10 @@ async function run(): Promise<void> {
   });
 
   const [site, identity] = await Promise.all([
-    loadSite().then((loaded) => {
+    loadingSite.then((loaded) => {
       if (!loaded.ok) return loaded;
       // An invitation shows these, and holds up everything else.
-      snapshots.setState({
-        siteDescription: loaded.value.description,
-        siteInvite: loaded.value.invite,
-      });
+      snapshots.setState({ siteDescription: loaded.value.description });
       const offered = loaded.value.relay || loaded.value.hasTurn;
       const showRelay = () => snapshots.setState({ relay: { offered, only: relay.isOn() } });
       showRelay();

@@ -22,7 +22,6 @@ import { networkContract, type LinkInfo } from '../kernel/protocol/contracts/net
 import { resourcesContract, type ResourceState } from '../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { PublicationOf } from '../kernel/protocol/contract.ts';
-import type { KeyFingerprint } from '../kernel/lib/identity/rotatable-key.ts';
 import type { SiteDescription } from '../kernel/protocol/operator/site-description.ts';
 import type { Cancel } from '../kernel/platform.ts';
 import type { Bus } from '../kernel/service.ts';
@@ -92,7 +91,6 @@ export interface DashboardSnapshot {
   /** Of the site's certificate, if that is self-signed. */
   readonly siteFingerprint: string | null;
   readonly siteDescription: SiteDescription | null;
-  readonly siteInvite: KeyFingerprint | null;
   /** Display names by identity. */
   readonly ownNames: Readonly<Record<string, string>>;
   /** What the operator of the site has denied; null until it is known. */
@@ -150,7 +148,6 @@ export function createSnapshotStore(): SnapshotStore {
     relay: null,
     siteFingerprint: null,
     siteDescription: null,
-    siteInvite: null,
     ownNames: {},
     denied: null,
     identityPersistent: true,

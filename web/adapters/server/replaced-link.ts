@@ -6,7 +6,7 @@ import type { SiteAccess } from './site-access.ts';
 import { loadSite, type Site } from './site-config.ts';
 
 export const isLinkReplaced = async (
-  { invite }: Pick<Site, 'invite'>,
+  { invite }: Site,
   networkKey: Uint8Array | undefined,
 ): Promise<boolean> =>
   invite !== null && networkKey !== undefined && isReplaced(webDigest.sha256, networkKey, invite);

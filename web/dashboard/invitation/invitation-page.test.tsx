@@ -1,17 +1,12 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { webDigest } from '../../adapters/profile/web-crypto.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import {
-  createRotatableKey,
-  keyFingerprintOf,
-  rotateKey,
-} from '../../kernel/lib/identity/rotatable-key.ts';
 import type { Invitation, ProfileSource } from '../sources/profile-source.ts';
-import { openPage, pageSnapshots, publicProfile } from '../testing/test-page.ts';
+import { openPage, publicProfile } from '../testing/test-page.ts';
 
 const cause = { from: 'Ada', purpose: '<img src=x> Bed nets' };
 const network = { name: 'Lab', key: 'a'.repeat(64), network: 'lab', cause };
+const replacedKey = 'b'.repeat(64);
+const isInviteReplaced = async (key: string) => key === replacedKey;
 const laptop = { userAgent: 'Chrome', getBattery: {} };
 
 async function openInvitation(changes: Partial<Invitation> = {}, device: object = laptop) {
@@ -31,7 +26,7 @@ async function openInvitation(changes: Partial<Invitation> = {}, device: object 
   const base = publicProfile(tab);
   const moveTo = vi.fn<ProfileSource['moveTo']>().mockResolvedValue();
   const profile = { ...base, moveTo, invite: { ...base.invite, state: () => invitation } };
-  const page = openPage(net, tab, '/', { profile });
+  const page = openPage(net, tab, '/', { profile, isInviteReplaced });
   await page.find('heading', 'You are invited to help with “Lab”');
   return { page, moveTo };
 }
@@ -41,15 +36,11 @@ test('a newcomer reads who asks, what for and at what cost, and gets no warning'
   await page.shows('<img src=x> Bed netsFrom “Ada”. The sender’s own words');
   await page.shows('Up to 7 of 8 cores, 2 GB of memory and 1 GB of storage.');
   await page.shows(/not on battery.*10 GB down.*Python, about 21 MB/);
-  expect(page.text).not.toContain('This browser leaves');
+  expect(page.text).not.toMatch(/This browser leaves|replaced/);
 });
 
 test('a replaced link is named before the visitor accepts it', async () => {
-  const old = createRotatableKey((length) => new Uint8Array(length));
-  const current = rotateKey(old, (length) => new Uint8Array(length).fill(1));
-  const { page } = await openInvitation({ network: { ...network, key: hexOf(old) } });
-  expect(page.text).not.toContain('replaced');
-  pageSnapshots().setState({ siteInvite: await keyFingerprintOf(webDigest.sha256, current) });
+  const { page } = await openInvitation({ network: { ...network, key: replacedKey } });
   await page.shows('The invite link has been replaced.');
 });
 

@@ -41,7 +41,7 @@ export function InvitationPage({ invitation }: { invitation: Invitation }) {
             ? 'You are invited to help'
             : `You are invited to help with “${network.name}”`}
         </Heading>
-        <ReplacedLinkNotice network={network} />
+        <ReplacedLinkNotice networkKey={network.key} />
         <CauseClaim cause={network.cause} />
         <p>
           Lull lends this device’s idle time to other people’s computations, from this browser tab.

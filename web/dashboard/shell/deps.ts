@@ -55,6 +55,8 @@ export interface DashboardDeps {
   readonly summarizeTable: typeof summarizeTable;
   readonly network: NetworkSource;
   readonly profile: ProfileSource;
+  /** Whether the site's operator has replaced the link with this key. */
+  readonly isInviteReplaced: (networkKey: string) => Promise<boolean>;
   readonly openOperator: OpenOperator;
   readonly name: NameSource;
   readonly team: TeamSource;

@@ -74,6 +74,7 @@ export function openPage(
     snapshots,
     name,
     team,
+    isInviteReplaced: async () => false,
     summarizeTable,
     profile: publicProfile(tab),
     durable: { state: () => 'kept', subscribe: noChanges, ask: () => Promise.resolve() },
