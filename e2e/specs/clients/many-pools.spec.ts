@@ -12,7 +12,7 @@ const poolsPerSample = 20;
 /** Caches fill and empty by themselves, so the least of several samples counts. */
 const samplesCompared = 5;
 /** A job stays indexed until it expires or makes room. Its inputs and results have 560 kB. */
-const bytesPerPoolMax = 64_000;
+const bytesPerPoolMax = 40_000;
 
 /** Runs the number of pools that each line of its input names. */
 const script = `
