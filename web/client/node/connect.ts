@@ -19,7 +19,7 @@ import { outerNamesOf } from './outer-names.ts';
 import { namesOf, noticeUnknown, optionNames } from '../sdk/option-names.ts';
 import { variableNames } from './variable-names.ts';
 import { checkConnectOptions, establish } from '../sdk/remote/establish.ts';
-import type { ListedPackage } from '../sdk/runtimes/site-packages.ts';
+import type { ListedPackage } from '../../data/values/python/pyodide-lock-file.ts';
 import { deferred } from '../sdk/lib/deferred.ts';
 
 export interface NodeConnectOptions extends ConnectOptions {

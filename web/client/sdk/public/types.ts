@@ -14,6 +14,7 @@ export type { ResourceState } from '../../../kernel/protocol/contracts/resources
 export type { ColumnType } from '../../../data/text/table/options.ts';
 export type * from '../../api/app-types.ts';
 export type { LullErrorCode } from '../errors.ts';
+export type { ListedPackage } from '../../../data/values/python/pyodide-lock-file.ts';
 export type * from '../../api/connection-types.ts';
 export type * from '../../api/types.ts';
 export type * from '../../api/usage-types.ts';

@@ -31,6 +31,17 @@ export interface LockedPackage {
   readonly release_url?: string;
 }
 
+/** A package of the site, as clients see it. */
+export interface ListedPackage {
+  readonly name: string;
+  /** Empty if it is unknown. */
+  readonly version: string;
+  readonly compiled: boolean;
+  /** The modules that it provides. */
+  readonly imports: readonly string[];
+  readonly depends: readonly string[];
+}
+
 /** `folderUrl` is a mirror's, or that of the lock file's own release. */
 export const packageFolderUrl = (
   { release_url: own }: Pick<LockedPackage, 'release_url'>,
