@@ -29,7 +29,10 @@ def compare(open_gateway, tmp_path):
         path.write_text(source.replace(before, after))
         changed = run_python(path)
         # Whether a job gets advice depends on how long it takes.
-        usual = re.compile("default integer|watch the job at|further jobs are listed|donors' time")
+        usual = re.compile(
+            "default integer|watch the job at|further jobs are listed|donors' time"
+            "|donors run the site's|from your Python environment"
+        )
         notices = [line for line in changed.stderr.splitlines() if not usual.search(line)]
         assert (changed.stdout, notices) == (expected, [])
         assert all(job.ended_by for job in open_gateway.jobs)

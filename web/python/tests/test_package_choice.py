@@ -12,7 +12,7 @@ import pytest
 from compare import assert_like_loop
 
 import lull
-from lull._shipping import local_packages, package_choice, site_index, time_zones
+from lull._shipping import local_packages, package_choice, site_index
 from lull._shipping.package_choice import local_wheels
 from lull._shipping.site_index import OpaqueSiteIndex, SiteIndex
 from lull._shipping.specifiers import satisfies
@@ -181,7 +181,7 @@ def system_zone(tmp_path, monkeypatch):
         (tmp_path / folder / "America/Vancouver").write_bytes(
             header + struct.pack(">lbb4s", 3600 * hours, 0, 0, b"X")
         )
-    monkeypatch.setattr(time_zones, "SYSTEM_FOLDERS", (tmp_path / "system",))
+    monkeypatch.setattr(local_packages, "SYSTEM_FOLDERS", (tmp_path / "system",))
     zoneinfo.reset_tzpath([tmp_path / "conda"])
     yield "America/Vancouver"
     zoneinfo.reset_tzpath()

@@ -15,11 +15,11 @@ from collections.abc import Iterable, Mapping
 
 from lull._base.errors import notify
 from lull._base.modules import is_standard_module
-from lull._shipping import time_zones
 from lull._shipping.accelerators import accelerated_names
 from lull._shipping.published_wheels import COMPILED_FILE, WheelError, published_wheel
 from lull._shipping.site_index import explaining_wait
 from lull._shipping.specifiers import Requirement, canonical_name
+from lull._shipping.time_zones import SYSTEM_FOLDERS, as_system_files, system_files, zoneinfo_files
 
 # RECORD and direct_url.json are left out: they name folders of this machine.
 _METADATA_FILES = ("entry_points.txt", "top_level.txt")
@@ -108,7 +108,7 @@ def _report_once(message: str) -> None:
 
 
 def has_time_zones() -> bool:
-    return bool(package_named("tzdata")) or any(map(os.path.isdir, zoneinfo.TZPATH))
+    return bool(package_named("tzdata")) or any(os.path.isdir(path) for path in zoneinfo.TZPATH)
 
 
 def time_zone_wheel(
@@ -118,7 +118,7 @@ def time_zone_wheel(
 
     `has_older_dateutil`: donors get dateutil 2, while this environment's follows `zoneinfo`.
     """
-    system = time_zones.SYSTEM_FOLDERS if reads_system else ()
+    system = SYSTEM_FOLDERS if reads_system else ()
     package = package_named("tzdata")
     return _time_zone_wheel(package, tuple(folders), None if has_older_dateutil else system)
 
@@ -129,10 +129,8 @@ def _time_zone_wheel(
 ) -> tuple[str, bytes]:
     paths, version = (package.portable_paths(), package.version) if package else ({}, "0")
     files = {name: path.read_bytes() for name, path in paths.items()}
-    files = {"tzdata/__init__.py": b"", **files, **time_zones.zoneinfo_files(folders)}
-    files |= (
-        time_zones.as_system_files(files) if system is None else time_zones.system_files(system)
-    )
+    files = {"tzdata/__init__.py": b"", **files, **zoneinfo_files(folders)}
+    files |= as_system_files(files) if system is None else system_files(system)
     metadata = f"Metadata-Version: 2.1\nName: tzdata\nVersion: {version}\n"
     return _make_wheel("tzdata", version, files, {"METADATA": metadata})
 

@@ -72,7 +72,7 @@ def _in_first_version(data: bytes) -> bytes:
         [
             _HEADER.pack(b"TZif", 0, 0, 0, len(times), len(types), len(names)),
             struct.pack(f">{len(times)}l", *times),
-            bytes(map(types.index, states[1:])),
+            bytes(types.index(state) for state in states[1:]),
             *(struct.pack(">l?B", *state, names.index(name)) for *state, name in types),
             names,
         ]
