@@ -129,13 +129,15 @@ export class SchedulerScript extends Script {
 
   /**
    * How the job stands with a donor: one of `standings`, `fits=N` parts in its memory, or `turns=N`
-   * on its cores.
+   * on its cores, which began `ago`.
    */
-  on([name, standing]: string[], { fits, turns }: Options): void {
+  on([name, standing]: string[], { fits, turns, ago = '0s' }: Options): void {
     const change = {
       ...standings[standing ?? ''],
       ...(fits !== undefined && { partsMax: Number(fits) }),
-      ...(turns !== undefined && { turns: Number(turns) }),
+      ...(turns !== undefined && {
+        turnsMs: Array.from({ length: Number(turns) }, () => msOf(ago)),
+      }),
     };
     const tab = this.#tab(name);
     tab.jobs.set(this.#job.summary.id, change);
@@ -290,6 +292,7 @@ export class SchedulerScript extends Script {
 const jobKinds: Record<string, Partial<JobManifest>> = {
   checkpoints: { v: 2, checkpoints: true },
   checked: { redundancy: 2 },
+  python: { runtime: 'python' },
   'checked-checkpoints': { v: 2, checkpoints: true, redundancy: 2 },
 };
 const standings: Record<string, Partial<DonorJob>> = {

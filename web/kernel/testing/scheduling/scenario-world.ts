@@ -138,7 +138,7 @@ export class ScenarioWorld {
       partsMax: Infinity,
       isAllocated: true,
       hasLongRuns: false,
-      turns: 0,
+      turnsMs: [],
     };
     return {
       workers: tab.workers,

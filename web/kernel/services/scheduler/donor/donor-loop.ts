@@ -325,7 +325,7 @@ export class DonorLoop {
       ? this.#fairShare.onTurnContinued(submitter)
       : this.#fairShare.onPartClaimed(submitter, skipped);
     if (!isContinued && this.#needsInterpreter(job))
-      this.#turns.begin(job.id, claim.record, this.context.scope.now());
+      this.#turns.begin(job.id, claim.record, this.view.workers, this.context.scope.now());
     const part = new ClaimedPart(claim, job);
     this.#parts.add(part);
     this.changed();

@@ -48,7 +48,7 @@ export class JobGate {
       partsMax: this.memory.partsMax(summary.id, this.view.workers),
       isAllocated: this.view.allocated(summary.id) !== false,
       hasLongRuns: this.#longRunners.has(summary.manifest.submitter),
-      turns: this.turns.countOf(summary.id, this.bus.scope.now()),
+      turnsMs: this.turns.agesMsOf(summary.id, this.bus.scope.now()),
     }));
   }
 

@@ -3,6 +3,7 @@ import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import { favoursFastDonors, mayHaveWork } from '../job-predicates.ts';
 import { otherMembers, type GroupLoad } from '../load/group-load.ts';
 import { headStartMsMax, propagationMs } from '../timing.ts';
+import { validTurns } from './core-shares.ts';
 import {
   busyMsOf,
   needsCore,
@@ -45,7 +46,7 @@ export function planClaims(
   }
   // Behind long runs a part would only be shed again.
   const isBlocked = busyMsOf(donor) >= handoffMs;
-  const unfed = unfedTurns(donor, wanted);
+  const unfed = unfedTurns(load, donor, wanted);
   const claims = Array.from({ length }, (_, n): DonorAction[] => {
     const isAhead = held + n >= workers;
     const jobs = wanted.filter(({ isAllocated }) => isAllocated || !isAhead);
@@ -64,13 +65,17 @@ export function planClaims(
 
 /** Each turn needs a part to run and one ahead. `isIdle`: it has neither. */
 function unfedTurns(
-  { parts, claimsInFlight }: DonorState,
+  load: GroupLoad,
+  donor: DonorState,
   jobs: readonly DonorJob[],
 ): { readonly job: JobId; readonly isIdle: boolean }[] {
-  return jobs.flatMap(({ summary: { id }, turns }) => {
+  const { parts, claimsInFlight } = donor;
+  return jobs.flatMap((job) => {
+    const { id } = job.summary;
+    const turns = validTurns(load, donor, job);
     const held =
       parts.filter((part) => part.job.id === id && needsCore(part)).length +
-      claimsInFlight.filter((job) => job === id).length;
+      claimsInFlight.filter((continued) => continued === id).length;
     return Array.from({ length: 2 * turns - held }, (_, n) => ({
       job: id,
       isIdle: held + n < turns,

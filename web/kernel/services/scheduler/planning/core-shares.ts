@@ -1,6 +1,7 @@
 // Divides a group's cores among submitters. Fair queueing acts only when a part is claimed, which is
 // not enough against parts that run for hours. Pure.
-import type { IdentityId, RecordId } from '../../../lib/ids.ts';
+import { hash53 } from '../../../lib/distributed/rendezvous-hashing.ts';
+import type { IdentityId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import { hasUndecidedItems } from '../job-predicates.ts';
@@ -35,10 +36,7 @@ interface Shares {
 
 export function planShares(load: GroupLoad, donor: DonorState): Shares {
   const [saturated, yielding] = [new Set<IdentityId>(), new Set<RecordId>()];
-  const jobs = donor.jobs.filter(
-    ({ summary, refusal }) =>
-      hasUndecidedItems(summary) && refusal?.kind !== 'excluded' && refusal?.kind !== 'unable',
-  );
+  const jobs = competingJobs(donor);
   const submitters = [...new Set(jobs.map(submitterOf))];
   const longRuns = donor.parts.filter(
     ({ phase, ranMs }) => phase === 'running' && ranMs >= patienceMs,
@@ -64,6 +62,42 @@ export function planShares(load: GroupLoad, donor: DonorState): Shares {
   }
   return { saturated, yielding, blockedCores: longRuns.length };
 }
+
+/**
+ * How many of the job's turns hold. Fair queueing could not weigh a submitter who began to wait
+ * later, so older turns hold only within the job's share. Otherwise the first to submit would keep
+ * every core for a whole turn.
+ */
+export function validTurns(load: GroupLoad, donor: DonorState, job: DonorJob): number {
+  if (job.turnsMs.length === 0) return 0;
+  const submitter = submitterOf(job);
+  const jobs = competingJobs(donor);
+  const waitsMs = jobs
+    .filter((rival) => submitterOf(rival) !== submitter)
+    .map(({ summary }) => load.job(summary.id))
+    .filter(({ parts }) => parts.some(({ state }) => state === 'waiting'))
+    .map(({ waitingMs }) => waitingMs);
+  const weighed = job.turnsMs.filter((ageMs) => ageMs <= Math.min(...waitsMs)).length;
+  if (weighed === job.turnsMs.length) return weighed;
+  const demands = [...new Set(jobs.map(submitterOf))].map((one) => demandOf(one, jobs, load));
+  const share = Math.max(1, coreShareOf(submitter, demands, load.workers));
+  const { held } = demandOf(submitter, jobs, load);
+  // Every member ranks the donors alike, so they need not agree on who keeps a turn.
+  const lotOf = (peer: PeerId) => hash53(`${peer} ${submitter}`);
+  const keptElsewhere = load.members
+    .filter(({ peer }) => lotOf(peer) < lotOf(load.self))
+    .map(({ peer, workers }) =>
+      Math.min(workers, held.filter(({ owner }) => owner === peer).length),
+    )
+    .reduce((sum, cores) => sum + cores, 0);
+  return Math.max(weighed, Math.min(job.turnsMs.length, share - keptElsewhere));
+}
+
+const competingJobs = ({ jobs }: DonorState) =>
+  jobs.filter(
+    ({ summary, refusal }) =>
+      hasUndecidedItems(summary) && refusal?.kind !== 'excluded' && refusal?.kind !== 'unable',
+  );
 
 const submitterOf = ({ summary }: DonorJob) => summary.manifest.submitter;
 

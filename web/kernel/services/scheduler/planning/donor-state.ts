@@ -25,8 +25,8 @@ export interface DonorJob {
   readonly isAllocated: boolean;
   /** Whether its submitter's latest run here was long. */
   readonly hasLongRuns: boolean;
-  /** On how many cores it has a turn that has yet to repay its interpreter. */
-  readonly turns: number;
+  /** The age of each of its turns on a core that has yet to repay its interpreter. */
+  readonly turnsMs: readonly number[];
 }
 
 export interface DonorState {

@@ -7,9 +7,9 @@ import { CoreTurns, turnMsMax } from './core-turns.ts';
 /** Runs parts of one item, the first after `startMs`, and returns when the turn was over. */
 function turnMsOf(startMs: number, itemMs: number): number {
   const turns = new CoreTurns();
-  turns.begin(job, recordId(hexNumber(0)), 0);
+  turns.begin(job, recordId(hexNumber(0)), 1, 0);
   let now = 0;
-  for (let n = 0; turns.countOf(job, now) > 0; n++) {
+  for (let n = 0; turns.agesMsOf(job, now).length > 0; n++) {
     const ranMs = itemMs + (n === 0 ? startMs : 0);
     turns.onEnded({ record: recordId(hexNumber(n)), job, items: 1, ranMs }, (now += ranMs));
   }
@@ -27,7 +27,13 @@ test.each([
 test('a turn ends if its first part is cut short, or is a long run', () => {
   const turns = new CoreTurns();
   const [stopped, long] = [recordId(hexNumber(1)), recordId(hexNumber(2))];
-  for (const record of [stopped, long]) turns.begin(job, record, 0);
+  for (const record of [stopped, long]) turns.begin(job, record, 2, 0);
   turns.onEnded({ record: stopped, job, items: 0, ranMs: 9_000 }, 9_000);
-  expect([turns.countOf(job, 9_000), turns.countOf(job, patienceMs)]).toEqual([1, 0]);
+  expect([turns.agesMsOf(job, 9_000), turns.agesMsOf(job, patienceMs)]).toEqual([[9_000], []]);
+});
+
+test('a core has one turn at most, so one that was cut short does not return', () => {
+  const turns = new CoreTurns();
+  for (const at of [0, 1, 2]) turns.begin(job, recordId(hexNumber(at)), 2, at);
+  expect(turns.agesMsOf(job, 2)).toEqual([1, 0]);
 });

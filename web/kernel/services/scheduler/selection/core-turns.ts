@@ -30,8 +30,10 @@ interface Turn {
 export class CoreTurns {
   #turns: Turn[] = [];
 
-  begin(job: JobId, record: RecordId, now: number): void {
-    this.#turns.push({ job, record, claimedAt: now });
+  /** With a turn on each of the `cores`, it replaces the oldest. */
+  begin(job: JobId, record: RecordId, cores: number, now: number): void {
+    const lasting = this.#turns.filter((turn) => lasts(turn, now));
+    this.#turns = [...lasting, { job, record, claimedAt: now }].slice(-cores);
   }
 
   onEnded(run: EndedRun, now: number): void {
@@ -43,9 +45,10 @@ export class CoreTurns {
     this.#turns = this.#turns.filter((turn) => lasts(turn, now));
   }
 
-  /** On how many cores it is the job's turn. */
-  countOf(job: JobId, now: number): number {
-    return this.#turns.filter((turn) => turn.job === job && lasts(turn, now)).length;
+  /** The age of each of the job's turns. */
+  agesMsOf(job: JobId, now: number): number[] {
+    const turns = this.#turns.filter((turn) => turn.job === job && lasts(turn, now));
+    return turns.map(({ claimedAt }) => now - claimedAt);
   }
 }
 
