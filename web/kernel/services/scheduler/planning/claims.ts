@@ -1,5 +1,6 @@
 // Which parts a donor requests: one to run on each core, and one ahead. Pure.
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
+import { staysWarm } from '../../../lib/jobs/runtimes.ts';
 import { favoursFastDonors, mayHaveWork } from '../job-predicates.ts';
 import { otherMembers, type GroupLoad } from '../load/group-load.ts';
 import { headStartMsMax, propagationMs } from '../timing.ts';
@@ -94,6 +95,9 @@ function headStartMs(load: GroupLoad, { summary }: DonorJob, isAhead: boolean): 
   const rivals = otherMembers(load).filter(
     ({ peer, idle }) => idle > 0 && times.measuredMs(peer) !== undefined,
   );
+  // Their interpreters are running already.
+  if (rivals.length > 0 && staysWarm(summary.manifest) && times.measuredMs(load.self) === undefined)
+    return propagationMs;
   const fastestMs = Math.min(...rivals.map(({ peer }) => times.of(peer)));
   const ownMs = isAhead ? Infinity : times.of(load.self);
   if (ownMs <= fastestMs) return 0;

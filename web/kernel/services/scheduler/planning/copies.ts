@@ -21,7 +21,7 @@ import {
 import { favoursFastDonors } from '../job-predicates.ts';
 import { liveParts, type GroupLoad, type JobLoad, type PartLoad } from '../load/group-load.ts';
 import { rangesOf } from '../spans.ts';
-import { propagationMs } from '../timing.ts';
+import { patienceMs, propagationMs } from '../timing.ts';
 
 /** Copies would otherwise pile up on slow donors, if a fast one never claims any. */
 const runsPerItemMax = 5;
@@ -93,6 +93,16 @@ function spareWorkers({ members }: GroupLoad, job: JobLoad, parts: readonly Part
   return spareMs.toSorted((a, b) => a - b).slice(unstarted);
 }
 
+/**
+ * A donor without a result may still be starting its interpreter. So it counts as no faster than
+ * its part's age shows, as far as a start can explain that.
+ */
+function itemMsOf(owner: PeerId, times: JobLoad['times'], items: number, ageMs: number): number {
+  const usualMs = times.of(owner);
+  if (times.measuredMs(owner) !== undefined || times.recent.length === 0) return usualMs;
+  return Math.max(usualMs, Math.min(ageMs / items, usualMs + patienceMs / items));
+}
+
 /** The fastest run of each undecided item that has no waiting part, slowest first. */
 function leadingRuns(
   { manifest }: JobSummary,
@@ -105,8 +115,9 @@ function leadingRuns(
       // A copy would resume from the run's own state, and so only double the work.
       const isLate = status === 'late' && !(run === 'running' && hasCheckpoints(manifest));
       const reason = run === 'paused' ? 'paused' : isLate ? 'late' : 'slow';
-      const itemMs = times.of(owner);
-      const usualMs = countItems([range]) * itemMs;
+      const items = countItems([range]);
+      const itemMs = itemMsOf(owner, times, items, ageMs);
+      const usualMs = items * times.of(owner);
       const longestMs = usualMs * times.spread;
       // An unannounced part may not have started, and one beyond the longest may take any time.
       const progress = run === undefined || ageMs > longestMs ? 0 : ageMs / longestMs;
