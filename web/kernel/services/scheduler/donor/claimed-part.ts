@@ -57,8 +57,8 @@ interface PartHistory {
 export class ClaimedPart {
   /** The donor that gets a head start once this part returns to the queue. */
   successor: PeerId | undefined;
-  /** Those of its items that were withdrawn after it was queued. */
-  withdrawn: readonly Range[] = [];
+  /** Those of its items that were withdrawn, or decided elsewhere, after it was queued. */
+  skipped: readonly Range[] = [];
   #state: PartState = { kind: 'preparing' };
   #items: readonly UndecidedRange[] = [];
   #history: PartHistory = { preempted: [], checkpoints: [] };

@@ -62,8 +62,8 @@ interface ActiveRun {
   flushedAtMs: number;
 }
 
-const wantedOf = ({ withdrawn }: ClaimedPart, blobs: ResultBlobs): ResultBlobs =>
-  blobs.filter(({ range }) => subtract([range], withdrawn).length > 0);
+const wantedOf = ({ skipped }: ClaimedPart, blobs: ResultBlobs): ResultBlobs =>
+  blobs.filter(({ range }) => subtract([range], skipped).length > 0);
 
 export class PartRunner {
   readonly #active = new WeakMap<ClaimedPart, ActiveRun>();
@@ -141,7 +141,7 @@ export class PartRunner {
     const hasFailures = partCommit.failed > 0;
     await this.#recordRun(part, reply.value.body, partCommit);
     // The input of withdrawn items may have been released.
-    if (ended !== 'no-data' || part.withdrawn.length === 0)
+    if (ended !== 'no-data' || part.skipped.length === 0)
       await this.#updateBackoff(job.id, reply.value.body, partCommit);
     // Until the rest of a split has been appended, this part covers all items.
     const owed = spansBefore(spans, await this.deps.splitter.splitAt(part));
@@ -276,7 +276,7 @@ export class PartRunner {
       if (partCommit.items === 0) contribution.addPart();
       contribution.addItems(
         this.context.scope.now(),
-        countItems(subtract([run.range], part.withdrawn)),
+        countItems(subtract([run.range], part.skipped)),
       );
       return true;
     });

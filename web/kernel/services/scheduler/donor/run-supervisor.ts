@@ -1,7 +1,7 @@
 // Keeps started runs going for as long as their results are needed, with or without a lease (rule
 // 4). It announces them, so that others do not repeat them, and asks the ledger when to stop them.
 // A run whose items this group no longer has is an orphan, for which `shards` requests a lease.
-import { hull, intersect } from '../../../lib/collections/range-list.ts';
+import { hull, intersect, union, type RangeList } from '../../../lib/collections/range-list.ts';
 import type { RecordId } from '../../../lib/ids.ts';
 import { longRunMsMin } from '../../../limits.ts';
 import { queueClient } from '../../../clients/queue.ts';
@@ -30,7 +30,7 @@ interface SupervisedRun {
 export class RunSupervisor {
   readonly #runs = new Map<ClaimedPart, SupervisedRun>();
   readonly #awaitingAdoption = new Set<ClaimedPart>();
-  /** Their remaining items are all withdrawn. The executor ends them, and spares their sandboxes. */
+  /** Their remaining items are all skipped. The executor ends them, and spares their sandboxes. */
   readonly #spent = new WeakSet<ClaimedPart>();
   #announced = '[]';
   #published = '[]';
@@ -43,7 +43,9 @@ export class RunSupervisor {
   /** Called periodically. */
   tick(): void {
     for (const part of this.parts.all()) if (this.#isLong(part)) this.#supervise(part);
-    for (const [part, { isContested }] of this.#runs) if (isContested) void this.review(part);
+    for (const [part, { status, isContested }] of this.#runs)
+      if (status === 'obsolete') this.#end(part);
+      else if (isContested) void this.review(part);
     this.#announce();
   }
 
@@ -64,13 +66,10 @@ export class RunSupervisor {
 
   /** Called periodically for the parts of a job with withdrawn items, and when it gets more. */
   async skipWithdrawn(part: ClaimedPart): Promise<void> {
-    const { job, range: within, record } = part.claim;
+    const { job, range: within } = part.claim;
     const listed = await ledgerClient.listWithdrawn(this.context, { job, within });
     const ranges = listed.ok ? intersect(listed.value.body.ranges, rangesOf(part.items)) : [];
-    if (ranges.length === 0) return;
-    part.withdrawn = ranges;
-    const reply = await executorClient.skipItems(this.context, { record, ranges });
-    if (reply.ok && reply.value.body.isSpent) this.#spent.add(part);
+    if (ranges.length > 0) await this.#skip(part, ranges);
   }
 
   /** The job's home does not need this orphan. */
@@ -117,10 +116,20 @@ export class RunSupervisor {
     return run;
   }
 
+  /**
+   * An open job needs its sandbox again. Otherwise a donor that starts more slowly than others
+   * finish a round would never get going.
+   */
   #end(part: ClaimedPart): void {
-    const run = this.#runs.get(part);
-    if (run !== undefined) run.status = 'obsolete';
-    if (!this.#spent.has(part)) this.parts.stop([part], 'obsolete');
+    this.#supervise(part).status = 'obsolete';
+    if (part.job.open && part.state.kind === 'running') void this.#skip(part, rangesOf(part.items));
+    else if (!this.#spent.has(part)) this.parts.stop([part], 'obsolete');
+  }
+
+  async #skip(part: ClaimedPart, ranges: RangeList): Promise<void> {
+    part.skipped = union([...part.skipped, ...ranges]);
+    const reply = await executorClient.skipItems(this.context, { record: part.record, ranges });
+    if (reply.ok && reply.value.body.isSpent) this.#spent.add(part);
   }
 
   async #statusOf(part: ClaimedPart): Promise<SupervisedRun['status']> {
