@@ -340,8 +340,8 @@ export class ShardSession {
     if (open && this.#pending < this.#capacity.workers) return shardLatencyMs / 2;
     // In a race, the last items are finished in several groups, and no shard may ever be complete.
     if (this.#grant?.isRacing) return heartbeatMsMin;
-    // Home sizes shards by the first results, and failures may end the job.
-    const isAwaited = this.#grant?.itemMs === null || failed > manifest.failuresMax;
+    // A pool yields results as they come. Home sizes shards by the first, and failures may end the job.
+    const isAwaited = open || this.#grant?.itemMs === null || failed > manifest.failuresMax;
     return isAwaited ? stallMs / 4 : flushAfterMs;
   }
 

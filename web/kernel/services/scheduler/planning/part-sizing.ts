@@ -33,10 +33,11 @@ const growthTimings = 4;
  * How long the job's parts should take. Every part costs the submitter and each store the same
  * processor time, so more workers get longer ones.
  */
-export function partMsOf({ manifest, sharding }: JobSummary, workers: number): number {
+export function partMsOf({ manifest, open, sharding }: JobSummary, workers: number): number {
   // Other groups may join in at any moment, and can take only what has not begun.
   if (sharding?.here === 0) return partTargetMs;
-  const leastMs = sharding === undefined ? partTargetMs : shardPartTargetMs;
+  // The new items of an open job are queued at home before they are shared out.
+  const leastMs = sharding === undefined || open ? partTargetMs : shardPartTargetMs;
   // A part that is voted on cannot be split, and is lost whole if it is interrupted.
   if (isVoted(manifest)) return leastMs;
   return Math.max(leastMs, Math.min(workers * partTargetMs, partTargetMsMax));
