@@ -335,7 +335,8 @@ export class ShardCoordinator {
     if (isVoted(this.manifest)) return Infinity;
     const { self, scope } = this.host.context;
     const active = new Set(this.#monitor.recentGroups());
-    for (const [group, load] of others) if (isComputing(load)) active.add(group);
+    for (const [group, load] of others)
+      if (isComputing(load, this.#summary.open)) active.add(group);
     // The home's first parts run without a lease.
     if (to !== self.group() && home.claims > 0 && scope.now() - this.#startedAt < speedLimitMsMax) {
       this.#monitor.onCapacity(self.group(), home);

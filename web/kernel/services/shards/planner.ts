@@ -266,14 +266,26 @@ function steal(
 }
 
 function repeatStalled(
-  { others, itemMs, maySpeculate }: JobBacklog,
+  { others, itemMs, maySpeculate, rivalWorkers }: JobBacklog,
   requester: Requester,
   idle: number,
 ): ShardPlan | undefined {
   if (!maySpeculate || itemMs === null) return undefined;
   const leases = others.flatMap((group) => group.leases);
-  for (const lease of leases) {
-    if (lease.stalledMs < Math.max(stragglerAfterMs, stragglerAfterItems * itemMs)) continue;
+  // The next round of an open job may be waiting.
+  const patienceMsOf = (group: GroupLeases) =>
+    rivalWorkers === undefined
+      ? stragglerAfterMs
+      : Math.min(
+          stragglerAfterMs,
+          2 * (shardLatencyMs + (pendingItems(group) * itemMs) / group.workers),
+        );
+  const stalled = others.flatMap((group) =>
+    group.leases.filter(
+      ({ stalledMs }) => stalledMs >= Math.max(patienceMsOf(group), stragglerAfterItems * itemMs),
+    ),
+  );
+  for (const lease of stalled) {
     // An item that is slow everywhere is repeated only once.
     const repeated = [...leases, ...requester.leases].flatMap((other) =>
       other === lease ? [] : other.pending,

@@ -8,15 +8,19 @@ import {
 } from '../../lib/jobs/implausible-speed.ts';
 import { heartbeatTimeoutMs } from '../../limits.ts';
 import type { GroupState } from './lease-monitor.ts';
-import { shardMsMax, type GroupLeases } from './planner.ts';
+import { shardLatencyMs, shardMsMax, type GroupLeases } from './planner.ts';
 
-/** Whether the group computes the job, or has had no time to report that. */
-export const isComputing = ({ leases }: GroupLeases): boolean =>
-  leases.some(
+/**
+ * Whether the group computes the job, or may be about to. An open job does not wait long for that:
+ * each of its rounds would, while the group downloads a runtime.
+ */
+export function isComputing({ leases }: GroupLeases, isOpen: boolean): boolean {
+  const startMsMax = isOpen ? 4 * shardLatencyMs : heartbeatTimeoutMs;
+  return leases.some(
     ({ pending, unstarted, stalledMs }) =>
-      stalledMs <
-      (countItems(unstarted) < countItems(pending) ? speedLimitMsMax : heartbeatTimeoutMs),
+      stalledMs < (countItems(unstarted) < countItems(pending) ? speedLimitMsMax : startMsMax),
   );
+}
 
 /**
  * How many more items the group may lease. An implausibly fast one gets its share, and then a few

@@ -52,6 +52,15 @@ export class ShardScript extends Script {
         .filter(({ pending }) => pending.length > 0);
   }
 
+  /** No group reports any progress for that long. */
+  wait([time]: string[]): void {
+    for (const group of this.#groups.values())
+      group.leases = group.leases.map((lease) => ({
+        ...lease,
+        stalledMs: lease.stalledMs + msOf(time!),
+      }));
+  }
+
   ask(names: string[]): void {
     for (const name of names) {
       const group = this.#groups.get(name)!;
