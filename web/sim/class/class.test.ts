@@ -25,6 +25,13 @@ test('rounds that fit in the caller’s group are not delayed by shards', async 
   expect(Math.max(...roundsMs.slice(1))).toBeLessThan(2_500);
 });
 
+test('rounds go on while a donor starts, and use it afterwards', async () => {
+  const shape = { seed, groupSize: 24, cores: [1, 1], itemMs: 500, loadMs: [20, 25_000] };
+  const { roundsMs } = await iterate(shape, 8, 7);
+  expect(Math.max(...roundsMs)).toBeLessThan(12_000);
+  expect(roundsMs.at(-1)).toBeLessThan(3_000);
+});
+
 test('calls that are submitted singly keep the cores of another group busy', async () => {
   const cores = Array.from({ length: 3 }, () => sized({ ci: 5, soak: 50 }));
   const itemMs = sized({ ci: 15_000, soak: 70_000 });
@@ -39,8 +46,17 @@ test('students take turns that repay starting Python, and each gets one', async 
   });
   const cores = sized({ ci: 1, soak: 3 });
   const cycleMs = 6 * students.loadMs * Math.ceil(students.submitters / cores);
-  const shape = { seed, groupSize: 24, cores: [cores], itemMs: 1_000 };
+  const shape = { seed, groupSize: 24, cores: [cores], itemMs: 1_000, loadMs: students.loadMs };
   const { usefulShare, longestWaitMs } = await compete(shape, students, 1.2 * cycleMs);
   expect(usefulShare).toBeGreaterThan(0.7);
   expect(longestWaitMs).toBeLessThan(cycleMs);
+});
+
+test.each([
+  ['one group', 24],
+  ['several groups', 3],
+])('the first pool does not keep all cores of %s for a whole turn', async (_, groupSize) => {
+  const shape = { seed, groupSize, cores: [1, 1, 1], itemMs: 1_000, loadMs: 10_000 };
+  const { results } = await compete(shape, { submitters: 2, aheadMs: 3_000, open: true }, 35_000);
+  expect(Math.min(...results)).toBeGreaterThan(3);
 });

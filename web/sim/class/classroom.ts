@@ -12,6 +12,8 @@ export interface ClassroomShape {
   /** The cores of each donor, in order of joining. */
   readonly cores: readonly number[];
   readonly itemMs: number;
+  /** How long a sandbox takes to start: on all donors, or on each. */
+  readonly loadMs?: number | readonly number[];
 }
 
 export interface Classroom {
@@ -28,8 +30,8 @@ const settleMs = 8_000;
 
 /** Each item returns its index. */
 export async function openClassroom(
-  { cores, itemMs, ...shape }: ClassroomShape,
-  { submitters = 1, loadMs = 20 } = {},
+  { cores, itemMs, loadMs = 20, ...shape }: ClassroomShape,
+  submitters = 1,
 ): Promise<Classroom> {
   const cluster = new Cluster(shape);
   const { clock } = cluster;
@@ -39,8 +41,10 @@ export async function openClassroom(
     runs++;
     return { ms: itemMs, value: index };
   };
-  const sandbox = (own: Clock) =>
-    sandboxes[sandboxes.push(scriptedSandbox(own, script, { loadMs })) - 1]!;
+  const sandbox = (own: Clock) => {
+    const options = { loadMs: typeof loadMs === 'number' ? loadMs : loadMs[sandboxes.length] };
+    return sandboxes[sandboxes.push(scriptedSandbox(own, script, options)) - 1]!;
+  };
   const open = async (donating: boolean, count: number) => {
     const limits = {
       cores: count,

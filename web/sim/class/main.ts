@@ -16,8 +16,8 @@ const figures: Record<string, () => Promise<object>> = {
     submitSingly({ seed, groupSize: 3, cores: [50, 50, 50], itemMs: 70_000 }, 80_000, 30_000),
   students: () =>
     compete(
-      { seed, groupSize: groupPeersMax, cores: [3], itemMs: 1_000 },
-      { submitters: 20, loadMs: 13_000 },
+      { seed, groupSize: groupPeersMax, cores: [3], itemMs: 1_000, loadMs: 13_000 },
+      { submitters: 20 },
       600_000,
     ),
 };

@@ -62,27 +62,45 @@ export async function submitSingly(shape: ClassroomShape, warmUpMs: number, meas
   return { busyCores: busyMs / measureMs };
 }
 
+interface Students {
+  readonly submitters: number;
+  /** How long the first submits before the others. */
+  readonly aheadMs?: number;
+  /** Whether their jobs are open, as those of pools are. */
+  readonly open?: boolean;
+}
+
 /** Each student submits a Python job that outlasts the lesson. */
 export async function compete(
   shape: ClassroomShape,
-  students: { readonly submitters: number; readonly loadMs: number },
+  { submitters, aheadMs = 0, open = false }: Students,
   lessonMs: number,
 ) {
-  const room = await openClassroom(shape, students);
+  const room = await openClassroom(shape, submitters);
   const { clock, bugs } = room.cluster;
-  const inputs = { range: [0, 1_000_000] } as const;
+  const cores = shape.cores.reduce((sum, count) => sum + count);
+  const coreMs = cores * (aheadMs + lessonMs);
+  const inputs = { range: [0, Math.ceil((2 * coreMs) / shape.itemMs)] } as const;
   const source = new TextEncoder().encode('def run(item): return item');
   const file = { name: 'run.py', type: 'text/x-python', expires: clock.wall() + 30 * 86_400_000 };
   // Code given as text is read through a Blob in real time.
   const codes = await clock.finish(
     Promise.all(room.clients.map(({ kernel }) => putSegments(kernel.bus, [source], file))),
   );
-  const submitted = room.clients.map(({ lull }, n) =>
-    lull.submit({ runtime: 'python', code: codes[n]!, inputs }),
-  );
-  await clock.advance(sampleEveryMs);
-  await loadLazyModules();
-  const jobs = await clock.finish(Promise.all(submitted));
+  const submit = async (students: readonly number[]) => {
+    let isSubmitted = false;
+    const submitted = Promise.all(
+      students.map((n) =>
+        room.clients[n]!.lull.submit({ runtime: 'python', code: codes[n]!, inputs, open }),
+      ),
+    ).finally(() => (isSubmitted = true));
+    await clock.until(() => loadLazyModules().then(() => isSubmitted), 60_000, 'submitting', 100);
+    return submitted;
+  };
+  const all = [...room.clients.keys()];
+  const jobs = await submit(aheadMs > 0 ? [0] : []);
+  await clock.advance(aheadMs);
+  jobs.push(...(await submit(all.slice(jobs.length))));
   const progress = jobs.map(() => ({ committed: 0, at: 0 }));
   let longestWaitMs = 0;
   for (let ms = sampleEveryMs; ms <= lessonMs; ms += sampleEveryMs) {
@@ -99,6 +117,6 @@ export async function compete(
   }
   deepStrictEqual(bugs, []);
   const items = progress.reduce((sum, { committed }) => sum + committed, 0);
-  const cores = shape.cores.reduce((sum, count) => sum + count);
-  return { usefulShare: (items * shape.itemMs) / (cores * lessonMs), longestWaitMs };
+  const usefulShare = (items * shape.itemMs) / coreMs;
+  return { usefulShare, longestWaitMs, results: progress.map(({ committed }) => committed) };
 }
