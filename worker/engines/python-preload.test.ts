@@ -14,7 +14,8 @@ const wheel = fakeWheel('pandas-1.0-py3-none-any.whl', {
   'configurable.py': 'import os\nos.environ.get("SETTING")',
   'seeded.py': `import random\nown = random.Random()\n${stamp}`,
   'drawing.py': `import random\nnumber = random.random()\n${stamp}`,
-  'broken.py': 'raise OSError("broken")',
+  'broken.py':
+    'import os\nos.tries = getattr(os, "tries", 0) + 1\nraise OSError("broken" if os.tries == 1 else "half imported")',
 });
 
 let job: Pick<TestEngineJob, 'assets' | 'shared' | 'isRewindable'>;

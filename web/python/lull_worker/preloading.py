@@ -15,6 +15,28 @@ from lull_worker.draws import Draws
 _HARMLESS_DRAWS = {"scipy.stats": 4, "multiprocessing": 1}
 
 
+class _FailedImport:
+    """Repeats the error, because a second attempt would trip over what the first has left."""
+
+    def __init__(self, name: str, error: Exception) -> None:
+        self._name, self._error = name, error
+
+    def find_spec(self, name: str, path: object = None, target: object = None) -> None:
+        if name == self._name:
+            raise self._error
+
+
+def _import_once(name: str) -> None:
+    parent = name.rpartition(".")[0]
+    if parent:
+        _import_once(parent)
+    try:
+        importlib.import_module(name)
+    except Exception as error:
+        sys.meta_path.insert(0, _FailedImport(name, error))
+        raise
+
+
 def import_for_reuse(modules: Iterable[str], entropy: Entropy) -> bool:
     """False if they have drawn other random numbers, or may have kept a generator."""
     draws = Draws(entropy)
@@ -23,7 +45,7 @@ def import_for_reuse(modules: Iterable[str], entropy: Entropy) -> bool:
     entropy.begin(b"preload")
     try:
         for name in modules:
-            importlib.import_module(name)
+            _import_once(name)
         entropy.draws -= sum(n for name, n in _HARMLESS_DRAWS.items() if name in sys.modules)
         return not draws.take()
     finally:
