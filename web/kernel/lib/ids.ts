@@ -30,7 +30,7 @@ export type GroupId = Brand<string, 'GroupId'>;
  * Valid ids are cached, since most recur. The cache is cleared when full, so that untrusted ids
  * cannot pile up.
  */
-const passedMax = 32_768;
+const passedMax = 4_096;
 
 /**
  * Creates a memoised test for this pattern. It takes 0.3 us for 64 digits, and each message has
