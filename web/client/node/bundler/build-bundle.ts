@@ -13,8 +13,10 @@ import { refusalOf } from './load-refusal.ts';
 import { extractLongStrings, stringsPath } from './long-strings.ts';
 import { packageDefaultsPlugin } from './package-defaults.ts';
 import { globalShimsFor, polyfillPlugin, shimPrefix } from './polyfills.ts';
+import { certainRefusal } from './refused-uses.ts';
 import { runBundler, type BundlerSettings } from './run-bundler.ts';
 import { sourceEditsPlugin } from './source-edits.ts';
+import { parse } from './syntax.ts';
 import { trialLoad, type FileReader } from './trial-load.ts';
 
 export interface BundledModule {
@@ -75,6 +77,9 @@ export async function buildBundle(
   ];
 
   let chunk = await bundle(entry);
+  const certain = certainRefusal(parse(text, file));
+  if (certain !== undefined)
+    throw badInput(`${basename(file)} would fail on every item. ${certain}`);
   const allCode = (await collector?.finalize(chunk.code)) ?? chunk.code;
   const assets: Record<string, string | File> = {};
   for (const [path, asset] of Object.entries(collector?.files ?? {})) {

@@ -91,9 +91,9 @@ test.each([
 });
 
 test("a place in the bundler's own code is not attributed to the module before it", async () => {
-  const text = "import fs from 'node:fs'; export default () => fs.rmSync('a');";
+  const text = "import fs from 'node:fs'; export default (path) => path && fs.rmSync(path);";
   const { code, mapStack } = await bundleModule(await write('rm.mjs', text), text, { shared: {} });
-  const place = `code:${placeOf(code, 'throw new Error(`Jobs cannot use').join(':')}`;
+  const place = `code:${placeOf(code, 'throw new Error(message)').join(':')}`;
   expect(mapStack(place)).toBe(place);
 });
 

@@ -10,6 +10,8 @@ const cdnModule =
   /^https:\/\/(?:esm\.sh|esm\.run|unpkg\.com|cdn\.jsdelivr\.net\/npm)\/((?:@[^/]+\/)?[^/@]+)(\/(?!\+esm).+?)?(?:\/\+esm)?$/;
 const stub = '\0lull:missing:';
 
+const isOwn = (id: string) => !isInNodeModules(id) && !id.startsWith('\0');
+
 export class ImportTracker {
   /** For each file: its first importer, and the specifier that was used. */
   readonly #importers = new Map<string, { readonly importer: string; readonly source: string }>();
@@ -31,7 +33,7 @@ export class ImportTracker {
       name: 'lull:imports',
       async resolveId(source, importer, options) {
         if (importer === undefined) return undefined;
-        const polyfill = polyfillOf(source, canReadFiles);
+        const polyfill = polyfillOf(source, canReadFiles, isOwn(importer));
         const installed = source.replace(cdnModule, '$1$2');
         const resolved = await this.resolve(installed, importer, { ...options, skipSelf: true });
         // A package's `browser` field may replace one of Node's modules. Otherwise, as in Node, the
@@ -68,7 +70,6 @@ export class ImportTracker {
    */
   describeImporter(file = this.entry): string {
     const name = (own: string) => relative(dirname(this.entry), own);
-    const isOwn = (id: string) => !isInNodeModules(id) && !id.startsWith('\0');
     let by = isOwn(file) ? undefined : this.#importers.get(file);
     while (by !== undefined && !isOwn(by.importer)) by = this.#importers.get(by.importer);
     return by === undefined ? name(file) : `${name(by.importer)} imports "${by.source}", which`;

@@ -2,13 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { bundle } from './testing/bundle-project.ts';
-
-async function runInNode(job: string): Promise<unknown> {
-  const url = `data:text/javascript,${encodeURIComponent(job)}`;
-  const inNode = (await import(/* @vite-ignore */ url)) as { default: () => unknown };
-  return inNode.default();
-}
+import { bundle, runInNode } from './testing/bundle-project.ts';
 
 async function expectAsInNode(job: string): Promise<void> {
   expect(await (await bundle(job)).run()).toEqual(await runInNode(job));
@@ -66,6 +60,8 @@ test('fs and fetch read shared files, also while the module loads, and nothing e
       await (await fetch('https://huggingface.co/owner/model/resolve/main/config.json')).json(),
       await readFile(new URL('./secret.txt', import.meta.url)).catch(({ code }) => code),
       await attempt(() => fs.writeFileSync('out', '')).catch(String),
+      await attempt(() => fs.statSync('data').mtimeMs > 0).catch(String),
+      ...(await Promise.all([readFile('data'), fs.promises.readdir('data/a.txt')].map((one) => one.catch(({ code }) => code)))),
     ];`;
   const shared = { 'data/a.txt': 'abc', 'data/deep/b.txt': 'd', 'm/owner/model/config.json': '5' };
   const { paths, run } = await bundle(job, { 'src/secret.txt': 'private' }, shared);
@@ -81,6 +77,9 @@ test('fs and fetch read shared files, also while the module loads, and nothing e
     5,
     'ENOENT',
     refused,
+    expect.stringContaining('Jobs cannot use fs.Stats.mtimeMs.'),
+    'EISDIR',
+    'ENOTDIR',
   ]);
   expect(paths).toEqual([]);
 });

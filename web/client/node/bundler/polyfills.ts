@@ -7,28 +7,25 @@ import { shimSource } from './shim-sources.ts';
 
 export const shimPrefix = '\0lull:shim:';
 const facadePrefix = '\0lull:node:';
+const ownProcess = '\0lull:own-process';
 
 const ofShim = (name: string) => `require('${shimPrefix}node/${name}.ts').default`;
 
 /** Each of Node's modules, as an expression. */
 export const nodeModules: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
-    'buffer crypto fs module os process readline timers url util zlib'
+    'assert buffer crypto events fs module os path process readline string_decoder timers url util zlib'
       .split(' ')
       .map((name) => [name, ofShim(name)]),
   ),
-  assert: "require('assert/')",
-  'assert/strict': "require('assert/').strict",
-  events: "require('events/')",
+  'assert/strict': "require('node:assert').strict",
   'fs/promises': `${ofShim('fs')}.promises`,
-  path: "require('path-browserify')",
-  'path/posix': "require('path-browserify')",
+  'path/posix': ofShim('path'),
   perf_hooks: '{ performance }',
-  querystring: "require('querystring-es3')",
-  stream: "require('readable-stream')",
-  'stream/promises': "require('readable-stream').promises",
-  'stream/web': "require('web-streams-polyfill')",
-  string_decoder: "require('string_decoder/')",
+  querystring: "require('unenv/node/querystring').default",
+  stream: "require('readable-stream/lib/stream.js')",
+  'stream/promises': "require('node:stream').promises",
+  'stream/web': `require('${shimPrefix}streams.ts').default`,
   'timers/promises': `${ofShim('timers')}.promises`,
   tty: '{ isatty: () => false }',
   'util/types': `${ofShim('util')}.types`,
@@ -47,7 +44,8 @@ export const nodeGlobals: Record<string, [module: string, name: string]> = {
 const globalShims: Readonly<Record<string, string>> = {
   'fetch.ts': 'fetch|XMLHttpRequest',
   'fetch-classes.ts': 'Headers|Request|Response',
-  'streams.ts': '(?:Readable|Writable|Transform|TextDecoder|Compression|Decompression)Stream',
+  'streams.ts':
+    '(?:Readable|Writable|Transform|TextDecoder|TextEncoder|Compression|Decompression)Stream',
   'worker-scope.ts': 'navigator',
   'dom-matrix.ts': 'DOMMatrix',
 };
@@ -72,11 +70,30 @@ const nameOf = (source: string) => source.replace(/^node:/, '');
 /**
  * The id of the polyfill for one of Node's modules.
  * @param canReadFiles false for code without shared files, such as an app
+ * @param isOwn whether the importer is a file of the user's
  */
-export function polyfillOf(source: string, canReadFiles: boolean): string | undefined {
+export function polyfillOf(
+  source: string,
+  canReadFiles: boolean,
+  isOwn: boolean,
+): string | undefined {
   const name = nameOf(source);
+  if (name === 'process' && isOwn) return ownProcess;
   const exists = Object.hasOwn(nodeModules, name) && (canReadFiles || !/^fs\b/.test(name));
   return exists ? facadePrefix + name : undefined;
+}
+
+/** What the packages `assert` and `readable-stream` get in place of their own dependencies. */
+const substitutes = new Map([
+  ['./internal/util/comparisons', `${shimPrefix}node/comparisons.ts`],
+  ['string_decoder/', `${facadePrefix}string_decoder`],
+  ['util/', `${facadePrefix}util`],
+]);
+
+/** In CommonJS, so that a package can import a name that even Node lacks, and not use it. */
+function facadeOf(name: string, exports: string): string {
+  const refusing = `require('${shimPrefix}node/refusals.ts').withRefusals('${name}', ${exports})`;
+  return `module.exports = ${refusing};`;
 }
 
 export const polyfillPlugin: Plugin = {
@@ -84,6 +101,10 @@ export const polyfillPlugin: Plugin = {
   resolveId(source, importer, options) {
     if (source.startsWith('\0lull:')) return source;
     if (source === 'process/') return `${facadePrefix}process`;
+    const substitute =
+      /[\\/]node_modules[\\/](?:assert|readable-stream)[\\/]/.test(importer ?? '') &&
+      substitutes.get(source);
+    if (substitute) return substitute;
     if (importer?.startsWith(shimPrefix) && source.startsWith('.'))
       return shimPrefix + posix.join(posix.dirname(importer.slice(shimPrefix.length)), source);
     const isOurs = [shimPrefix, facadePrefix].some((prefix) => importer?.startsWith(prefix));
@@ -92,9 +113,11 @@ export const polyfillPlugin: Plugin = {
       : undefined;
   },
   async load(id) {
-    // In CommonJS, so that a package can import a name that the polyfill lacks, and not use it.
-    if (id.startsWith(facadePrefix))
-      return `module.exports = ${nodeModules[id.slice(facadePrefix.length)]};`;
+    if (id === ownProcess) return facadeOf('process', ofShim('own-process'));
+    const name = id.slice(facadePrefix.length);
+    // Packages probe `process` in too many ways to be given refusals.
+    if (id === `${facadePrefix}process`) return `module.exports = ${nodeModules[name]};`;
+    if (id.startsWith(facadePrefix)) return facadeOf(name, nodeModules[name]!);
     return id.startsWith(shimPrefix)
       ? { code: await shimSource(id.slice(shimPrefix.length)), moduleType: 'ts' }
       : undefined;

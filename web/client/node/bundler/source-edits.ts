@@ -4,6 +4,7 @@ import { basename } from 'node:path';
 import type { Plugin } from 'rolldown';
 import { generatedCodeRefusal } from '../../../data/values/allowed-globals.ts';
 import { packageOf } from './packages.ts';
+import { featureTestEdits, refusedNamesIn } from './refused-uses.ts';
 import {
   applyEdits,
   isSourceFile,
@@ -18,7 +19,9 @@ import {
 
 const mayNeedEdits =
   /\bFunction(?:\.apply|\.call)?\s*\(|\bconstruct\(\s*Function\b|\beval\s*[()]|\bcreateRequire\b|\.wasm["']/;
-const readsEnvironment = /\bprocess\.(?:env|argv)\b/;
+const findsProcess =
+  /\btypeof process\b|\b(?:globalThis|global|self)\W{1,3}process\b|\bprocess\s*}\s*=/;
+const variableRead = /\benv(?:\?\.|\.)?(?:\[['"])?\b(?!NODE_ENV\b)(\w+)/g;
 
 const thrower = (type: string, message: string) =>
   `function () { throw new ${type}(${JSON.stringify(message)}); }`;
@@ -32,24 +35,28 @@ export function sourceEditsPlugin(): Plugin {
       const file = id.replace(/\?.*/, '');
       if (id.startsWith('\0') || !isSourceFile(file)) return undefined;
       const isOwn = packageOf(file) === undefined;
-      if (!mayNeedEdits.test(code) && !(isOwn && readsEnvironment.test(code))) return undefined;
+      const refused = refusedNamesIn(code, isOwn);
+      if (refused.size === 0 && !mayNeedEdits.test(code) && !(isOwn && findsProcess.test(code)))
+        return undefined;
       const key = `${id}\0${code}`;
-      if (!cache.has(key)) cache.set(key, editsOf(code, file));
+      if (!cache.has(key)) cache.set(key, editsOf(code, file, refused));
       return { code: applyEdits(code, cache.get(key)!), map: null };
     },
   };
 }
 
-function editsOf(code: string, file: string): Edit[] {
+function editsOf(code: string, file: string, refused: ReadonlySet<string>): Edit[] {
   const owner = packageOf(file);
   const subject = owner === undefined ? basename(file) : `The package "${owner.name}"`;
-  const edits: Edit[] = [];
-  for (const [node, parent] of nodesOf(parse(code, file))) {
+  const isGuarded = owner === undefined && findsProcess.test(code);
+  const program = parse(code, file);
+  const edits = refused.size > 0 ? featureTestEdits(program, code.length, refused) : [];
+  for (const [node] of nodesOf(program)) {
     const edit =
       generatedCodeEdit(node, subject) ??
       requireEdit(node) ??
       wasmImportEdit(node) ??
-      (owner === undefined ? environmentEdit(node, parent) : undefined);
+      (isGuarded ? environmentEdit(node, code) : undefined);
     if (edit !== undefined) edits.push(edit);
   }
   return edits;
@@ -100,11 +107,25 @@ function wasmImportEdit(node: AnyNode): Edit | undefined {
     : undefined;
 }
 
-/** With an empty environment, the user's code would silently compute with its defaults. */
-function environmentEdit(node: AnyNode, parent: AnyNode): Edit | undefined {
-  const name = nameOf(node);
-  if (name !== 'process.env' && name !== 'process.argv') return undefined;
-  if (nameOf(parent) === 'process.env.NODE_ENV') return undefined;
-  const message = `Jobs cannot read ${name}. Pass the value in the job's args, and read task.args.`;
-  return replace(node, `Object(${thrower('Error', message)})()`);
+/**
+ * Code that first tests for `process` finds none, and so escapes shims/node/own-process.ts. That
+ * changes its result if the variable is set here, so the test is replaced with what always fails.
+ */
+function environmentEdit(node: AnyNode, code: string): Edit | undefined {
+  const textOf = ({ start, end }: AnyNode) => code.slice(start, end);
+  const guard =
+    node.type === 'LogicalExpression'
+      ? node.left
+      : /^(?:If|Conditional)/.test(node.type) && 'test' in node && node.test;
+  // A test for more than that, such as for Node's version, chooses a path that is meant for Node.
+  const isSuspect = guard
+    ? /^(?:typeof process\W+\w+\W*)(?:process\W+env\W*)?$/.test(textOf(guard))
+    : node.type === 'MemberExpression' && /\benv$/.test(textOf(node.object));
+  return isSuspect &&
+    [...textOf(node).matchAll(variableRead)].some(([, name]) => name! in process.env)
+    ? replace(
+        node,
+        `Object.keys(require('node:process').env).length${node.type === 'IfStatement' ? ';' : ''}`,
+      )
+    : undefined;
 }

@@ -18,15 +18,17 @@ export const parse = (code: string, file = 'module.js'): Program =>
   parseSync(`module${extname(file)}`, code, { preserveParens: false })
     .program as unknown as Program;
 
+export const childrenOf = (node: AnyNode): AnyNode[] =>
+  (Object.values(node).flat() as (AnyNode | null)[]).filter(
+    (child): child is AnyNode => typeof child?.type === 'string',
+  );
+
 /** Every node with its parent, parents first. */
 export function* nodesOf(root: AnyNode): Generator<[node: AnyNode, parent: AnyNode]> {
   const pending: [AnyNode, AnyNode][] = [[root, root]];
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
     yield next;
-    const [node] = next;
-    for (const value of Object.values(node) as unknown[])
-      for (const child of (Array.isArray(value) ? value : [value]) as (AnyNode | null)[])
-        if (typeof child?.type === 'string') pending.push([child, node]);
+    for (const child of childrenOf(next[0])) pending.push([child, next[0]]);
   }
 }
 
@@ -49,8 +51,12 @@ export const replace = ({ start, end }: AnyNode, text: string): Edit => ({ start
 
 /** No line moves, so source maps stay valid. An edit inside another one is dropped. */
 export function applyEdits(code: string, edits: readonly Edit[]): string {
+  // An insertion goes before what is replaced at its place.
+  const rank = ({ start, end }: Edit) => (start === end ? code.length + 1 : end);
   let [edited, done] = ['', 0];
-  for (const { start, end, text } of edits.toSorted((a, b) => a.start - b.start || b.end - a.end)) {
+  for (const { start, end, text } of edits.toSorted(
+    (a, b) => a.start - b.start || rank(b) - rank(a),
+  )) {
     if (start < done) continue;
     edited += code.slice(done, start) + text + code.slice(start, end).replaceAll(/[^\n]+/g, '');
     done = end;

@@ -49,3 +49,9 @@ export async function bundle(job: string, files: Files = {}, shared: Files = {})
   }
   return { code, paths: Object.keys(assets).toSorted(), run };
 }
+
+export async function runInNode(job: string): Promise<unknown> {
+  const url = `data:text/javascript,${encodeURIComponent(job)}`;
+  const inNode = (await import(/* @vite-ignore */ url)) as { default: () => unknown };
+  return inNode.default();
+}

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { sizes } from 'virtual:job-files';
 import { noSuchFile, pathOf, preloaded, readShared } from '../files.ts';
 import { OpenFile } from './open-file.ts';
-import { unavailable } from './unavailable.ts';
+import { readOnly, withRefusals } from './refusals.ts';
 
 type Path = string | URL;
 type Options = BufferEncoding | { readonly encoding?: BufferEncoding | null } | null;
@@ -27,18 +27,26 @@ function existsSync(path: Path): boolean {
   return sizes.has(shared) || filesIn(shared).length > 0;
 }
 
+const fileError = (code: string, text: string, path: Path) =>
+  Object.assign(new Error(`${code}: ${text}`), { code, path });
+
 const notFound = (path: Path) =>
-  Object.assign(new Error(`ENOENT: ${noSuchFile(sharedPathOf(path))}`), { code: 'ENOENT', path });
+  existsSync(path)
+    ? fileError('EISDIR', 'illegal operation on a directory', path)
+    : fileError('ENOENT', noSuchFile(sharedPathOf(path)), path);
 
 function accessSync(path: Path): void {
   if (!existsSync(path)) throw notFound(path);
 }
+
+const missingStats = withRefusals('fs/Stats', {});
 
 function statSync(path: Path, { throwIfNoEntry = true } = {}) {
   if (!throwIfNoEntry && !existsSync(path)) return undefined;
   accessSync(path);
   const size = sizes.get(sharedPathOf(path));
   return {
+    __proto__: missingStats,
     size: size ?? 0,
     isFile: () => size !== undefined,
     isDirectory: () => size === undefined,
@@ -49,6 +57,7 @@ function statSync(path: Path, { throwIfNoEntry = true } = {}) {
 function readdirSync(path: Path, { withFileTypes = false, recursive = false } = {}) {
   accessSync(path);
   const folder = sharedPathOf(path);
+  if (sizes.has(folder)) throw fileError('ENOTDIR', 'not a directory', path);
   const entries = filesIn(folder).flatMap((file) =>
     file
       .split('/', recursive ? undefined : 1)
@@ -112,11 +121,9 @@ function createReadStream(path: Path | null, options?: Options | object): Readab
   return Readable.from(chunks(), { objectMode: false, encoding: encodingOf(options as Options) });
 }
 
-const remedy = 'They can only read shared files. Return data as the result instead.';
-
 function openSync(path: Path, flags?: string | number | null): number {
   if (!['r', 'rs', 'sr', 0].includes(flags ?? 'r'))
-    throw new Error(`Jobs cannot open ${String(path)} for writing. ${remedy}`);
+    throw new Error(`Jobs cannot open ${String(path)} for writing. ${readOnly}`);
   accessSync(path);
   return new OpenFile(path).fd;
 }
@@ -183,7 +190,7 @@ function closeWithCallback(fd: number, reply: Reply = () => undefined): void {
   close().then(() => reply(null), reply);
 }
 
-const writing = 'writeFile appendFile mkdir mkdtemp rm unlink rename copyFile';
+const constants = { F_OK: 0, X_OK: 1, W_OK: 2, R_OK: 4, O_RDONLY: 0, O_WRONLY: 1, O_RDWR: 2 };
 
 export default {
   ...(Object.fromEntries(withCallbacks) as object),
@@ -200,11 +207,7 @@ export default {
   readSync,
   fstatSync,
   closeSync,
-  constants: { F_OK: 0, R_OK: 4, O_RDONLY: 0, O_WRONLY: 1, O_RDWR: 2 },
-  promises: { ...reading, open: openHandle, ...unavailable('fs', writing, remedy) },
-  ...unavailable(
-    'fs',
-    `${writing} ${writing.replaceAll(/\w+/g, '$&Sync')} createWriteStream`,
-    remedy,
-  ),
+  ...constants,
+  constants,
+  promises: withRefusals('fs/promises', { ...reading, open: openHandle, constants }),
 };

@@ -1,25 +1,82 @@
 // `node:readline`, for the lines of a stream.
-import { Readable } from 'node:stream';
+import { EventEmitter, on } from 'node:events';
+import type { Readable } from 'node:stream';
+import { StringDecoder } from 'node:string_decoder';
 
-async function* linesOf(input: AsyncIterable<Uint8Array | string>): AsyncGenerator<string> {
-  const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-  let rest = '';
-  for await (const chunk of input) {
-    rest += typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true });
-    // A final \r may be half of a line break.
-    const lines = rest.split(/\r?\n|\r(?!$)/);
-    rest = lines.pop()!;
-    yield* lines;
+interface Options {
+  readonly input: Readable;
+  readonly signal?: AbortSignal;
+}
+
+class Interface extends EventEmitter {
+  readonly input: Readable;
+  closed = false;
+  paused = false;
+  #lines: AsyncGenerator<string> | undefined;
+
+  constructor(options: Options | Readable) {
+    super();
+    const { input, signal }: Options = 'input' in options ? options : { input: options };
+    this.input = input;
+    const decoder = new StringDecoder();
+    let [rest, endedInReturn] = ['', false];
+    const onData = (chunk: Buffer) => {
+      const text = decoder.write(chunk);
+      if (text === '') return;
+      const lines = text.slice(endedInReturn && text.startsWith('\n') ? 1 : 0).split(/\r\n?|\n/);
+      lines[0] = rest + lines[0];
+      [rest, endedInReturn] = [lines.pop()!, text.endsWith('\r')];
+      for (const line of lines) this.emit('line', line);
+    };
+    const onEnd = () => {
+      if (rest !== '') this.emit('line', rest);
+      this.close();
+    };
+    const listeners = Object.entries({
+      data: onData,
+      end: onEnd,
+      error: (error: unknown) => this.emit('error', error),
+    });
+    this.once('close', () => listeners.forEach(([type, listener]) => input.off(type, listener)));
+    signal?.addEventListener('abort', () => this.close());
+    if (signal?.aborted) queueMicrotask(() => this.close());
+    // Files arrive sooner than in Node, so reading waits for a listener, or lines would be lost.
+    this.once('newListener', () => {
+      if (!this.closed) for (const [type, listener] of listeners) input.on(type, listener);
+      if (!this.paused) input.resume();
+    });
   }
-  if (rest !== '') yield rest.replace(/\r$/, '');
+
+  pause(): this {
+    return this.#setPaused(true);
+  }
+  resume(): this {
+    return this.#setPaused(false);
+  }
+  #setPaused(paused: boolean): this {
+    if (this.paused === paused || this.closed) return this;
+    this.paused = paused;
+    this.input[paused ? 'pause' : 'resume']();
+    this.emit(paused ? 'pause' : 'resume');
+    return this;
+  }
+
+  close(): void {
+    if (this.closed) return;
+    this.pause().closed = true;
+    this.emit('close');
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<string> {
+    const firsts = async function* (events: AsyncIterable<unknown[]> | []) {
+      for await (const [line] of events) yield line as string;
+    };
+    return (this.#lines ??= firsts(
+      this.closed ? [] : on(this, 'line', { close: ['close'], highWaterMark: 1024 }),
+    ));
+  }
 }
 
-function createInterface({ input }: { readonly input: Readable }): Readable {
-  const lines = Readable.from(linesOf(input));
-  lines.on('newListener', (type: string, listener: (line: string) => void) => {
-    if (type === 'line') lines.on('data', listener);
-  });
-  return Object.assign(lines, { close: () => void lines.destroy() });
-}
+const createInterface = (options: Options | Readable) => new Interface(options);
 
-export default { createInterface };
+export default { Interface, createInterface };

@@ -1,13 +1,32 @@
 // `node:url`. A module's URL stands for its path in the job.
 import { resolve } from 'node:path';
-import legacy from 'url/url.js';
+import legacy from 'unenv/node/url';
 import { base, pathOf } from '../files.ts';
 
+const { Url, resolve: resolveUrl, resolveObject, format, urlToHttpOptions } = legacy;
+
+/** In Node's order, which shows in JSON. */
+const fields =
+  'protocol slashes auth host port hostname hash search query pathname path href'.split(' ');
+const parse = (...args: [string]): unknown =>
+  Object.assign(
+    Object.create(Url.prototype),
+    ...fields.map((name) => ({ [name]: null })),
+    legacy.parse(...args),
+  );
+
+function pathToFileURL(path: string): URL {
+  const absolute = resolve(path).replace(/(?<!\/)$/, path.endsWith('/') ? '/' : '');
+  return new URL(encodeURI(absolute).replaceAll(/[?#]/g, encodeURIComponent), base);
+}
+
 export default {
-  ...legacy,
+  ...{ Url, parse, resolve: resolveUrl, resolveObject, format, urlToHttpOptions },
   URL,
   URLSearchParams,
-  fileURLToPath: (url: string | URL) => `/${pathOf(new URL(url))}`,
-  pathToFileURL: (path: string) =>
-    new URL(resolve(path).split('/').map(encodeURIComponent).join('/'), base),
+  fileURLToPath(url: string | URL): string {
+    const parsed = new URL(url);
+    return parsed.origin === base.origin ? `/${pathOf(parsed)}` : legacy.fileURLToPath(parsed);
+  },
+  pathToFileURL,
 };
