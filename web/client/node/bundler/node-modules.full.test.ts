@@ -1,0 +1,118 @@
+// Holds every export of Node's modules against the Node that runs the test.
+import { createRequire } from 'node:module';
+import { expect, test } from 'vitest';
+import { nodeModules } from './polyfills.ts';
+import { refusalsOf } from './shims/node/refusals.ts';
+import { bundle, runInNode } from './testing/bundle-project.ts';
+import { moduleCases, ofTheSandbox, prelude } from './testing/module-cases.ts';
+
+const names = Object.keys(nodeModules).filter((name) => !/\/(?:posix|strict)$/.test(name));
+const inNode = (name: string) => createRequire(import.meta.url)(`node:${name}`) as object;
+const imports = `${names.map((name, at) => `import module${at} from 'node:${name}';`).join('')}
+  const modules = { ${names.map((name, at) => `'${name}': module${at}`).join()} };`;
+
+test.each(names)('every export of %s is compared with Node, or refused', (name) => {
+  const known = new Set([
+    ...(moduleCases[name] ?? []).flatMap(([exports]) => exports.split(' ')),
+    ...(ofTheSandbox[name]?.split(' ') ?? []),
+    ...refusalsOf(name).map((refusal) => refusal.name),
+  ]);
+  const isPublic = (key: string) => !key.startsWith('_');
+  expect(Object.keys(inNode(name)).filter((key) => isPublic(key) && !known.has(key))).toEqual([]);
+});
+
+test("every supported export gives Node's answers", async () => {
+  const cases = Object.entries(moduleCases).flatMap(([module, list]) =>
+    list.flatMap(([exports, code], at) =>
+      exports
+        .split(' ')
+        .filter((name) => name in inNode(module))
+        .map((name) => `['${module}', '${name}', ${at}, async (m, x, name) => ${code}]`),
+    ),
+  );
+  const job = `${imports} ${prelude}
+    const plain = (_, value) => typeof value === 'bigint' || value === undefined || Object.is(value, -0) || (typeof value === 'number' && !isFinite(value)) ? '<' + value + '>' : value;
+    export default async () => {
+      const answers = {};
+      for (const [module, name, at, run] of [${cases.join()}]) {
+        seed = 1;
+        answers[module + '.' + name + ' ' + at] = JSON.parse(JSON.stringify(await run(modules[module], modules[module][name], name), plain));
+      }
+      return answers;
+    };`;
+  const [answers, expected] = [await (await bundle(job)).run(), await runInNode(job)];
+  expect(answers).toBeTypeOf('object');
+  for (const [name, answer] of Object.entries(expected as object))
+    expect.soft(Reflect.get(answers as object, name), name).toEqual(answer);
+});
+
+test('every refused export fails by its name', async () => {
+  const refusals = names.flatMap((module) => refusalsOf(module).map((one) => ({ module, ...one })));
+  const job = `${imports}
+    export default () => ${JSON.stringify(refusals)}.map(({ module, name, isValue }) => {
+      const value = name.split('.').reduce((owner, key) => owner[key], modules[module]);
+      try { return isValue ? value.any : value(); } catch ({ message }) { return message; }
+    });`;
+  expect(await (await bundle(job)).run()).toEqual(
+    refusals.map(({ name }) => expect.stringMatching(`^Jobs cannot use [\\w.]+\\.${name}\\b`)),
+  );
+});
+
+test('a package may import a refused export, and finds none if it tests for one', async () => {
+  const files = {
+    'node_modules/careful/index.js': `const zlib = require('zlib'), { styleText: style, promisify } = require('util');
+      const unused = promisify(zlib.zstdCompress), crc = zlib.crc32
+      zlib.crc32?.('a')
+      module.exports = [typeof zlib.crc32, crc ? 1 : 2, (style || String)(3), 'crc32' in zlib, zlib.crc32 === undefined, !require('os').constants,
+        require('crypto').getFips?.(), require('crypto').subtle?.digest, { crc32() { return this.own; }, own: 4 }.crc32?.(), process.getuid?.(), process.env.SCALE];`,
+  };
+  const { run } = await bundle("import seen from 'careful'; export default () => seen;", files);
+  const none = undefined;
+  expect(await run()).toEqual(['undefined', 2, '3', false, true, true, none, none, 4, none, none]);
+});
+
+test.each([
+  [
+    "import { crc32 as crc } from 'node:zlib'; export default (text) => [crc(text)];",
+    'zlib.crc32()',
+  ],
+  [
+    "import * as fs from 'fs'; export default async function (n) { const path = `${n}`; await fs.promises.rm(path); }",
+    'fs.promises.rm()',
+  ],
+  [
+    "import { env } from 'node:process'; export default () => Number(env.PATH ?? 1);",
+    'process.env',
+  ],
+  ['const { env: { SCALE = 1 } } = process; export default () => SCALE;', 'process.env'],
+  ["const all = { ...require('process')['env'] }; export default () => all;", 'process.env'],
+  ['const path = globalThis.process?.env?.PATH; export default () => path;', 'process.env'],
+  [
+    "const path = typeof process === 'undefined' ? '' : process.env.PATH; export default () => path;",
+    'process.env',
+  ],
+  [
+    'const env = globalThis.process?.env ?? {}, path = env.PATH; export default () => path;',
+    'process.env',
+  ],
+  [
+    "let path; if (typeof process === 'object') { path = process.env['PATH']; } export default () => path;",
+    'process.env',
+  ],
+  [
+    "import { argv } from 'process'; const [, , size] = argv; export default () => size;",
+    'process.argv',
+  ],
+])('%s is refused before the upload', async (job, name) => {
+  await expect(bundle(job)).rejects.toThrow(name);
+});
+
+test('a job runs if it may never reach what is refused', async () => {
+  const job = `import { crc32, zstdCompress } from 'node:zlib';
+    export default (item, zstdCompress = () => 1) => {
+      const seen = [zstdCompress(), item && crc32(item), process.env.NODE_ENV, globalThis.process?.env.LULL_NOT_SET];
+      if (!item) return seen;
+      crc32(item);
+    };`;
+  expect(await (await bundle(job)).run()).toEqual([1, undefined, 'production', undefined]);
+});
