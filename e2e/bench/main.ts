@@ -9,6 +9,7 @@ import { donate, Profile, waitForMembers } from '../harness/profile.ts';
 import { siteWithWheels } from '../harness/python-wheels.ts';
 import { startServer } from '../harness/server.ts';
 import { apps } from './apps.ts';
+import { bufferText } from './buffer-text.ts';
 import { calls } from './call-latency.ts';
 import { coding } from './coding.ts';
 import { coldStart } from './cold-start.ts';
@@ -59,6 +60,7 @@ const figures = [
   'safepoints',
   'apps',
   'terminal',
+  'buffer',
   'results',
   'dask',
   'packages',
@@ -128,6 +130,10 @@ try {
   await measure('terminal', async () => {
     await donate((await open()).page);
     await terminal(server.url);
+  });
+  await measure('buffer', async () => {
+    await donate((await open()).page);
+    await bufferText(server.url);
   });
   await measure('results', results);
   await measure('line', longLine);
