@@ -48,7 +48,7 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
     ['Buffer', 'cross([...binary, noise(300)], encodings, (bytes, encoding) => [bytes.toString(encoding), bytes.toString(encoding, 1, 4), bytes.toString(encoding, -1, 999)])'],
     ['Buffer', 'cross(texts, encodings.slice(1, -1), (text, encoding) => { const bytes = x.alloc(6); return [bytes.write(text, 1, encoding), bytes.write(text, 4, 1, encoding), bytes]; })'],
     ['Buffer', "cross(['ab', 'ä', 258, new Uint8Array([1, 2])], [[], [1, 4], ['utf16le'], [1, 'latin1']], (value, rest) => x.alloc(5).fill(value, ...rest.filter((one) => typeof value === 'string' || one >= 0)))"],
-    ['Buffer', "cross(['', 'a', 'ab', 'ä', 354, new Uint8Array([98])], [undefined, 1, -2, 99, -99, 'latin1'], (value, at) => ['indexOf', 'lastIndexOf', 'includes'].map((name) => x.from('aabäab')[name](value, at)))"],
+    ['Buffer', "cross(['', 'a', 'ab', 'ä', 354, new Uint8Array([98])], [undefined, 1, -2, 99, -Infinity, 'latin1'], (value, at) => ['indexOf', 'lastIndexOf', 'includes'].map((name) => x.from('aabäab')[name](value, at)))"],
     ['Buffer', "cross(Object.keys(x.prototype).filter((name) => /^write(?:Float|Double|U?Int\\d)/.test(name)).toSorted(), [2 ** 24 + 1, -1.5, 0.1, 200, 1e-40, 1e39], (name, value) => { const bytes = x.alloc(9); return throws(() => bytes[name](value, 1)) || [bytes, bytes[name.replace('write', 'read')](1)]; })"],
     ['Buffer', "{ const [a, b] = [x.from('abcdefgh'), new Uint8Array(3)]; return [a.copy(b, 1, 2), b, a.equals(b), x.compare(a, b), x.concat([a, b], 9), x.from(a).swap32(), a.toJSON(), x.isBuffer(a.subarray(1)), a.readBigInt64BE(), a.readIntLE(1, 5), x.copyBytesFrom(new Uint16Array([1, 2]), 1), x.from(new SharedArrayBuffer(2)).toString()]; }"],
     ['SlowBuffer', 'x(2).length'],
@@ -100,7 +100,7 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
     ['join', 'cross(paths, paths, x)'],
     ['resolve relative', "cross(paths, paths, (a, b) => x('/r/' + a, name === 'resolve' ? b : '/r/' + b))"],
     ['format', "[x({ name: 'a', ext: 'csv' }), x({ root: '/', base: 'b', ext: '.c' }), x({ dir: 'd', name: 'e' }), t(() => x(1))]"],
-    ['posix win32', "[x.join('C:/a', '../b'), x.parse('C:\\\\a.b'), x.posix === m]"],
+    ['posix', 'x === m'],
     ['sep delimiter', same],
   ],
   querystring: [

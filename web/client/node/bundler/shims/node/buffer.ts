@@ -25,7 +25,8 @@ Object.assign(Buffer, {
       : from(value, encoding, length),
   isEncoding: (name: unknown) => typeof name === 'string' && encodings.has(name.toLowerCase()),
   byteLength(value: unknown, name?: string) {
-    if (typeof value !== 'string') return byteLength(value);
+    if (typeof value !== 'string')
+      return Reflect.get(Object(value), 'byteLength') ?? byteLength(value);
     const encoding = encodingNamed(Buffer.isEncoding(name!) ? name : 'utf8');
     // For these two, Node assumes that the text is valid.
     if (encoding.name.startsWith('base64')) return (value.replace(/==?$/, '').length * 3) >>> 2;
@@ -41,7 +42,7 @@ function search(bytes: Uint8Array, step: 1 | -1, value: unknown, offset?: unknow
   if (typeof offset === 'string') [offset, name] = [undefined, offset];
   let at = Math.trunc(Number(offset));
   if (Number.isNaN(at)) at = step === 1 ? 0 : bytes.length;
-  if (at < 0) at += bytes.length;
+  if (at < 0) at = Math.max(at + bytes.length, -1);
   const needle =
     typeof value === 'string'
       ? encodingNamed(name).encode(value)
@@ -57,7 +58,7 @@ function search(bytes: Uint8Array, step: 1 | -1, value: unknown, offset?: unknow
       ? 2
       : 1;
   const next = step === 1 ? Uint8Array.prototype.indexOf : Uint8Array.prototype.lastIndexOf;
-  for (at = step === 1 ? Math.max(at - (at % unit), 0) : at; at >= 0; at += step) {
+  for (at = step === 1 ? Math.max(Math.floor(at / unit) * unit, 0) : at; at >= 0; at += step) {
     const found = (at = next.call(bytes, wanted[0]!, at));
     if (at < 0 || (at % unit === 0 && wanted.every((byte, i) => bytes[found + i] === byte)))
       return at;

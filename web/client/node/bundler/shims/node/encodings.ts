@@ -48,7 +48,8 @@ const toBase64 = (bytes: Uint8Array) => (bytes as Native).toBase64?.() ?? btoa(t
 
 /** Takes both alphabets, skips other characters, and ends at the padding. */
 function fromBase64(text: string): Uint8Array {
-  const digits = text.replace(/=.*/s, '').replaceAll(/[^\w+/-]/g, '');
+  const narrow = /[\u0100-\uFFFF]/.test(text) ? toLatin1(fromLatin1(text)) : text;
+  const digits = narrow.replace(/=.*/s, '').replaceAll(/[^\w+/-]/g, '');
   const whole = digits.length % 4 === 1 ? digits.slice(0, -1) : digits;
   return fromLatin1(atob(whole.replaceAll('-', '+').replaceAll('_', '/')));
 }

@@ -1,4 +1,4 @@
 // `node:path`, as on Linux.
-import { posix, win32 } from 'path-unified';
+import posix from 'path-unified/posix';
 
-export default Object.assign(posix, { posix, win32: Object.assign(win32, { posix, win32 }) });
+export default Object.assign(posix, { posix });

@@ -38,7 +38,7 @@ const lists: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     [noSystem]:
       'arch constants. devNull. freemem getPriority hostname loadavg machine networkInterfaces setPriority totalmem uptime userInfo version',
   },
-  path: { [usePackage]: 'matchesGlob' },
+  path: { [usePackage]: 'matchesGlob win32.' },
   perf_hooks: {
     'Use performance.now().':
       'Performance PerformanceEntry PerformanceMark PerformanceMeasure PerformanceObserver PerformanceObserverEntryList PerformanceResourceTiming constants. createHistogram eventLoopUtilization monitorEventLoopDelay timerify',
