@@ -108,9 +108,10 @@ test.each([
 });
 
 test('a job runs if it may never reach what is refused', async () => {
-  const job = `import { crc32, zstdCompress } from 'node:zlib';
+  const job = `import zlib, { crc32, zstdCompress } from 'node:zlib';
+    if (!zlib.zstdDecompress) zlib.zstdDecompress = () => 0;
     export default (item, zstdCompress = () => 1) => {
-      const seen = [zstdCompress(), item && crc32(item), process.env.NODE_ENV, globalThis.process?.env.LULL_NOT_SET];
+      const seen = [zlib.zstdDecompress() + zstdCompress(), item && crc32(item), process.env.NODE_ENV, globalThis.process?.env.LULL_NOT_SET];
       if (!item) return seen;
       crc32(item);
     };`;

@@ -105,10 +105,11 @@ export function certainRefusal(program: Program): string | undefined {
     }
   const job = program.body.find((node) => node.type === 'ExportDefaultDeclaration')?.declaration;
   if (job === undefined || !('params' in job)) return undefined;
-  // A variable may hide an import.
+  // A variable may hide an import, and an assignment may supply what it lacks.
   for (const [node] of nodesOf(program))
     for (const declared of [
       ...('params' in node ? node.params : []),
+      ...(node.type === 'AssignmentExpression' ? [node.left] : []),
       ...('id' in node && node.id ? [node.id] : []),
     ])
       for (const [part] of nodesOf(declared)) imported.delete(nameOf(part));
