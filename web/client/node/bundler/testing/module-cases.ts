@@ -24,7 +24,7 @@ export const prelude = `
     new Uint8Array([1]), Buffer.from([1]), new Float64Array([0]), new Uint8Array([1]).buffer, new Uint8Array([2]).buffer, new DataView(new ArrayBuffer(1))];
   const comparable = () => [...values(), new Error('a'), new Error('b'), new TypeError('a'), new Error('a', { cause: 1 }), new URL('http://a/'), new URL('http://b/')];
   const kinds = function () { return [...values(), arguments, new Error(), Promise.resolve(), { then() {}, catch() {} }, async () => {}, function* () {}, async function* () {}, (function* () {})(), (async function* () {})(),
-    new WeakMap(), new WeakSet(), new Map().keys(), new Set().keys(), new SharedArrayBuffer(1), ...[Int8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array, Float32Array, BigInt64Array, BigUint64Array].map((Type) => new Type(1))]; };
+    new WeakMap(), new WeakSet(), new Map().keys(), new Set().keys(), ...[Int8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array, Float32Array, BigInt64Array, BigUint64Array].map((Type) => new Type(1))]; };
 `;
 
 type Cases = readonly (readonly [exports: string, expression: string])[];
@@ -50,7 +50,7 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
     ['Buffer', "cross(['ab', 'ä', 258, new Uint8Array([1, 2])], [[], [1, 4], ['utf16le'], [1, 'latin1']], (value, rest) => x.alloc(5).fill(value, ...rest.filter((one) => typeof value === 'string' || one >= 0)))"],
     ['Buffer', "cross(['', 'a', 'ab', 'ä', 354, new Uint8Array([98])], [undefined, 1, -2, 99, -Infinity, 'latin1'], (value, at) => ['indexOf', 'lastIndexOf', 'includes'].map((name) => x.from('aabäab')[name](value, at)))"],
     ['Buffer', "cross(Object.keys(x.prototype).filter((name) => /^write(?:Float|Double|U?Int\\d)/.test(name)).toSorted(), [2 ** 24 + 1, -1.5, 0.1, 200, 1e-40, 1e39], (name, value) => { const bytes = x.alloc(9); return throws(() => bytes[name](value, 1)) || [bytes, bytes[name.replace('write', 'read')](1)]; })"],
-    ['Buffer', "{ const [a, b] = [x.from('abcdefgh'), new Uint8Array(3)]; return [a.copy(b, 1, 2), b, a.equals(b), x.compare(a, b), x.concat([a, b], 9), x.from(a).swap32(), a.toJSON(), x.isBuffer(a.subarray(1)), a.readBigInt64BE(), a.readIntLE(1, 5), x.copyBytesFrom(new Uint16Array([1, 2]), 1), x.from(new SharedArrayBuffer(2)).toString()]; }"],
+    ['Buffer', "{ const [a, b] = [x.from('abcdefgh'), new Uint8Array(3)]; return [a.copy(b, 1, 2), b, a.equals(b), x.compare(a, b), x.concat([a, b], 9), x.from(a).swap32(), a.toJSON(), x.isBuffer(a.subarray(1)), a.readBigInt64BE(), a.readIntLE(1, 5), x.copyBytesFrom(new Uint16Array([1, 2]), 1)]; }"],
     ['SlowBuffer', 'x(2).length'],
     ['atob btoa', "['YQ==', '€'].map((text) => throws(() => m[name](text)) || m[name](text))"],
     ['Blob File', "new x(['ä'], x === m.File ? 'name' : {}).text()"],

@@ -127,7 +127,6 @@ for (const name of ['writeInt8', 'writeInt32BE']) {
   };
 }
 
-const scratch = new DataView(new ArrayBuffer(8));
 for (const [type, size, set] of [
   ['Float', 4, 'setFloat32'],
   ['Double', 8, 'setFloat64'],
@@ -143,8 +142,8 @@ for (const [type, size, set] of [
         );
       const start = checkInteger('offset', offset, 0, bytes.length - size);
       // Engines and processors differ in the bits of a NaN.
-      scratch[set](0, Number.isNaN(Number(value)) ? NaN : Number(value), order === 'LE');
-      for (let at = 0; at < size; at++) bytes[start + at] = scratch.getUint8(at);
+      const number = Number.isNaN(Number(value)) ? NaN : Number(value);
+      new DataView(bytes.buffer, bytes.byteOffset)[set](start, number, order === 'LE');
       return start + size;
     };
 

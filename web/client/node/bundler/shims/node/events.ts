@@ -15,20 +15,20 @@ const [errorMonitor, captureRejectionSymbol] = [
   Symbol('events.errorMonitor'),
   Symbol.for('nodejs.rejection'),
 ];
-const capturing = new WeakSet<Emitter>();
+const captures = Symbol('captures');
 const { emit } = Base.prototype as { emit: (this: Emitter, ...args: unknown[]) => boolean };
 
 /** Not a class, because older packages call it on an object of their own. */
 function EventEmitter(this: Emitter, options?: { captureRejections?: boolean }): void {
   Reflect.apply(Base, this, []);
-  if (options?.captureRejections || statics.captureRejections) capturing.add(this);
+  if (options?.captureRejections || statics.captureRejections) Reflect.set(this, captures, true);
 }
 
 EventEmitter.prototype = Object.assign(Base.prototype, {
   constructor: EventEmitter,
   emit(this: Emitter, type: string, ...args: unknown[]): boolean {
     if (type === 'error') emit.call(this, errorMonitor, ...args);
-    if (type === 'error' || !capturing.has(this)) return emit.call(this, type, ...args);
+    if (type === 'error' || !(captures in this)) return emit.call(this, type, ...args);
     const listeners = this.rawListeners(type) as Listener[];
     const handler = Reflect.get(this, captureRejectionSymbol) as Listener | undefined;
     for (const listener of listeners)

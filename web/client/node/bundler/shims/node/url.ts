@@ -8,12 +8,15 @@ const { Url, resolve: resolveUrl, resolveObject, format, urlToHttpOptions } = le
 /** In Node's order, which shows in JSON. */
 const fields =
   'protocol slashes auth host port hostname hash search query pathname path href'.split(' ');
-const parse = (...args: [string]): unknown =>
-  Object.assign(
+function parse(url: unknown, ...options: boolean[]): unknown {
+  if (url instanceof Url) return url;
+  const parsed = Object.assign(
     Object.create(Url.prototype),
     ...fields.map((name) => ({ [name]: null })),
-    legacy.parse(...args),
   );
+  parsed.parse(url, ...options);
+  return parsed;
+}
 
 function pathToFileURL(path: string): URL {
   const absolute = resolve(path).replace(/(?<!\/)$/, path.endsWith('/') ? '/' : '');

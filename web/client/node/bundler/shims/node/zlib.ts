@@ -86,8 +86,8 @@ function initialize(
   });
 }
 
-/** The empty chunks that `flush()` writes, with their kinds. */
-const flushes = new WeakMap<object, number>();
+/** On an empty chunk that `flush()` has written. */
+const flushKind = Symbol('flush');
 
 function transform(
   engine: Engine,
@@ -115,7 +115,7 @@ const methods: ThisType<Engine> = {
     transform(
       this,
       chunk,
-      isLast ? this._finishFlushFlag : (flushes.get(chunk) ?? this.options.flush!),
+      isLast ? this._finishFlushFlag : (Reflect.get(chunk, flushKind) ?? this.options.flush!),
       done,
     );
   },
@@ -139,9 +139,10 @@ const methods: ThisType<Engine> = {
   flush(kind?: number | (() => void), done = typeof kind === 'function' ? kind : () => undefined) {
     if (this.writableEnded)
       return this.writableFinished ? queueMicrotask(done) : void this.once('end', done);
-    const marker = Buffer.alloc(0);
-    flushes.set(marker, typeof kind === 'number' ? kind : fullFlush);
-    this.write(marker, done);
+    this.write(
+      Object.assign(Buffer.alloc(0), { [flushKind]: typeof kind === 'number' ? kind : fullFlush }),
+      done,
+    );
   },
   close(done?: () => void) {
     if (done) this.once('close', done);
