@@ -185,7 +185,7 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
     ['gunzipSync unzipSync', "{ const one = m.gzipSync(table); return [[one, one, one], [one, Buffer.alloc(9)], [one, one.subarray(0, 20)], [one.subarray(0, -8), Buffer.alloc(8)], [table]].map((parts) => t(() => x(Buffer.concat(parts)).length)); }"],
     ['createGunzip', "{ const one = m.gzipSync(table); return Promise.all([one.length, one.length + 1, 777].map(async (size) => (await through(x(), Buffer.concat([one, one, one]), size)).length)); }"],
     ['inflateSync', "{ const dictionary = Buffer.from('abc'), packed = m.deflateSync('abcabc', { dictionary }); return [x(packed, { dictionary }), t(() => x(packed)), x(packed.subarray(0, -4), { dictionary, finishFlush: m.constants.Z_SYNC_FLUSH }), t(() => m.deflateSync('', { level: 10 }))]; }"],
-    ['createDeflate', "{ const one = x(); one.write('abc'); await new Promise((done) => one.flush(done)); return [one.read(), one.bytesWritten]; }"],
+    ['createDeflate', "{ const one = x(); one.reset(); one.write('abc'); await new Promise((done) => one.flush(done)); return [one.read(), one.bytesWritten]; }"],
     ['constants codes', "Object.entries(x).filter(([key]) => /^Z_|^-?\\d/.test(key) && key !== 'Z_TREES').toSorted()"],
   ],
 };

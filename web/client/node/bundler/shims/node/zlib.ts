@@ -55,13 +55,14 @@ function initialize(
     !compresses && format !== 'raw' && options.windowBits === 0
       ? 0
       : option('windowBits', ranges.windowBits);
-  const codec = new Codec(compresses, format, {
-    windowBits,
-    level: option('level', ranges.level),
-    memLevel: option('memLevel', ranges.memLevel),
-    strategy: option('strategy', [0, 4, 0]),
-    dictionary: options.dictionary && bytesOf(options.dictionary),
-  });
+  const newCodec = () =>
+    new Codec(compresses, format, {
+      windowBits,
+      level: option('level', ranges.level),
+      memLevel: option('memLevel', ranges.memLevel),
+      strategy: option('strategy', [0, 4, 0]),
+      dictionary: options.dictionary && bytesOf(options.dictionary),
+    });
   Reflect.apply(Transform, engine, [
     { ...options, flush: undefined, encoding: undefined, objectMode: false },
   ]);
@@ -74,9 +75,10 @@ function initialize(
     output: Buffer,
     to: number,
     room: number,
-  ) => codec.step(input.subarray(from, from + size), output.subarray(to, to + room), flush);
+  ) => engine.codec.step(input.subarray(from, from + size), output.subarray(to, to + room), flush);
   Object.assign(engine, {
-    codec,
+    codec: newCodec(),
+    reset: () => void (engine.codec = newCodec()),
     options: { ...options, flush: option('flush', [0, 5, 0]) },
     _chunkSize,
     _finishFlushFlag: option('finishFlush', [0, 5, finish]),
