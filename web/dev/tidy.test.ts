@@ -435,7 +435,9 @@ test('the dependencies are those that the server or the command line imports', (
   const shims = code.filter((file) => file.startsWith('web/client/node/bundler/shims/'));
   const polyfills = [
     ...packagesImportedBy(...shims),
-    ...Object.values(nodeModules).flatMap((one) => /(?<=require\(')[\w-]+/.exec(one) ?? []),
+    ...Object.values(nodeModules).flatMap(
+      (one) => /(?<=require\('(?!node:))[\w-]+/.exec(one) ?? [],
+    ),
   ];
   expect(installed).toEqual(expect.arrayContaining(polyfills));
   // The command line's build bundles the others.

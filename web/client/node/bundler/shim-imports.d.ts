@@ -6,7 +6,9 @@ declare module 'assert/build/assert.js' {
   export { default } from 'node:assert';
 }
 declare module 'unenv/node/url' {
-  export { default } from 'node:url';
+  import type inNode from 'node:url';
+  const url: typeof inNode & { Url: new () => object; resolveObject: unknown };
+  export default url;
 }
 declare module 'events/events.js' {
   export { EventEmitter as default } from 'node:events';
