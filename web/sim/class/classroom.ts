@@ -42,7 +42,9 @@ export async function openClassroom(
     return { ms: itemMs, value: index };
   };
   const sandbox = (own: Clock) => {
-    const options = { loadMs: typeof loadMs === 'number' ? loadMs : loadMs[sandboxes.length] };
+    const options = {
+      loadMs: typeof loadMs === 'number' ? loadMs : (loadMs[sandboxes.length] ?? 0),
+    };
     return sandboxes[sandboxes.push(scriptedSandbox(own, script, options)) - 1]!;
   };
   const open = async (donating: boolean, count: number) => {

@@ -1,12 +1,13 @@
 // Keeps started runs going for as long as their results are needed, with or without a lease (rule
 // 4). It announces them, so that others do not repeat them, and asks the ledger when to stop them.
 // A run whose items this group no longer has is an orphan, for which `shards` requests a lease.
-import { hull, intersect, union, type RangeList } from '../../../lib/collections/range-list.ts';
+import { hull, intersect, union } from '../../../lib/collections/range-list.ts';
 import type { RecordId } from '../../../lib/ids.ts';
 import { longRunMsMin } from '../../../limits.ts';
 import { queueClient } from '../../../clients/queue.ts';
 import { announcedRunsMax, type AnnouncedRun } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { rangesOf, wasSplit, type UndecidedRange } from '../spans.ts';
 import type { ClaimedPart } from './claimed-part.ts';
@@ -126,7 +127,7 @@ export class RunSupervisor {
     else if (!this.#spent.has(part)) this.parts.stop([part], 'obsolete');
   }
 
-  async #skip(part: ClaimedPart, ranges: RangeList): Promise<void> {
+  async #skip(part: ClaimedPart, ranges: readonly Range[]): Promise<void> {
     part.skipped = union([...part.skipped, ...ranges]);
     const reply = await executorClient.skipItems(this.context, { record: part.record, ranges });
     if (reply.ok && reply.value.body.isSpent) this.#spent.add(part);
