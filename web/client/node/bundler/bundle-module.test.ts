@@ -140,7 +140,7 @@ test.each([
     `import { add } from 'subtle';`,
     'job.mjs imports "subtle", which fails while loading. Jobs cannot generate code',
   ],
-  [`import 'careful'; console.log(process.env.SCALE ?? 1);`, 'Jobs cannot read process.env'],
+  [`import 'careful'; console.log(process.env.PATH ?? 1);`, 'Jobs cannot read process.env'],
   [`import './lib/none.js';`, 'job.mjs imports "./lib/none.js", which does not exist.'],
   [
     `import lodash from 'lodahs';`,

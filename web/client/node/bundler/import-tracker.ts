@@ -29,11 +29,13 @@ export class ImportTracker {
   get plugin(): Plugin {
     const [importers, { canReadFiles }] = [this.#importers, this];
     const refuse = (source: string, importer: string) => stub + this.#refuse(source, importer);
+    const ownCode = new Map<string, string>();
     return {
       name: 'lull:imports',
+      transform: (code, id) => void (isOwn(id) && ownCode.set(id, code)),
       async resolveId(source, importer, options) {
         if (importer === undefined) return undefined;
-        const polyfill = polyfillOf(source, canReadFiles, isOwn(importer));
+        const polyfill = polyfillOf(source, canReadFiles, ownCode.get(importer));
         const installed = source.replace(cdnModule, '$1$2');
         const resolved = await this.resolve(installed, importer, { ...options, skipSelf: true });
         // A package's `browser` field may replace one of Node's modules. Otherwise, as in Node, the

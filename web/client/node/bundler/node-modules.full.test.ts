@@ -84,7 +84,7 @@ test.each([
     "import { env } from 'node:process'; export default () => Number(env.PATH ?? 1);",
     'process.env',
   ],
-  ['const { env: { SCALE = 1 } } = process; export default () => SCALE;', 'process.env'],
+  ['const { env: { PATH = 1 } } = process; export default () => PATH;', 'process.env'],
   ["const all = { ...require('process')['env'] }; export default () => all;", 'process.env'],
   ['const path = globalThis.process?.env?.PATH; export default () => path;', 'process.env'],
   [
@@ -111,7 +111,7 @@ test('a job runs if it may never reach what is refused', async () => {
   const job = `import zlib, { crc32, zstdCompress } from 'node:zlib';
     if (!zlib.zstdDecompress) zlib.zstdDecompress = () => 0;
     export default (item, zstdCompress = () => 1) => {
-      const seen = [zlib.zstdDecompress() + zstdCompress(), item && crc32(item), process.env.NODE_ENV, globalThis.process?.env.LULL_NOT_SET];
+      const seen = [zlib.zstdDecompress() + zstdCompress(), item && crc32(item), process.env.NODE_ENV, globalThis.process?.env.LULL_NOT_SET ?? require('process').env['LULL_NOT_SET']];
       if (!item) return seen;
       crc32(item);
     };`;

@@ -7,7 +7,7 @@ import { shimSource } from './shim-sources.ts';
 
 export const shimPrefix = '\0lull:shim:';
 const facadePrefix = '\0lull:node:';
-const ownProcess = '\0lull:own-process';
+const ownProcess = '\0lull:own-process:';
 
 const ofShim = (name: string) => `require('${shimPrefix}node/${name}.ts').default`;
 
@@ -70,18 +70,25 @@ const nameOf = (source: string) => source.replace(/^node:/, '');
 /**
  * The id of the polyfill for one of Node's modules.
  * @param canReadFiles false for code without shared files, such as an app
- * @param isOwn whether the importer is a file of the user's
+ * @param ownCode the importer's text, if it is a file of the user's
  */
 export function polyfillOf(
   source: string,
   canReadFiles: boolean,
-  isOwn: boolean,
+  ownCode: string | undefined,
 ): string | undefined {
   const name = nameOf(source);
-  if (name === 'process' && isOwn) return ownProcess;
+  if (name === 'process' && ownCode !== undefined)
+    return ownProcess + unsetVariablesIn(ownCode).join();
   const exists = Object.hasOwn(nodeModules, name) && (canReadFiles || !/^fs\b/.test(name));
   return exists ? facadePrefix + name : undefined;
 }
+
+/** Only those that the code names, because the bundle must not tell donors which others are set. */
+const unsetVariablesIn = (code: string): string[] =>
+  [...new Set(code.match(/\b[A-Z][A-Z\d_]*\b|(?<=\benv\W{1,3})\w+/g))].filter(
+    (name) => !(name in process.env),
+  );
 
 /** What the packages `assert` and `readable-stream` get in place of their own dependencies. */
 const substitutes = new Map([
@@ -113,7 +120,11 @@ export const polyfillPlugin: Plugin = {
       : undefined;
   },
   async load(id) {
-    if (id === ownProcess) return facadeOf('process', ofShim('own-process'));
+    if (id.startsWith(ownProcess))
+      return facadeOf(
+        'process',
+        `${ofShim('own-process')}('${id.slice(ownProcess.length)}'.split(','))`,
+      );
     const name = id.slice(facadePrefix.length);
     // Packages probe `process` in too many ways to be given refusals.
     if (id === `${facadePrefix}process`) return `module.exports = ${nodeModules[name]};`;

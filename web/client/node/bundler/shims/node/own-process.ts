@@ -7,18 +7,21 @@ function refuse(name: string): never {
   throw new Error(cannotRead(name));
 }
 
-/** What the job itself has set can be read. */
-const env = new Proxy(process.env as Record<PropertyKey, unknown>, {
-  get: (set, name) =>
-    name === 'NODE_ENV' ? 'production' : name in set ? set[name] : refuse('env'),
-  has: (set, name) => name in set || refuse('env'),
-  getOwnPropertyDescriptor: (set, name) =>
-    Object.getOwnPropertyDescriptor(set, name) ?? refuse('env'),
-  set: (set, name, value) => Reflect.set(set, name, String(value)),
-  ownKeys: () => refuse('env'),
-});
-
-export default Object.defineProperty({ ...process, env }, 'argv', {
-  enumerable: false,
-  get: () => refuse('argv'),
-});
+/** The job can read what it has set itself, and the variables that are `unset` for its submitter. */
+export default function ownProcess(unset: readonly string[]): typeof process {
+  const known = (set: object, name: string | symbol) =>
+    name in set || unset.includes(name as string) ? set : refuse('env');
+  const env = new Proxy(process.env, {
+    get: (set, name): unknown =>
+      name === 'NODE_ENV' ? 'production' : Reflect.get(known(set, name), name),
+    has: (set, name) => name in known(set, name),
+    getOwnPropertyDescriptor: (set, name) =>
+      Object.getOwnPropertyDescriptor(known(set, name), name),
+    set: (set, name, value) => Reflect.set(set, name, String(value)),
+    ownKeys: () => refuse('env'),
+  });
+  return Object.defineProperty({ ...process, env }, 'argv', {
+    enumerable: false,
+    get: () => refuse('argv'),
+  });
+}
