@@ -2,21 +2,34 @@
 import type { SandboxError } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { insertedTexts } from './insert-polls.ts';
 
+const { apply } = Reflect;
+const { replaceAll } = String.prototype;
+const texts = Object.values(insertedTexts);
+
 const inserted = new RegExp(
-  Object.values(insertedTexts)
-    .map((text) => text.replaceAll(/[$(){}?*|]/g, String.raw`\$&`))
-    .join('|'),
+  texts.map((text) => text.replaceAll(/[$(){}?*|]/g, String.raw`\$&`)).join('|'),
   'g',
 );
 
-export const removePolls = (text: string): string => text.replaceAll(inserted, '');
+/**
+ * Runs inside a job's `String(f)`, so it calls no built-in that the job may have replaced, and no
+ * regular expression, which would overwrite `RegExp.$1`.
+ */
+export function removePolls(text: string): string {
+  for (let i = 0; i < texts.length; i++) text = apply(replaceAll, text, [texts[i], '']) as string;
+  return text;
+}
 
 /** Makes `Function.prototype.toString` return what the author wrote. */
 export function hidePollsInFunctions(prototype: { toString: () => string }): void {
-  const { apply } = Reflect;
-  const replacement: () => string = new Proxy(prototype.toString, {
+  const handler: ProxyHandler<() => string> = {
     apply: (native, self) => removePolls(apply(native, self === replacement ? native : self, [])),
-  });
+  };
+  // An inherited `get` or `has` would become a trap.
+  const replacement: () => string = new Proxy(
+    prototype.toString,
+    Object.setPrototypeOf(handler, null) as typeof handler,
+  );
   prototype.toString = replacement;
 }
 

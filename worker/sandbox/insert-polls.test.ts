@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { runInNewContext } from 'node:vm';
-import { expect, test } from 'vitest';
+import { compileFunction, runInNewContext } from 'node:vm';
+import { expect, test, vi } from 'vitest';
+import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
 import { hidePollsInError, hidePollsInFunctions, removePolls } from './hide-polls.ts';
 import { insertPolls, pollName } from './insert-polls.ts';
 
@@ -35,6 +36,8 @@ test.each([
   'const fib = (n) => n < 2 ? n : fib(n - 1) + fib(n - 2); fib(15)',
   'Array.from({ length: 1e4 }, (_, i) => ({ i })).at(-1)',
   'let last; Array(1e4).fill(2).map((x) => last = x ?? 1); last',
+  'let s = 0; a: { (() => { a: for (let i = 0; i < 1e4; i++) { if (i % 2) continue a; s++ } })() } s',
+  'let s = 0; a: if (!s) (class { static { a: while (s < 1e4) { s++; continue a } } }); s',
   'class A { static of(n) { return n && 1 + this.of(n - 1) } } A.of(100)',
 ])('%s gives the same result, and polls', (source) => {
   const instrumented = insertPolls(source);
@@ -42,6 +45,49 @@ test.each([
   expect(value).toBe(run(source).value);
   expect(polls).toBeGreaterThanOrEqual(30);
   expect(removePolls(instrumented)).toBe(source);
+});
+
+/** Each nests `$`, so that inserted text meets labels, a dangling `else` and omitted semicolons. */
+const statements = [
+  'for (let i = 0; i < 3; i++) $',
+  'for (var j = 0; ++tests % 300 && tests < 2e3; j++) $',
+  'for (const x of [1, 2]) $',
+  'while (++tests % 3 && tests < 2e3) $',
+  'do $\nwhile (++tests % 300 && tests < 2e3)',
+  'if (++n % 2) $',
+  'if (++n % 2) $\nelse n += 7',
+  'a: $',
+  'a: { $ }',
+  '{ try { $ } finally { n += 11 } }',
+  'switch (n % 2) { case 0: $\ndefault: n += 13 }',
+  'void (() => { $ })()',
+  'void [...(function* () { $\nyield })()]',
+  'void class { static { $ } }',
+];
+const innermost = ['n += 6', ';', 'break', 'continue', 'break a', 'continue a', 'return'];
+
+test('statements keep their meaning however they are nested', () => {
+  const random = seededRandom('statements');
+  const pick = (choices: readonly string[]) =>
+    choices[Math.floor(random.fraction() * choices.length)]!;
+  const statement = (depth: number): string =>
+    depth === 0 ? pick(innermost) : pick(statements).replace('$', () => statement(depth - 1));
+  const outcomeOf = (source: string): unknown => {
+    try {
+      return compileFunction(
+        `'use strict'; let n = 0, tests = 0; ${source}; return [n, tests].join()`,
+        [pollName],
+      )(() => {});
+    } catch (error) {
+      return (error as Error).name;
+    }
+  };
+  for (let round = 0; round < 600; round++) {
+    const source = `(() => { ${statement(2 + (round % 2))}\n++n })()`;
+    const instrumented = insertPolls(source);
+    expect([source, outcomeOf(instrumented)]).toEqual([source, outcomeOf(source)]);
+    expect(removePolls(instrumented)).toBe(source);
+  }
 });
 
 test('a tight loop polls rarely, and one that calls built-ins every time', () => {
@@ -66,7 +112,12 @@ test('a parser with polls parses its own source as before', () => {
   expect(removePolls(instrumented)).toBe(source);
 });
 
-test.each(['for (;;', `for (;;) "${pollName}();"`])('%s is left alone', (source) => {
+test.each([
+  'for (;;',
+  `for (;;) "${pollName}();"`,
+  String.raw`const lull\u0024poll = 1; for (;;);`,
+  String.raw`let lull\u0024pollFuel = 5; while (lull\u0024pollFuel--);`,
+])('%s is left alone', (source) => {
   expect(insertPolls(source)).toBe(source);
 });
 
@@ -76,6 +127,15 @@ test('a function shows the text that its author wrote', () => {
   const native = String(prototype.toString);
   hidePollsInFunctions(prototype);
   expect([String(sum), String(prototype.toString)]).toEqual([text, native]);
+});
+
+test("showing a function leaves the last match, and ignores the job's changes to built-ins", () => {
+  const source = insertPolls('() => { for (;;); }');
+  const replaceAll = vi.spyOn(String.prototype, 'replaceAll').mockReturnValue('');
+  /(a)/.test('a');
+  const seen = [removePolls(source), RegExp.$1];
+  replaceAll.mockRestore();
+  expect(seen).toEqual(['() => { for (;;); }', 'a']);
 });
 
 test('a stack trace has the original columns', () => {

@@ -30,7 +30,10 @@ interface Insertion {
   readonly text: string;
 }
 
-/** Returns the code unchanged if it cannot be parsed, so that the browser reports the error. */
+/**
+ * Returns the code unchanged if it uses the polls' names, or if it cannot be parsed, so that the
+ * browser reports the error.
+ */
 export function insertPolls(code: string): string {
   if (code.includes(pollName)) return code;
   try {
@@ -51,7 +54,10 @@ function insertionsIn(program: Program): Insertion[] {
   // Children are visited first, so a node contains whatever was last seen at or after its start.
   const lastSeenAt = { call: -1, slowOrCapturing: -1 };
   const lastContinueAt = new Map<string, number>();
+  let usesPollName = false;
   full(program, (node) => {
+    // Escapes can spell a name that the source does not contain.
+    usesPollName ||= node.type === 'Identifier' && node.name.startsWith(pollName);
     const hasCall = lastSeenAt.call >= node.start;
     const isSimple = lastSeenAt.slowOrCapturing < node.start;
     if (isLoop(node))
@@ -59,13 +65,11 @@ function insertionsIn(program: Program): Insertion[] {
     else if (isFunction(node) && (hasCall || !isSimple)) insertions.set(node, pollAtStart(node));
     if (node.type === 'ContinueStatement' && node.label)
       lastContinueAt.set(node.label.name, node.start);
-    // After strip mining, the label would name the outer loop.
-    if (
-      node.type === 'LabeledStatement' &&
-      (lastContinueAt.get(node.label.name) ?? -1) > node.start
-    ) {
-      const loop = labelled(node) as Loop;
-      insertions.set(loop, pollAtStart(loop));
+    if (node.type === 'LabeledStatement') {
+      const target = labelled(node);
+      // After strip mining, the label would name the outer loop.
+      if (isLoop(target) && (lastContinueAt.get(node.label.name) ?? -1) > node.start)
+        insertions.set(target, pollAtStart(target));
     }
     // A built-in such as `sort` may call even the simplest function for seconds.
     if (node.type === 'CallExpression')
@@ -77,6 +81,7 @@ function insertionsIn(program: Program): Insertion[] {
     else if (isLoop(node) || isFunction(node) || node.type === 'ClassBody' || mayBeSlow(node))
       lastSeenAt.slowOrCapturing = Math.max(lastSeenAt.slowOrCapturing, node.start);
   });
+  if (usesPollName) return [];
   return [...insertions.values()].flat().toSorted((a, b) => a.offset - b.offset);
 }
 
