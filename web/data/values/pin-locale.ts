@@ -195,7 +195,7 @@ export function pinLocaleAndTimeZone(scope: Scope): void {
     return timeIn(typeof primitive === 'object' ? String(value) : primitive);
   };
   const NewDate = function (...args: readonly unknown[]): unknown {
-    if (new.target === undefined) return new OldDate().toString();
+    if (new.target === undefined) return new OldDate(OldDate.now()).toString();
     const at =
       args.length === 0
         ? OldDate.now()
