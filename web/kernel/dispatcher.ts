@@ -349,7 +349,7 @@ export class Dispatcher {
           : { body: response, buffers: [] },
       );
     } catch (error) {
-      if (error instanceof FaultError) return failure(error.code, error.message);
+      if (error instanceof FaultError) return failure(error.code, error.message, error.subcode);
       this.platform.report('bug', `${contract.name}: ${verb} ${resource} threw`, error);
       return failure(
         'internal',

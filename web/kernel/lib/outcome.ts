@@ -14,8 +14,12 @@ export type FaultCode =
   | 'not-built' // not implemented
   | 'internal'; // a bug: reported, never thrown across a service
 
+/** Narrows a code, for the callers that must tell its causes apart. */
+export type FaultSubcode = 'job-expired' | 'job-quota'; // too many jobs, as opposed to a passing overload
+
 export interface Fault {
   readonly code: FaultCode;
+  readonly subcode?: FaultSubcode | undefined;
   /** A message for the user. */
   readonly message: string;
   /**
@@ -31,9 +35,13 @@ export type Outcome<T> =
   | { readonly ok: false; readonly fault: Fault };
 
 export const success = <T>(value: T): Outcome<T> => ({ ok: true, value });
-export const failure = (code: FaultCode, message: string): { ok: false; fault: Fault } => ({
+export const failure = (
+  code: FaultCode,
+  message: string,
+  subcode?: FaultSubcode,
+): { ok: false; fault: Fault } => ({
   ok: false,
-  fault: { code, message },
+  fault: { code, message, ...(subcode && { subcode }) },
 });
 
 /** Throw this in a handler to reply with a fault; the dispatcher converts it. */
@@ -42,6 +50,7 @@ export class FaultError extends Error {
   constructor(
     readonly code: FaultCode,
     message: string,
+    readonly subcode?: FaultSubcode,
   ) {
     super(message);
   }
@@ -50,7 +59,8 @@ export class FaultError extends Error {
 /** Returns the value, or throws a FaultError with the fault's code. */
 export function unwrap<T>(outcome: Outcome<T>): T {
   if (outcome.ok) return outcome.value;
-  throw new FaultError(outcome.fault.code, outcome.fault.message);
+  const { code, message, subcode } = outcome.fault;
+  throw new FaultError(code, message, subcode);
 }
 
 /** For `catch`: an expected fault becomes undefined, a bug is rethrown. */

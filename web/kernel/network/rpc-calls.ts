@@ -3,6 +3,7 @@
 import type { Caller } from '../security-manager.ts';
 import type { IdentityId, PeerId } from '../lib/ids.ts';
 import { failure, success, type Fault } from '../lib/outcome.ts';
+import { subcodeOfMessage } from '../protocol/transport/fault-subcodes.ts';
 import { callTimeoutMsMax, relayedRequestsPerPeerMax, requestsPerLinkMax } from '../limits.ts';
 import type { Cancel, Platform } from '../platform.ts';
 import type { CallFrame, RequestFrame } from '../protocol/transport/frame.ts';
@@ -184,7 +185,11 @@ export class RpcCalls {
         return undefined;
       case 'fault':
         this.#pendingFrom(carrier.peer, frame.re)?.settle(
-          failure(frame.code, frame.message.slice(0, faultMessageCharsMax)),
+          failure(
+            frame.code,
+            frame.message.slice(0, faultMessageCharsMax),
+            subcodeOfMessage(frame.message),
+          ),
         );
         return undefined;
       case 'answer': {

@@ -1,15 +1,15 @@
 // Finds a job by its id, in any group, and loads its manifest and events into this tab's ledger.
 import type { JobId, PeerId } from '../../../kernel/lib/ids.ts';
+import { unwrap, type FaultError } from '../../../kernel/lib/outcome.ts';
 import type { Clock } from '../../../kernel/platform.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Release } from '../../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { catchUpJob } from './catch-up.ts';
-import { LullError, messageOf, valueOf } from '../errors.ts';
+import { LullError, valueOf } from '../errors.ts';
 import { goneReason, removalMessages } from '../release/removal.ts';
 import { findRelease, findReleases } from '../release/releases.ts';
-import { jobExpiredReason } from '../../../kernel/protocol/objects/retention.ts';
 
 const findTimeoutMs = 60_000;
 const retryMs = 300;
@@ -39,14 +39,14 @@ export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary
   let isFollowed = false;
   let isExpired = false;
   while (summary === undefined) {
-    const remote = findInRemoteGroups().then((found) =>
-      found.ok ? void (isFollowed = true) : Promise.reject(new Error(found.fault.message)),
-    );
+    const remote = findInRemoteGroups()
+      .then(unwrap)
+      .then(() => void (isFollowed = true));
     source = await Promise.any([
       remote,
       ...host.others().map((peer) => fetchFrom(host.bus(), job, peer)),
     ]).catch(({ errors }: AggregateError) => {
-      isExpired ||= errors.some((error) => messageOf(error).includes(jobExpiredReason));
+      isExpired ||= errors.some((error: FaultError) => error.subcode === 'job-expired');
       return undefined;
     });
     summary = await lookUp();
@@ -79,11 +79,8 @@ function absenceReason(releases: readonly Release[], wallMs: number): string {
 
 /** Resolves with `peer` if it had the job's manifest. */
 async function fetchFrom(bus: Bus, job: JobId, peer: PeerId): Promise<PeerId> {
-  const signed = valueOf(
-    await ledgerClient.fetchJob(bus, { job }, { peer }),
-    'The member does not have the job',
-  ).body;
-  const inserted = valueOf(await ledgerClient.storeJob(bus, signed), 'The job was refused').body;
+  const signed = unwrap(await ledgerClient.fetchJob(bus, { job }, { peer })).body;
+  const inserted = unwrap(await ledgerClient.storeJob(bus, signed)).body;
   if (inserted.job !== job)
     throw new LullError('not-found', 'A peer answered the lookup with a different job. Try again.');
   return peer;

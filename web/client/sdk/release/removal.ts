@@ -28,7 +28,7 @@ export const removalMessages: Readonly<Record<RemovalReason, string>> = {
 export async function removalReason(bus: Bus, job: JobSummary, wallMs: number): Promise<string> {
   const reply = await ledgerClient.getFold(bus, { job: job.id });
   if (reply.ok || reply.fault.code !== 'not-found') return '';
-  if (reply.fault.message === jobExpiredReason) return removalMessages.expired;
+  if (reply.fault.subcode === 'job-expired') return removalMessages.expired;
   return goneReason(await findRelease(bus, job), wallMs);
 }
 

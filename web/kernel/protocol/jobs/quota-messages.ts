@@ -4,7 +4,3 @@ import { jobsInFlightPerIdentityMax, jobsMax, jobsPerIdentityMax } from '../../l
 export const tooManyActiveJobsMessage = `A submitter can have at most ${jobsInFlightPerIdentityMax} active jobs. Wait for some to finish, or cancel some.`;
 export const tooManyJobsMessage = `A submitter can have at most ${jobsPerIdentityMax} jobs, including finished ones. Delete some with \`lull delete\` or on the Jobs page.`;
 export const ledgerFullMessage = `The group has reached its limit of ${jobsMax} jobs. Delete some with \`lull delete\` or on the Jobs page.`;
-
-/** Tells a peer's refusal by a quota from a passing overload. */
-export const isQuotaMessage = (message: string): boolean =>
-  [tooManyActiveJobsMessage, tooManyJobsMessage, ledgerFullMessage].includes(message);

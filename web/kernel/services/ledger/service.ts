@@ -14,7 +14,6 @@ import { ledgerClient } from '../../clients/ledger.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import { isQuotaMessage } from '../../protocol/jobs/quota-messages.ts';
 import { jobTagOf } from '../../protocol/objects/release.ts';
 import { Denied } from '../../protocol/operator/deny-list.ts';
 import { Restrictions } from '../../protocol/operator/restrictions.ts';
@@ -164,7 +163,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
 
   /** A donor that joins after the submission may still refuse the job. */
   function noteRefusal(log: JobLog, sent: Outcome<unknown>): void {
-    const refusal = !sent.ok && isQuotaMessage(sent.fault.message) ? sent.fault.message : undefined;
+    const refusal = !sent.ok && sent.fault.subcode === 'job-quota' ? sent.fault.message : undefined;
     if (refusal === log.refusal) return;
     log.refusal = refusal;
     publisher.changed(log, [], false);
@@ -220,12 +219,10 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const logOf = async (job: JobId, call?: Call): Promise<JobLog> => {
     await whenLoaded(call);
     const log = await store.open(job);
-    if (log === undefined)
-      throw new FaultError(
-        'not-found',
-        store.expired.has(job) ? jobExpiredReason : "The job was not found in this tab's ledger.",
-      );
-    return log;
+    if (log !== undefined) return log;
+    throw store.expired.has(job)
+      ? new FaultError('not-found', jobExpiredReason, 'job-expired')
+      : new FaultError('not-found', "The job was not found in this tab's ledger.");
   };
 
   /** Runs once the ledger is loaded. */

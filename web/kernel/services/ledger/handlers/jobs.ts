@@ -6,7 +6,6 @@ import { FaultError, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { jobsMax } from '../../../limits.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { isQuotaMessage } from '../../../protocol/jobs/quota-messages.ts';
 import { isReleased } from '../../../protocol/objects/retention.ts';
 import { validateJob } from '../events/validation.ts';
 import { verifyJob, signJob } from '../events/signatures.ts';
@@ -57,7 +56,7 @@ export function jobHandlers(
     const refusals: string[] = [];
     const verdicts = judges.map(async ({ peer }) => {
       const reply = await send(peer);
-      if (!reply.ok && isQuotaMessage(reply.fault.message)) refusals.push(reply.fault.message);
+      if (!reply.ok && reply.fault.subcode === 'job-quota') refusals.push(reply.fault.message);
       return reply.ok;
     });
     await waitAtMost(
@@ -66,13 +65,13 @@ export function jobHandlers(
       anySucceeds(verdicts).then(() => undefined),
     );
     if (refusals.length > 0 && refusals.length === judges.length)
-      throw new FaultError('overloaded', refusals[0]!);
+      throw new FaultError('overloaded', refusals[0]!, 'job-quota');
     return acknowledged;
   }
 
   async function create(manifest: JobManifest) {
     const tooMany = store.submitLimitError(self.identity);
-    if (tooMany !== undefined) throw new FaultError('overloaded', tooMany);
+    if (tooMany !== undefined) throw new FaultError('overloaded', tooMany, 'job-quota');
     if (!members.keepsHistory) await releases.findRoom(self.identity);
     const log = unwrap(await store.storeVerifiedJob(unwrap(await signJob(platform, manifest))));
     return { job: log.id, acknowledged: await announce(log) };
@@ -88,7 +87,7 @@ export function jobHandlers(
         // elsewhere, so every member should have it.
         const tooMany = call.identity === opened.manifest.submitter && isNew;
         const reason = tooMany ? store.submitLimitError(call.identity) : undefined;
-        if (reason !== undefined) throw new FaultError('overloaded', reason);
+        if (reason !== undefined) throw new FaultError('overloaded', reason, 'job-quota');
         if (isNew && !members.keepsHistory) await releases.findRoom(opened.manifest.submitter);
         const { id } = unwrap(await store.storeVerifiedJob(opened));
         if (isNew && isOutsider(call)) void members.broadcast((peer) => sendJob(peer, signed));
@@ -135,7 +134,7 @@ export function jobHandlers(
             expires: manifest.expires,
             state: 'deleted',
           } as const;
-          if (error instanceof FaultError && isQuotaMessage(error.message))
+          if (error instanceof FaultError && error.subcode === 'job-quota')
             await blocksClient.updateRelease(deps.context, deletion);
           throw error;
         }

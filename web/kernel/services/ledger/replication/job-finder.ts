@@ -1,7 +1,7 @@
 // Finds jobs in other groups through the tracker, and announces the jobs of this group there.
 import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
-import { FaultError, failure } from '../../../lib/outcome.ts';
+import { FaultError, failure, unwrap } from '../../../lib/outcome.ts';
 import { ledgerClient } from '../../../clients/ledger.ts';
 import {
   foundJobsMax,
@@ -140,11 +140,10 @@ export class JobFinder {
       ).catch(({ errors }: AggregateError) => {
         const isExpired =
           this.store.expired.has(job) ||
-          errors.some((error: Error) => error.message === jobExpiredReason);
-        throw new FaultError(
-          'not-found',
-          isExpired ? jobExpiredReason : 'The job was not found in any online group.',
-        );
+          errors.some((error: FaultError) => error.subcode === 'job-expired');
+        throw isExpired
+          ? new FaultError('not-found', jobExpiredReason, 'job-expired')
+          : new FaultError('not-found', 'The job was not found in any online group.');
       }));
     this.locator.setAnnouncers(log, announcers);
     await waitAtMost(this.context.platform.clock, firstSyncMsMax, this.#firstSync(log, announcers));
@@ -231,7 +230,6 @@ export class JobFinder {
         ? this.store.storeVerifiedJob(opened.value)
         : failure('not-found', 'The peer returned a different job.');
     });
-    if (!stored.ok) throw new FaultError(stored.fault.code, stored.fault.message);
-    return stored.value;
+    return unwrap(stored);
   }
 }

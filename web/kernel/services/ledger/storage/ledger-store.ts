@@ -2,7 +2,7 @@
 // that nobody uses are archived: their logs leave memory, and `open` reads them again.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
-import { failure, success, type Outcome } from '../../../lib/outcome.ts';
+import { failure, success, type FaultSubcode, type Outcome } from '../../../lib/outcome.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import {
   archiveAfterMs,
@@ -253,18 +253,19 @@ export class LedgerStore {
     const wallMs = this.platform.clock.wall();
     const time = this.listener.expiryTime();
     const offered = { id, manifest, release: this.#releases.of(manifest) };
-    const refuseForGood = (reason: string) => {
+    const refuseForGood = (reason: string, subcode?: FaultSubcode) => {
       this.#addTombstone(id);
-      return failure('refused', reason);
+      return failure('refused', reason, subcode);
     };
     const refusal =
       validateJob(manifest, this.network, wallMs) ?? this.#denied.jobDenial(factsOf(job));
     if (refusal !== undefined) return failure('refused', refusal);
     const { reason } = retentionOfJob(offered, time);
     if (reason === 'deleted') return refuseForGood(jobDeletedReason);
-    if (reason === 'expired') return refuseForGood(jobExpiredReason);
-    if (this.#tombstones.has(id))
-      return refuseForGood(this.#expiresSoon(job) ? jobExpiredReason : jobEvictedReason);
+    const isDropped = this.#tombstones.has(id);
+    if (reason === 'expired' || (isDropped && this.#expiresSoon(job)))
+      return refuseForGood(jobExpiredReason, 'job-expired');
+    if (isDropped) return refuseForGood(jobEvictedReason);
     // An evictable job competes with the others in one order, so that all members keep the same.
     const preferred = this.makesRoom(offered) ? undefined : manifest.submitter;
     for (;;) {
@@ -276,7 +277,7 @@ export class LedgerStore {
         time,
         preferred,
       );
-      if (victim === undefined) return failure('overloaded', shortage.message);
+      if (victim === undefined) return failure('overloaded', shortage.message, 'job-quota');
       if (victim === offered) return refuseForGood(jobEvictedReason);
       void this.#dropAll([this.index.held(victim.id)!], 'evicted');
     }
