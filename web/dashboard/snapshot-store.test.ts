@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { lookingForOthers } from '../kernel/protocol/contracts/membership.ts';
 import {
   drawEveryMs,
   joinedMembers,
@@ -12,14 +11,9 @@ it('reports no members while the tab is still joining', () => {
   const view = (signaling: string, signalingReason: string, tabs = 1) =>
     ({ signaling, signalingReason, members: Array.from({ length: tabs }, () => ({})) }) as never;
   const met = (group: never) => joinedMembers({ phase: phaseOf(group), group })?.length;
-  expect(phaseOf(view('down', lookingForOthers))).toEqual({ kind: 'starting' });
+  expect(phaseOf(view('joining', ''))).toEqual({ kind: 'starting' });
   expect(
-    [
-      view('down', lookingForOthers),
-      view('down', lookingForOthers, 3),
-      view('up', ''),
-      view('down', 'Away.'),
-    ].map(met),
+    [view('joining', ''), view('joining', '', 3), view('up', ''), view('down', 'Away.')].map(met),
   ).toEqual([undefined, 3, 1, 1]);
 });
 

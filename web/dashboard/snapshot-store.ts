@@ -12,11 +12,7 @@ import {
   type ClockRelationOfJob,
   type JobSummary,
 } from '../kernel/protocol/contracts/ledger.ts';
-import {
-  lookingForOthers,
-  membershipContract,
-  type GroupView,
-} from '../kernel/protocol/contracts/membership.ts';
+import { membershipContract, type GroupView } from '../kernel/protocol/contracts/membership.ts';
 import { namesContract } from '../kernel/protocol/contracts/names.ts';
 import { networkContract, type LinkInfo } from '../kernel/protocol/contracts/network.ts';
 import { resourcesContract, type ResourceState } from '../kernel/protocol/contracts/resources.ts';
@@ -295,7 +291,7 @@ export const isSecondTab = ({ resources }: Pick<DashboardSnapshot, 'resources'>)
 export function phaseOf({ members, signaling, signalingReason }: GroupView): JoinPhase {
   if (signaling === 'dormant') return { kind: 'dormant' };
   if (members.length > 1 || signaling === 'up') return { kind: 'joined' };
-  if (signalingReason === lookingForOthers) return { kind: 'starting' };
+  if (signaling === 'joining') return { kind: 'starting' };
   if (signaling === 'refused') return { kind: 'refused', message: signalingReason };
   return { kind: 'alone', message: signalingReason };
 }

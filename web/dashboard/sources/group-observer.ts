@@ -7,11 +7,7 @@ import {
   neighboursMax,
   type GroupsView,
 } from '../../kernel/protocol/contracts/groups.ts';
-import {
-  lookingForOthers,
-  type GroupView,
-  type Member,
-} from '../../kernel/protocol/contracts/membership.ts';
+import { type GroupView, type Member } from '../../kernel/protocol/contracts/membership.ts';
 import {
   withEvent,
   type NetworkChange,
@@ -52,7 +48,7 @@ export class GroupObserver {
   onView(view: GroupView): void {
     const before = this.#view;
     if (view.signaling === 'dormant') return before && this.#onDormant();
-    if (before === undefined && view.signalingReason === lookingForOthers) return;
+    if (before === undefined && view.signaling === 'joining') return;
     this.#view = view;
     if (before === undefined) {
       this.#isSettled = false;

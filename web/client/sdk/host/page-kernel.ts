@@ -88,7 +88,7 @@ export class PageKernel implements KernelHost {
       this.#kernel = { bus, stop: () => kernel.stop() };
       this.clock.after(joinMsMax, () => this.#started.resolve());
       bus.watch(membershipContract, 'view', (view) => {
-        if (view.signaling !== 'down') this.#started.resolve();
+        if (view.signaling !== 'joining' && view.signaling !== 'down') this.#started.resolve();
       });
       // Background work must not keep the tab online.
       followRemoteGroupJobs(kernel.bus, this.clock);

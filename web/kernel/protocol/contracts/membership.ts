@@ -38,17 +38,13 @@ const groupViewSchema = v.strictObject({
   group: groupIdSchema,
   /** A readable name, derived from the id. */
   groupName: text(60),
-  signaling: v.picklist(['up', 'down', 'refused', 'none', 'dormant']),
+  /** 'joining': the tab has no group yet, or does not know its members. */
+  signaling: v.picklist(['joining', 'up', 'down', 'refused', 'none', 'dormant']),
   signalingReason: text(200),
   /** All members that are not gone; this tab comes first. */
   members: listOf(memberSchema, groupPeersMax * 2),
 });
 export type GroupView = v.InferOutput<typeof groupViewSchema>;
-
-/**
- * The `signalingReason` of a tab that is still joining a group and does not know its members yet.
- */
-export const lookingForOthers = 'Looking for others.';
 
 /**
  * A membership update, piggybacked on probes and their replies if the receiver does not have it

@@ -4,11 +4,7 @@ import { groupId, isHex32, type GroupId, type PeerId } from '../../lib/ids.ts';
 import { groupNameOf } from '../../lib/identity/generated-names.ts';
 import { pacedEvery } from '../../pace.ts';
 import type { DirectoryListener, Neighbourhood, Platform } from '../../platform.ts';
-import {
-  lookingForOthers,
-  membershipContract,
-  type GroupView,
-} from '../../protocol/contracts/membership.ts';
+import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
 import { networkClient } from '../../clients/network.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import { dormantNetworkOf } from '../../protocol/signaling/tracker.ts';
@@ -52,7 +48,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   const view = (): GroupView => {
     const waiting = signaling === 'up' && !placed;
     const status = waiting
-      ? { signaling: 'down' as const, signalingReason: lookingForOthers }
+      ? { signaling: 'joining' as const, signalingReason: '' }
       : { signaling, signalingReason };
     return { group, groupName: groupNameOf(group), ...status, members: swim.members() };
   };
@@ -199,7 +195,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   const rejoin = async () => {
     platform.directory.stop();
     barrier.close();
-    [signaling, signalingReason] = ['down', lookingForOthers];
+    [signaling, signalingReason] = ['joining', ''];
     onViewChanged(true);
     joinGroup();
     await networkClient.switchTransport(context, { isOn: true });
@@ -219,8 +215,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
         barrier.open();
         return;
       }
-      signaling = 'down';
-      signalingReason = lookingForOthers;
+      signaling = 'joining';
       views.publishNow();
       lastGroup = await loadGroup(platform);
       if (scope.isClosed) return;
