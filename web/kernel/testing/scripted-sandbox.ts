@@ -17,7 +17,7 @@ import { pauseDelayMs, ScriptedThread } from './scripted-thread.ts';
 
 export type Scripted =
   | { readonly ms: number; readonly value: unknown }
-  | { readonly ms: number; readonly error: string }
+  | { readonly ms: number; readonly error: string; readonly name?: string }
   /** Returns these bytes in place of an encoded value. */
   | { readonly ms: number; readonly raw: Uint8Array }
   /**
@@ -329,12 +329,12 @@ function runSpan(
       given:
         | { readonly value: unknown }
         | { readonly raw: Uint8Array }
-        | { readonly error: string },
+        | { readonly error: string; readonly name?: string },
     ) => {
       took.push(ms);
       if ('error' in given) {
         values.push(new Uint8Array(0));
-        errors.push({ index, name: 'Error', message: given.error, stack: '' });
+        errors.push({ index, name: given.name ?? 'Error', message: given.error, stack: '' });
       } else values.push('raw' in given ? given.raw : encodeValue(given.value));
       if (span.careful || clock.now() - flushedAt >= flushEveryMs) flush();
       // A flush may have stopped this sandbox.

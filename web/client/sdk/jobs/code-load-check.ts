@@ -15,8 +15,6 @@ import { ownProgram } from '../inputs/store-shared-files.ts';
  * its own in the sandbox.
  */
 const confirmMs = 100;
-/** The prefix of a trial's message if the code could not be loaded (executor/trial-run.ts). */
-const cannotLoad = 'The code cannot be loaded. ';
 
 export class CodeLoadCheck {
   /** Stays true after a conclusive check, because a second attempt would have the same outcome. */
@@ -58,6 +56,6 @@ async function loadOrReport(bus: Bus, summary: JobSummary): Promise<boolean> {
   };
   const tried = await executorClient.evaluate(bus, request, { timeoutMs: 60_000 });
   if (!tried.ok) return false;
-  const { message } = tried.value.body;
-  return !message.startsWith(cannotLoad) || report(bus, summary, message.slice(cannotLoad.length));
+  const { loadError } = tried.value.body;
+  return loadError === undefined || report(bus, summary, loadError);
 }

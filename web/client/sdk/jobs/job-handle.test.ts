@@ -19,7 +19,7 @@ class World extends FakeResults {
   /** Whether the ledger refuses events. */
   refuses = false;
   /** The outcome of loading the code in this tab. */
-  trial = '';
+  loadError: string | undefined;
   level = 'local';
   /** How often the queue was polled for claims. */
   looks = 0;
@@ -57,7 +57,7 @@ class World extends FakeResults {
             });
           case 'executor evaluations submit':
             return success({
-              body: { ok: this.trial === '', message: this.trial, data: null },
+              body: { ok: false, message: 'It failed.', loadError: this.loadError, data: null },
               buffers: [],
             });
           case 'ledger events create':
@@ -237,16 +237,16 @@ describe('JobHandle', () => {
   });
 
   it('reports unloadable code only if a donor reported it and it fails to load here too', async () => {
-    for (const [reports, trial, message] of [
-      [0, 'The code cannot be loaded. SyntaxError: no', undefined],
-      [2, 'It took longer than 0.1 s.', undefined],
-      [2, 'The code cannot be loaded. SyntaxError: no', 'SyntaxError: no'],
+    for (const [reports, loadError, message] of [
+      [0, 'SyntaxError: no', undefined],
+      [2, undefined, undefined],
+      [2, 'SyntaxError: no', 'SyntaxError: no'],
     ] as const) {
       const world = new World(1);
       Object.assign(world.manifest, { code: world.object(new Uint8Array(1)) });
       world.state('queued');
       world.unloadableReports = reports;
-      world.trial = trial;
+      world.loadError = loadError;
       await world.handle.poller.confirmUnloadable();
       await world.handle.poller.confirmUnloadable();
       expect(world.unloadable).toEqual(message === undefined ? [] : [message]);
@@ -273,7 +273,7 @@ describe('JobHandle', () => {
       Object.assign(world.manifest, { code: world.object(new Uint8Array(1)) });
       world.state('queued');
       world.unloadableReports = 3;
-      world.trial = 'The code cannot be loaded. SyntaxError: no';
+      world.loadError = 'SyntaxError: no';
       world.refuses = true;
       await world.handle.poller.confirmUnloadable();
       world.refuses = false;

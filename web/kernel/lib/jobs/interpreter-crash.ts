@@ -13,8 +13,9 @@ export const stackOverflow = {
   stack: '',
 };
 
-export const isInterpreterCrash = (error: { readonly name: string; readonly message: string }) =>
-  error.name === 'PythonCrash' || error.message === stackOverflow.message;
+/** A RecursionError that Python itself raises has a traceback, and does no harm. */
+export const isInterpreterCrash = (error: { readonly name: string; readonly stack: string }) =>
+  error.name === 'PythonCrash' || (error.name === stackOverflow.name && error.stack === '');
 
 /**
  * Not the item's outcome: the executor runs it again in a new sandbox. The old one gives all later
@@ -26,5 +27,5 @@ export const spentInterpreter = {
   stack: '',
 };
 
-export const isSpentInterpreter = (error: { readonly message: string }) =>
-  error.message === spentInterpreter.message;
+export const isSpentInterpreter = (error: { readonly name: string }) =>
+  error.name === spentInterpreter.name;

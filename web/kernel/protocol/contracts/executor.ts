@@ -308,7 +308,13 @@ export const executorContract = contract({
           values: listOf(bufferIndex, 64),
           itemMs: positive,
         }),
-        v.strictObject({ ok: v.boolean(), message: text(2_000), data: v.nullable(bufferIndex) }),
+        v.strictObject({
+          ok: v.boolean(),
+          message: text(2_000),
+          /** What the code threw, if it could not be loaded. */
+          loadError: v.optional(text(2_000)),
+          data: v.nullable(bufferIndex),
+        }),
       ),
     },
     /**

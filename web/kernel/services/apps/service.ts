@@ -35,7 +35,7 @@ import { AppObjects } from './instance/app-object-store.ts';
 import { OperatorRules } from './registry/operator-rules.ts';
 import { AppOwner } from './client/app-owner.ts';
 import { PrimaryRouter } from './client/primary-router.ts';
-import { noMajorityMessage, AppRegistry } from './registry/app-registry.ts';
+import { AppRegistry } from './registry/app-registry.ts';
 
 const tickEveryMs = 500;
 const findOwnEveryMs = 30_000;
@@ -87,11 +87,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     // Members in other groups count as gone until they have been polled.
     const hasNewMembers =
       app.standing !== null && appMembersOf(app).join() !== (before && appMembersOf(before).join());
-    if (
-      hasNewMembers &&
-      registry.isAlive(app.standing.primary) &&
-      registry.errorOf(app) === noMajorityMessage
-    )
+    if (hasNewMembers && registry.isAlive(app.standing.primary) && registry.lacksMajority(app))
       void registry.refresh(app);
     publish();
   };

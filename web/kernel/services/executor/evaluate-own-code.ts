@@ -24,6 +24,7 @@ export interface EvaluationRequest {
 export interface EvaluationResult {
   readonly ok: boolean;
   readonly message: string;
+  readonly loadError?: string;
   readonly data: Uint8Array | null;
 }
 
@@ -86,10 +87,10 @@ export async function evaluate(
         case 'ready':
           ready = true;
           return start?.();
-        case 'failed':
-          return end(
-            failed(`The code cannot be loaded. ${event.error.name}: ${event.error.message}`),
-          );
+        case 'failed': {
+          const loadError = `${event.error.name}: ${event.error.message}`.slice(0, 2_000);
+          return end({ ...failed(`The code cannot be loaded. ${loadError}`), loadError });
+        }
         case 'dead':
           return end(
             failed(

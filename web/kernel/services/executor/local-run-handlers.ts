@@ -42,7 +42,7 @@ export function createLocalRuns(
           const handle = new SandboxHandle();
           sandboxes.add(handle);
           try {
-            const { ok, message, data } = await evaluate(
+            const { data, ...outcome } = await evaluate(
               platform,
               {
                 own: { program, buffers: call.buffers, objectOf },
@@ -53,8 +53,8 @@ export function createLocalRuns(
               handle,
             );
             return data === null
-              ? { ok, message, data }
-              : new WithBuffers({ ok, message, data: 0 }, [data]);
+              ? { ...outcome, data }
+              : new WithBuffers({ ...outcome, data: 0 }, [data]);
           } finally {
             sandboxes.delete(handle);
           }

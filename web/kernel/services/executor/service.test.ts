@@ -693,7 +693,7 @@ test('times out an endless item, and continues in a fresh sandbox', async () => 
 test('after an item has crashed its interpreter, the next gets a fresh sandbox', async () => {
   const { run, sandbox } = await setUp({
     script: (index) =>
-      index === 1 ? { ms: 500, error: stackOverflow.message } : { ms: 500, value: index },
+      index === 1 ? { ms: 500, error: '', name: stackOverflow.name } : { ms: 500, value: index },
   });
   const { ended, values, errors } = await run([[0, 4]]);
   expect([ended, [...values.keys()], [...errors.keys()]]).toEqual(['finished', [0, 2, 3], [1]]);
@@ -708,7 +708,7 @@ const outgrowsDonor: Scripted = {
 };
 
 test.each([
-  ['is spent', 1, { ms: 1, error: spentInterpreter.message }],
+  ['is spent', 1, { ms: 1, error: '', name: spentInterpreter.name }],
   ['outgrows the donor', 500, outgrowsDonor],
   ['outgrows the donor before it has reported a result', 1, outgrowsDonor],
 ])('an item runs again in a new sandbox if its interpreter %s', async (_, ms, full) => {
@@ -723,7 +723,7 @@ test.each([
 });
 
 test.each([
-  ['finished', { ms: 1, error: spentInterpreter.message }],
+  ['finished', { ms: 1, error: '', name: spentInterpreter.name }],
   ['stopped', outgrowsDonor],
 ])('the first item of a sandbox gets no other, and its run has %s', async (ended, full) => {
   const { run, sandbox } = await setUp({ script: () => full, runtime: 'python', memoryMiB: 512 });
@@ -914,6 +914,7 @@ test.each<[string, World, string]>([
     bus.ask(executorContract, 'evaluations', 'submit', { code: '', values: [], itemMs: 1_000 }),
   );
   expect(outcome).toMatchObject({ ok: true, value: { body: { ok: false, message, data: null } } });
+  expect(outcome.ok && outcome.value.body.loadError).toBe(world.load && 'SyntaxError: oh');
   expect(sandbox.alive()).toBe(0);
 });
 

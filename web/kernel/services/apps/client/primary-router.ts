@@ -5,7 +5,7 @@ import type { AppId } from '../../../protocol/app-schemas.ts';
 import type { Answer } from '../../../protocol/transport/message.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { appMembersOf } from '../registry/registered-app.ts';
-import { noMajorityMessage, type AppRegistry } from '../registry/app-registry.ts';
+import { type AppRegistry } from '../registry/app-registry.ts';
 
 const retryMs = 150;
 const timeoutMsDefault = 30_000;
@@ -56,9 +56,8 @@ export class PrimaryRouter {
     for (let tries = 0; ; tries++) {
       if (scope.isClosed) throw new FaultError('unreachable', interruptedMessage);
       const app = registry.requireLive(id);
-      const error = registry.errorOf(app);
-      if (scope.now() - beganAt >= (error === noMajorityMessage ? noMajorityTimeoutMs : timeoutMs))
-        throw new FaultError('unreachable', error || reason);
+      if (scope.now() - beganAt >= (registry.lacksMajority(app) ? noMajorityTimeoutMs : timeoutMs))
+        throw new FaultError('unreachable', registry.errorOf(app) || reason);
       const hasMoved = () => registry.get(id)?.standing?.primary !== app.standing?.primary;
       const members = appMembersOf(app).filter((member) => registry.isAlive(member));
       const peer: PeerId | undefined = hint ?? members[tries % members.length];

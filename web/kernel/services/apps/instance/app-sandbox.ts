@@ -29,10 +29,14 @@ export class SandboxLostError extends Error {
   }
 }
 
-export const sandboxStoppedMessage = 'The sandbox was stopped.';
-/** Whether this tab stopped the sandbox, which says nothing about the app. */
-export const isSandboxStopped = (error: unknown): boolean =>
-  error instanceof SandboxLostError && error.message === sandboxStoppedMessage;
+/** This tab stopped the sandbox, which says nothing about the app. */
+export class SandboxStoppedError extends SandboxLostError {
+  constructor(done: number) {
+    super(done, 'The sandbox was stopped.');
+  }
+}
+
+export const isSandboxStopped = (error: unknown): boolean => error instanceof SandboxStoppedError;
 
 export interface AppItemResult {
   /** An encoded value; empty if there is an `error`. */
@@ -126,9 +130,11 @@ export class AppSandbox {
     return data;
   }
 
-  /** Works at any time, also while the code loads. */
-  kill(message = sandboxStoppedMessage): void {
-    this.#lost ??= new SandboxLostError(this.#results.length, message);
+  /** Works at any time, also while the code loads. `failure`: what went wrong, if anything did. */
+  kill(failure?: string): void {
+    const done = this.#results.length;
+    this.#lost ??=
+      failure === undefined ? new SandboxStoppedError(done) : new SandboxLostError(done, failure);
     this.#sandbox?.kill();
     this.memory.release(this);
     this.#waiting?.reject(this.#lost);

@@ -1,7 +1,7 @@
 // Short-lived instances of an app, for checks that must not touch the instance that serves calls.
 import { AppInstance, type AppInstanceDeps } from './app-instance.ts';
 import type { RegisteredApp } from '../registry/registered-app.ts';
-import { SandboxLostError, sandboxStoppedMessage } from './app-sandbox.ts';
+import { SandboxStoppedError } from './app-sandbox.ts';
 
 export class ScratchInstances {
   readonly #running = new Set<AppInstance>();
@@ -29,7 +29,7 @@ export class ScratchInstances {
   guard(): () => void {
     const aborts = this.#aborts;
     return () => {
-      if (aborts !== this.#aborts) throw new SandboxLostError(0, sandboxStoppedMessage);
+      if (aborts !== this.#aborts) throw new SandboxStoppedError(0);
     };
   }
 }

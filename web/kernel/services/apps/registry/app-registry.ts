@@ -140,20 +140,25 @@ export class AppRegistry {
    */
   async refresh(app: RegisteredApp): Promise<void> {
     const members = appMembersOf(app);
-    if (this.#isInGroup(members[0]!) && this.errorOf(app) !== noMajorityMessage) return;
+    if (this.#isInGroup(members[0]!) && !this.lacksMajority(app)) return;
     const answered = await this.#poll(
       app.id,
       members.filter((peer) => !this.#isInGroup(peer)),
     );
-    if (!answered || this.errorOf(this.#apps.get(app.id) ?? app) === noMajorityMessage)
-      await this.#search(app.id);
+    if (!answered || this.lacksMajority(this.#apps.get(app.id) ?? app)) await this.#search(app.id);
+  }
+
+  /** Whether most keepers are unreachable, from this tab or by a keeper's own report. */
+  lacksMajority(app: RegisteredApp): boolean {
+    const members = appMembersOf(app);
+    const reached = members.filter((peer) => this.isAlive(peer));
+    if (!hasAppEnded(app) && reached.length * 2 <= members.length) return true;
+    // A standing has no code for its problem, on the wire or on disk.
+    return app.standing?.problem === noMajorityMessage;
   }
 
   errorOf(app: RegisteredApp): string {
-    const members = appMembersOf(app);
-    const reached = members.filter((peer) => this.isAlive(peer));
-    if (!hasAppEnded(app) && reached.length * 2 <= members.length) return noMajorityMessage;
-    return app.standing?.problem ?? '';
+    return this.lacksMajority(app) ? noMajorityMessage : (app.standing?.problem ?? '');
   }
 
   /**

@@ -26,15 +26,19 @@ export interface StoredEvents {
   /** How many of them are new. */
   readonly fresh: number;
   readonly freshIds: readonly EventId[];
-  readonly refused: readonly { readonly at: number; readonly why: string }[];
+  readonly refused: readonly RefusedEvent[];
+}
+
+interface RefusedEvent {
+  readonly at: number;
+  readonly why: string;
+  readonly isForged?: true;
 }
 
 export interface ChangeListener {
   /** `decided` lists the newly decided ranges; `endedNow` is true if this change ended the job. */
   changed(log: JobLog, decided: readonly Range[], endedNow: boolean): void;
 }
-
-const unsignedReason = 'The event is not signed by its author.';
 
 /** Why an event that was accepted is not here after all. */
 const jobDroppedReason = 'The job was removed while the event was being stored.';
@@ -74,9 +78,7 @@ export class EventStore {
       return failure('malformed', 'The packed events are malformed.');
     }
     const stored = await this.storeEvents(log, [...events, ...opened]);
-    const forged = stored.ok
-      ? stored.value.refused.filter(({ why }) => why === unsignedReason).length
-      : 0;
+    const forged = stored.ok ? stored.value.refused.filter(({ isForged }) => isForged).length : 0;
     if (forged > 0)
       this.platform.report(
         'warning',
@@ -91,7 +93,7 @@ export class EventStore {
    * batch and folds them. Faults: 'storage'.
    */
   async storeEvents(log: JobLog, list: readonly SignedEvent[]): Promise<Outcome<StoredEvents>> {
-    const refused: { at: number; why: string }[] = [];
+    const refused: RefusedEvent[] = [];
     const fresh = new Map<EventId, VerifiedEvent & { at: number }>();
     let held = 0;
     await Promise.all(
@@ -107,10 +109,11 @@ export class EventStore {
             ? 'The event is malformed.'
             : (validateEvent(event, log.id, log.manifest) ??
               log.rejectionOf(event) ??
-              this.quotaError(log, event.identity, signed.bytes.length) ??
-              (await this.#unsigned(event, signed)));
+              this.quotaError(log, event.identity, signed.bytes.length));
         if (reason !== undefined) refused.push({ at, why: reason });
-        else fresh.set(id, { id, event: event!, signed, at });
+        else if (await verifyEventSignature(this.platform, event!, signed))
+          fresh.set(id, { id, event: event!, signed, at });
+        else refused.push({ at, why: 'The event is not signed by its author.', isForged: true });
       }),
     );
     if (fresh.size === 0) return success({ held, fresh: 0, freshIds: [], refused });
@@ -202,9 +205,5 @@ export class EventStore {
   #victimFor({ id, scope, manifest }: JobLog, shortage: Shortage): HeldJob | undefined {
     const jobs = this.index.select();
     return nextVictim(jobs, shortage, this.expiryTime(), manifest.submitter, scope?.job ?? id);
-  }
-
-  async #unsigned(event: VerifiedEvent['event'], signed: SignedEvent): Promise<string | undefined> {
-    return (await verifyEventSignature(this.platform, event, signed)) ? undefined : unsignedReason;
   }
 }
