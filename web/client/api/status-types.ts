@@ -22,6 +22,8 @@ export interface MemberStatus {
   }[];
   /** A message that says why the member does not work on the job; '' if it does. */
   readonly reason: string;
+  /** The same as a code, such as 'in-use'. Absent on older sites. */
+  readonly reasonCode?: string;
 }
 
 /** How many members have the same reason: `{ members: 3, words: 'in use by their owner' }`. */
@@ -105,7 +107,7 @@ export interface Standing extends Omit<
 }
 
 /** @deprecated Use `MemberStatus`. */
-export interface MemberStanding extends Omit<MemberStatus, 'reason'> {
+export interface MemberStanding extends Omit<MemberStatus, 'reason' | 'reasonCode'> {
   readonly why: string;
 }
 

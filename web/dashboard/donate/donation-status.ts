@@ -90,7 +90,7 @@ function mainStatus(
       const wait = limits.idleAfterSeconds * 1000;
       const heading = 'Somebody is using this machine, so Lull waits';
       // The same message while in use and just after, so that a touch moves nothing below it.
-      const isCause = left !== null && reason.sentence !== `${heading}.`;
+      const isCause = left !== null && reason.code !== 'in-use';
       return {
         heading,
         message:

@@ -15,6 +15,8 @@ export interface Problem {
   readonly message: string;
   /** No call can succeed. Anything less certain is a warning, because the program may work. */
   readonly isFatal: boolean;
+  /** The name that the code uses and donors lack, if that is the problem. */
+  readonly missingName?: string;
 }
 
 export interface Analysis {

@@ -47,6 +47,7 @@ export function freeNameProblem(
   const mayDefineGlobals = globalObjectUses(module).length > 0;
   return {
     message: explain(request, name, module.memberOf(uses[0]!)),
+    missingName: name,
     // A program may well try out what the sandbox forbids, and expect its items to fail.
     isFatal: !mayDefineGlobals && !pageGlobal.test(name) && uses.some(fails),
   };

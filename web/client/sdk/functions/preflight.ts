@@ -34,7 +34,7 @@ export class Preflight {
     if (analysis === undefined) return code;
     const messages = analysis.problems.map(({ message }) => message);
     for (const { name } of functions as readonly { name: string }[])
-      if (messages.some((message) => message.includes(`uses \`${name}\``)))
+      if (analysis.problems.some(({ missingName }) => missingName === name))
         messages.push(`To call itself, it must be written as \`function ${name}(...)\`.`);
     if (analysis.problems.some(({ isFatal }) => isFatal)) throw badInput(messages.join('\n'));
     for (const message of messages) this.#warn(message);

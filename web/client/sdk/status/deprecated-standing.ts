@@ -12,7 +12,10 @@ export function toStanding({
   ...status
 }: JobStatus): Standing {
   return {
-    members: members.map(({ reason, ...member }) => ({ ...member, why: reason })),
+    members: members.map(({ reason, reasonCode: _code, ...member }) => ({
+      ...member,
+      why: reason,
+    })),
     ...status,
     sentence: message,
     lentItems: leasedItems,

@@ -124,6 +124,7 @@ function codeOf({ status, offer }: Member): string {
 }
 
 function toMemberStatus({ peer, identity, standing }: MemberReply, self: string): MemberStatus {
+  const reasonCode = standing?.excludedBy ?? silent;
   return {
     peer,
     identity,
@@ -136,6 +137,7 @@ function toMemberStatus({ peer, identity, standing }: MemberReply, self: string)
       standing?.runs
         .filter(({ phase }) => phase === 'running' || phase === 'stopping')
         .map(({ range, items, finished }) => ({ range, items, finished })) ?? [],
-    reason: exclusionMessage(standing?.excludedBy ?? silent),
+    reason: exclusionMessage(reasonCode),
+    reasonCode,
   };
 }

@@ -1,11 +1,8 @@
-import { remoteReasonMessage } from '../../../kernel/protocol/donors/idle-reasons.ts';
 import type { MemberStatus, JobStatus } from '../../../client/api/types.ts';
 import { CollapsibleCard } from '../../components/collapsible-card.tsx';
 import { PeerName, Pill, Skeleton } from '../../components/widgets.tsx';
 import { memberActivityOf, formatQueueStatus } from './group-status-format.ts';
 import { formatWaitingMachines } from './waiting-reason.ts';
-
-const secondTabReason = remoteReasonMessage('other-tab');
 
 /** What each member of the group reports doing for the job, or why it is idle. */
 export function MembersCard({
@@ -17,7 +14,7 @@ export function MembersCard({
   own: string | undefined;
   paused: boolean;
 }) {
-  const members = status?.members.filter(({ reason }) => reason !== secondTabReason) ?? [];
+  const members = status?.members.filter(({ reasonCode }) => reasonCode !== 'other-tab') ?? [];
   return (
     <CollapsibleCard title="Machines" note="what each does for this job, or why it waits">
       {status === null ? (

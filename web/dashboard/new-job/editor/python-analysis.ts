@@ -36,6 +36,7 @@ const unsupportedModules: Readonly<Record<string, string>> = {
 
 export interface PythonAnalysis {
   readonly remarks: readonly CodeDiagnostic[];
+  readonly hasMixedTabs: boolean;
   /** The variable names that refer to the task. */
   readonly tasks: ReadonlySet<string>;
   memberAt(
@@ -79,8 +80,10 @@ export function analysePython(
     if (findMember(name) === undefined)
       remarks.push({ from, to, severity: 'error', message: unknownMember(name, members) });
   }
+  const tabRemarks = mixedTabs(statements, text);
   return {
-    remarks: [...remarks, ...mixedTabs(statements, text)].toSorted((a, b) => a.from - b.from),
+    remarks: [...remarks, ...tabRemarks].toSorted((a, b) => a.from - b.from),
+    hasMixedTabs: tabRemarks.length > 0,
     tasks,
     memberAt: (at) => {
       const found = ofTask.find(({ from, to }) => from <= at && at <= to);

@@ -60,9 +60,9 @@ export const pythonLanguage = (name: 'run' | 'reduce'): EditorLanguage => ({
     memberHelp((state, at) => analysisOf(state).memberAt(at)),
   ],
   check({ state }) {
-    const { remarks } = analysisOf(state);
+    const { remarks, hasMixedTabs } = analysisOf(state);
     // Mixed tabs break the parse, so further syntax errors would be noise.
-    const errors = remarks.some(({ message }) => message.startsWith('Tabs'))
+    const errors = hasMixedTabs
       ? []
       : syntaxErrors({ state: withoutTrailingPoints(state) }, 'Python');
     const error =
