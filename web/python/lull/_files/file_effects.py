@@ -6,6 +6,7 @@ Donors name these paths. They are only looked up here, and donors are not told t
 from __future__ import annotations
 
 import contextlib
+import enum
 import os
 from collections.abc import Iterator, Sequence
 
@@ -16,21 +17,35 @@ from lull._files.output_writer import BeginAppend, OutputWriter
 from lull._files.workspace import Workspace
 from lull._protocol.effects import Effects
 
-_NOT_SHARED = (
-    "looked for {}, which exists here but not on donors. If it needs it, use shared=, "
-    "or outputs= to write there."
-)
-_OUTPUT_NOT_SHARED = (
-    "depends on {}, but donors do not see the files in outputs=. "
-    "Delete it, or add its folder to shared= too."
-)
-_OTHER_PATH = "looked for {}, which donors know by another path. For this one, pass mirror=True."
-_OTHER_LINK = "looked for {}, through a link that donors lack. Name that in shared= or outputs=."
-_OUTDATED = "depends on {}, which changed while it ran. Submit it once that file is final."
-_NOT_AN_OUTPUT = "writes {}, which would stay on the donor. Add it or its folder to outputs=."
-_LINK = "creates the link {}, but donors can return only files and folders."
-_REMOVED = "removed or renamed {}, but donors cannot do that to your files. Do it in the script."
-_NOT_LISTED = "listed a folder, but donors do not see {} in it. If it matters, add it to shared=."
+
+class _Difference(enum.Enum):
+    """How a call's use of files differs from a local process's. The values are for the user."""
+
+    NOT_SHARED = (
+        "looked for {}, which exists here but not on donors. If it needs it, use shared=, "
+        "or outputs= to write there."
+    )
+    OUTPUT_NOT_SHARED = (
+        "depends on {}, but donors do not see the files in outputs=. "
+        "Delete it, or add its folder to shared= too."
+    )
+    OTHER_PATH = "looked for {}, which donors know by another path. For this one, pass mirror=True."
+    OTHER_LINK = "looked for {}, through a link that donors lack. Name that in shared= or outputs=."
+    OUTDATED = "depends on {}, which changed while it ran. Submit it once that file is final."
+    NOT_AN_OUTPUT = "writes {}, which would stay on the donor. Add it or its folder to outputs=."
+    LINK = "creates the link {}, but donors can return only files and folders."
+    REMOVED = "removed or renamed {}, but donors cannot do that to your files. Do it in the script."
+    NOT_LISTED = (
+        "listed a folder, but donors do not see {} in it. If it matters, add it to shared=."
+    )
+
+
+_REMEDIED_BY_SHARING = {
+    _Difference.NOT_SHARED,
+    _Difference.OUTPUT_NOT_SHARED,
+    _Difference.OTHER_LINK,
+    _Difference.NOT_LISTED,
+}
 
 
 class FileEffects:
@@ -42,18 +57,18 @@ class FileEffects:
     def accepts(self, effects: Effects, workspace: Workspace) -> bool:
         """Whether `apply` would get as far as writing."""
         try:
-            differences = {message for message, _ in _file_differences(effects, workspace)}
+            differences = {difference for difference, _ in _file_differences(effects, workspace)}
         except ValueError:
             return False
-        is_refused = workspace.rules.is_strict and differences - {_NOT_LISTED}
+        is_refused = workspace.rules.is_strict and differences - {_Difference.NOT_LISTED}
         return not (is_refused or self._lasting_error)
 
     def require_exact(self, effects: Effects, workspace: Workspace, subject: str) -> None:
         """Raises unless `apply` would do just what a local process does."""
-        for message, path in _file_differences(effects, workspace):
-            text = printable(f"{subject} {_with_safe_advice(message, path).format(path[:300])}")
+        for difference, path in _file_differences(effects, workspace):
+            text = printable(f"{subject} {_with_safe_advice(difference, path).format(path[:300])}")
             # The donor may have cached what it found instead, which later calls use unseen.
-            if message in (_NOT_SHARED, _NOT_LISTED):
+            if difference in (_Difference.NOT_SHARED, _Difference.NOT_LISTED):
                 self._lasting_error = text
             raise LullError(text)
         if self._lasting_error:
@@ -68,15 +83,15 @@ class FileEffects:
         subject: str,
         begin_append: BeginAppend | None = None,
     ) -> None:
-        for message, path in _file_differences(effects, workspace):
+        for difference, path in _file_differences(effects, workspace):
             wording = _with_safe_advice(
-                message, path.removeprefix(workspace.cwd.replace(os.sep, "/"))
+                difference, path.removeprefix(workspace.cwd.replace(os.sep, "/"))
             )
             text = printable(f"{subject} {wording.format(path[:300])}")
             # Most listings are filtered, so the entry is often of no interest.
-            if workspace.rules.is_strict and message != _NOT_LISTED:
+            if workspace.rules.is_strict and difference is not _Difference.NOT_LISTED:
                 # The donor may have cached a default instead, which later calls use unseen.
-                if message == _NOT_SHARED:
+                if difference is _Difference.NOT_SHARED:
                     self._lasting_error = text
                 raise LullError(text)
             if wording not in self._warned:
@@ -97,27 +112,30 @@ class FileEffects:
 
 def is_outdated(effects: Effects, workspace: Workspace) -> bool:
     """Whether the call would go differently with the files as they are now."""
-    return any(message == _OUTDATED for message, _ in _file_differences(effects, workspace))
+    return any(
+        difference is _Difference.OUTDATED
+        for difference, _ in _file_differences(effects, workspace)
+    )
 
 
-def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, str]]:
-    other_name = _OTHER_LINK if workspace.rules.mirrors else _OTHER_PATH
+def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[_Difference, str]]:
+    other_name = _Difference.OTHER_LINK if workspace.rules.mirrors else _Difference.OTHER_PATH
     for path, real in _resolved(effects.missing, workspace):
         if os.path.exists(real):
             reason = other_name if workspace.is_unknown_name(path) else _why_unseen(real, workspace)
-            yield reason or _NOT_SHARED, path
+            yield reason or _Difference.NOT_SHARED, path
     for path, real in _resolved(effects.read, workspace):
         if workspace.has_changed(real):
-            yield _OUTDATED, path
+            yield _Difference.OUTDATED, path
     for path, real in _resolved(effects.unwritable, workspace):
         if os.path.isdir(os.path.dirname(real)):
-            reason = other_name if workspace.is_unknown_name(path) else _OUTDATED
-            yield reason if workspace.is_output(real) else _NOT_AN_OUTPUT, path
+            reason = other_name if workspace.is_unknown_name(path) else _Difference.OUTDATED
+            yield reason if workspace.is_output(real) else _Difference.NOT_AN_OUTPUT, path
     for path, real in _resolved(effects.left_behind, workspace):
-        yield _LINK if workspace.is_output(real) else _NOT_AN_OUTPUT, path
+        yield _Difference.LINK if workspace.is_output(real) else _Difference.NOT_AN_OUTPUT, path
     for path, real in _resolved(effects.removed, workspace):
         if os.path.exists(real):
-            yield _REMOVED, path
+            yield _Difference.REMOVED, path
     for real, path in {real: path for path, real in _resolved(effects.listed, workspace)}.items():
         with contextlib.suppress(OSError):
             for name in os.listdir(real):
@@ -127,19 +145,19 @@ def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[
                 is_seen = entry in workspace.versions or entry in workspace.folders
                 if not is_seen or (workspace.is_output(entry) and workspace.has_changed(entry)):
                     reason = None if name.startswith(".") else _why_unseen(entry, workspace)
-                    yield reason or _NOT_LISTED, os.path.join(path, name)
+                    yield reason or _Difference.NOT_LISTED, os.path.join(path, name)
 
 
-def _with_safe_advice(message: str, path: str) -> str:
-    if "shared=" in message and CREDENTIAL_PATH.search(path.replace(os.sep, "/")):
-        return f"{message.partition('. ')[0]}. Keep it private if it holds credentials."
-    return message
+def _with_safe_advice(difference: _Difference, path: str) -> str:
+    if difference in _REMEDIED_BY_SHARING and CREDENTIAL_PATH.search(path.replace(os.sep, "/")):
+        return f"{difference.value.partition('. ')[0]}. Keep it private if it holds credentials."
+    return difference.value
 
 
-def _why_unseen(path: str, workspace: Workspace) -> str | None:
+def _why_unseen(path: str, workspace: Workspace) -> _Difference | None:
     if workspace.would_include(path):
-        return _OUTDATED
-    return _OUTPUT_NOT_SHARED if workspace.is_output(path) else None
+        return _Difference.OUTDATED
+    return _Difference.OUTPUT_NOT_SHARED if workspace.is_output(path) else None
 
 
 def _resolved(paths: Sequence[str], workspace: Workspace) -> Iterator[tuple[str, str]]:
