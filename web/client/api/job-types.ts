@@ -52,6 +52,8 @@ export interface JobSnapshot {
    * the page that submitted the job. In its last days, also a warning of its expiry.
    */
   readonly notes: readonly string[];
+  /** What each of `notes` is about. */
+  readonly noteKinds: readonly ('input' | 'expiry')[];
   /** Who submitted the job. Only this identity may pause, resume or cancel it. */
   readonly submitter: IdentityId;
   readonly hasReduce: boolean;

@@ -56,7 +56,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.server.jobs.append(self.rfile.read(int(self.headers["Content-Length"])))
-        self.respond([{"id": "j", "notes": self.server.notes}])
+        self.respond([{"id": "j", "notes": self.server.notes, "noteKinds": self.server.note_kinds}])
 
     def do_GET(self):
         if self.path == "/":
@@ -81,6 +81,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 def gateway(tmp_path):
     with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
         server.info = {"site": SITE, "network": None, "encodedValues": True}
+        server.note_kinds = None
         server.jobs, server.notes, server.url = [], [], f"http://127.0.0.1:{server.server_port}"
         (tmp_path / "lull").mkdir()
         (tmp_path / "lull/gateway").write_text(f"LULL_GATEWAY={server.url}\n")
@@ -239,6 +240,24 @@ def test_results_of_a_job_that_ended_early_stay_beside_their_items(lull, gateway
     with pytest.raises(lull.LullError, match="Out of time"):
         seen.extend(lull.job("j"))
     assert seen == [0]
+
+
+@pytest.mark.parametrize(
+    "note, kinds", [("Nobody else has it.", ["sole-copy"]), ("Only the gateway has this job", None)]
+)
+def test_tells_notes_apart_by_kind_or_else_by_their_words(lull, gateway, capsys, note, kinds):
+    gateway.notes, gateway.note_kinds = [note], kinds
+    lull.submit(abs, [1])
+    assert f"lull: warning: {note}" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("stack, is_advised", [("", True), ("Traceback", False)])
+def test_only_a_donors_timeout_gets_advice_on_limits(lull, gateway, stack, is_advised):
+    error = {"name": "TimeoutError", "message": "Too slow.", "stack": stack}
+    gateway.readings = [[{"index": 0, "error": error}]]
+    with pytest.raises(lull.ItemError) as raised:
+        lull.map(abs, [1])
+    assert ("itemMs" in str(raised.value)) == is_advised
 
 
 def test_shows_table_notes_and_the_output_of_items(lull, gateway, capsys):

@@ -174,7 +174,11 @@ export const jobRoutes: readonly GatewayRoute[] = [
         exchange.delayExit(exchange.attachedJobs.expectStream(job, spec.transient === true));
       const status = jobStatusReportOf(job, net);
       if (job.closable || hasEnded(job) || spec.transient || net.embedded) return status;
-      return { ...status, notes: [...job.notes, soleCopyNote('job', exchange.about)] };
+      return {
+        ...status,
+        notes: [...job.notes, soleCopyNote('job', exchange.about)],
+        noteKinds: [...job.noteKinds, 'sole-copy'],
+      };
     },
   },
   {

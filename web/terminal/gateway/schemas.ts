@@ -102,6 +102,7 @@ const status: PropertiesOf<JobStatusReport> = {
     text(),
     'Warnings: about the input table, a near expiry, or a new job that only the gateway has. Absent if there are none.',
   ),
+  noteKinds: list(text(), 'For each of `notes`: `input`, `expiry` or `sole-copy`.'),
   advice: text(
     "Only from GET /jobs/{id}: the job's largest loss of time and its remedy. Absent if there is none.",
   ),
@@ -303,7 +304,7 @@ export const schemas = {
   Job: object({ ...propertiesOf(jobOptions), inputs }, ['code', 'inputs']),
   Form: form,
   Inputs: inputs,
-  Status: object(status, allBut(status, 'notes', 'advice')),
+  Status: object(status, allBut(status, 'notes', 'noteKinds', 'advice')),
   Result: {
     ...object(result, ['index', 'by', 'tookMs']),
     oneOf: [{ required: ['value'] }, { required: ['error'] }],

@@ -4,11 +4,12 @@ import type { Job, JobDecision, JobSnapshot, Lull } from '../../client/api/types
 import { snapshotOf } from '../../client/sdk/jobs/job-snapshot.ts';
 import { describeActivity } from '../../data/text/describe-activity.ts';
 
-export interface JobStatusReport extends Omit<JobSnapshot, 'notes'> {
+export interface JobStatusReport extends Omit<JobSnapshot, 'notes' | 'noteKinds'> {
   /** Members of the group besides this process. */
   readonly others: number;
   /** Notes on the input table and on a near expiry; absent if there are none. */
   readonly notes?: readonly string[];
+  readonly noteKinds?: readonly (JobSnapshot['noteKinds'][number] | 'sole-copy')[];
   /** Only in the status of a single job, and only if there is any. */
   readonly advice?: string;
 }
@@ -27,8 +28,12 @@ export const countOtherPeers = (net: Pick<Lull, 'peers'>): number =>
   net.peers().filter(({ self }) => !self).length;
 
 export function jobStatusReportOf(job: Job, net: Pick<Lull, 'peers'>): JobStatusReport {
-  const { notes, ...snapshot } = snapshotOf(job);
-  return { ...snapshot, others: countOtherPeers(net), ...(notes.length > 0 && { notes }) };
+  const { notes, noteKinds, ...snapshot } = snapshotOf(job);
+  return {
+    ...snapshot,
+    others: countOtherPeers(net),
+    ...(notes.length > 0 && { notes, noteKinds }),
+  };
 }
 
 /** Adds input that the job has not been given yet to the total of its upload. */

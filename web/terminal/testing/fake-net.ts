@@ -49,6 +49,7 @@ export function fakeNet(
     submitter: jobId,
     closable: true,
     notes: [],
+    noteKinds: [],
     createdAt: 0,
     expiresAt: 0,
     progress: { items: 3, committed: 3, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null },

@@ -20,6 +20,7 @@ export const snapshotFields = namesOf<JobSnapshot>({
   progress: true,
   closable: true,
   notes: true,
+  noteKinds: true,
   hasReduce: true,
   createdAt: true,
   expiresAt: true,

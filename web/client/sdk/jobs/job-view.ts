@@ -137,6 +137,9 @@ export abstract class JobView extends JobResults {
     const warning = summary && !this.isRemoved && expiryWarning(summary, this.host.wall());
     return warning ? [...this.inputNotes, warning] : this.inputNotes;
   }
+  get noteKinds(): readonly ('input' | 'expiry')[] {
+    return this.notes.map((_, at) => (at < this.inputNotes.length ? 'input' : 'expiry'));
+  }
 
   get progress(): Progress {
     const summary = this.lifecycle.summary;

@@ -34,10 +34,13 @@ const activityOf = (message: string): JobActivity =>
     ? { kind: 'waiting', cause: 'audit' }
     : { kind: 'unknown', message };
 
+const kindOfNote = (note: string) => (/^The job expire[sd] /.test(note) ? 'expiry' : 'input');
+
 export const withLaterFields = (
-  sent: Omit<SentJob, 'activity' | 'notes' | 'expiresAt'> & Partial<SentJob>,
+  sent: Omit<SentJob, 'activity' | 'notes' | 'noteKinds' | 'expiresAt'> & Partial<SentJob>,
 ): SentJob => ({
   notes: [],
+  noteKinds: (sent.notes ?? []).map(kindOfNote),
   // Such a site does not say if the submitter chose another.
   expiresAt: sent.createdAt + jobLifeMsDefault,
   activity: sent.activity ?? activityOf(sent.reason),

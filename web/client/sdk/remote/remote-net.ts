@@ -170,6 +170,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       progress: noProgress,
       closable: false,
       notes: [],
+      noteKinds: [],
       hasReduce: spec.reduce !== undefined,
       createdAt: Date.now(),
       expiresAt: Number(spec.expiresAt ?? Date.now() + jobLifeMsDefault),

@@ -10,6 +10,7 @@ import warnings
 from collections.abc import Iterator
 from typing import Any
 
+from lull._base.message_codes import is_unsupported_result
 from lull._base.secrets import redact
 
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
@@ -46,9 +47,10 @@ class ItemError(Exception):
 
 def describe_failure(error: dict[str, Any]) -> str:
     name, message = error["name"], error["message"]
-    if name == "TimeoutError" and message.startswith("The item took"):
+    # A TimeoutError that the code raises has a traceback.
+    if name == "TimeoutError" and not error["stack"]:
         message += ' Allow more with limits={"itemMs": ...}.'
-    elif name == "ResultError" and " is a" in message and not message.endswith(")."):
+    elif name == "ResultError" and is_unsupported_result(message):
         message += f" Return plain values or arrays instead. {UNPICKLE_REMEDY}"
     return f"{name}: {message}"
 

@@ -8,11 +8,11 @@ from typing import Any
 
 from lull._base.errors import LullError, notify, warn
 from lull._base.file import File
+from lull._base.message_codes import lacks_encoded_results
 from lull._files.shared_files import expand_folders, files_by_name
-from lull._progress.display import is_expiry_note, show_expiry
+from lull._progress.display import notes_of, show_expiry
 from lull._transport.gateway import Gateway
 from lull._transport.request_body import post_fields
-from lull._transport.sole_copies import SOLE_COPY_NOTE
 
 
 def post_job(
@@ -28,7 +28,7 @@ def post_job(
     try:
         status = post_fields(gateway, path, spec, shared)
     except LullError as error:
-        if '"encodedResults"' not in str(error):
+        if not lacks_encoded_results(str(error)):
             raise
         raise LullError(
             "This lull.py is newer than the site, or than the site was when the gateway started. "
@@ -36,12 +36,11 @@ def post_job(
             "not-built",
         ) from None
     show_expiry(status)
-    for note in status.get("notes", ()):
-        if note.startswith(SOLE_COPY_NOTE):
-            if is_detached:
-                notify(f"warning: {note}")
-        elif not is_expiry_note(note):
-            warn(note)
+    for note in notes_of(status, "input"):
+        warn(note)
+    if is_detached:
+        for note in notes_of(status, "sole-copy"):
+            notify(f"warning: {note}")
     return str(status["id"])
 
 

@@ -10,6 +10,7 @@ import time
 from typing import Any, Callable
 
 from lull._base.errors import LullError, notify, printable, warn
+from lull._base.message_codes import kind_of_note
 from lull._progress.bars import progress_bar
 from lull._protocol.notices import FILE_NOTICES, applies_here
 from lull._transport.gateway import Gateway
@@ -130,13 +131,15 @@ def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:
     return Display(status, progress) if progress else contextlib.nullcontext()
 
 
-def is_expiry_note(note: str) -> bool:
-    return note.startswith(("The job expires ", "The job expired "))
+def notes_of(status: Any, kind: str) -> list[str]:
+    notes = status.get("notes", ())
+    kinds = status.get("noteKinds") or [kind_of_note(note) for note in notes]
+    return [note for note, its_kind in zip(notes, kinds) if its_kind == kind]
 
 
 def show_expiry(status: Any, show: Callable[[str], None] = notify) -> None:
     """Passes on the warning that a job will expire soon, once for each date."""
-    for note in filter(is_expiry_note, status.get("notes", ())):
+    for note in notes_of(status, "expiry"):
         if (expiry := (status["id"], status["expiresAt"])) not in _shown_expiries:
             _shown_expiries.add(expiry)
             show(f"warning: {note}")

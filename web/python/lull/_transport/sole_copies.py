@@ -7,9 +7,6 @@ import atexit
 from lull._base.errors import notify
 from lull._transport.gateway import Gateway
 
-SOLE_COPY_NOTE = "Only the gateway has this job"
-"""How the gateway's note on such a job starts."""
-
 # By id, with its gateway and whether that stops with this process, taking its site along.
 _uncollected: dict[str, tuple[Gateway, bool]] = {}
 

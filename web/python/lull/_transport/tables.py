@@ -6,6 +6,7 @@ import subprocess
 from typing import Any
 
 from lull._base.errors import LullError, warn
+from lull._base.message_codes import lacks_command
 from lull._transport.command import command_environment, find_command
 from lull._transport.typed_json import dump_fields, load_typed
 from lull._values.decoder import Decoder
@@ -26,7 +27,7 @@ def read_table(description: dict[str, Any]) -> list[Any]:
     if ran.returncode != 0:
         output = "\n" + ran.stderr.decode(errors="replace").strip()
         message = output.rpartition("\nlull: ")[2]
-        if ran.returncode == 2 and not message.startswith("Unknown command"):
+        if ran.returncode == 2 and not lacks_command(message):
             raise LullError(message)
         raise LullError(_NO_TABLE_READER + output, "unreachable")
     notes, *rows = ran.stdout.splitlines()
