@@ -390,11 +390,14 @@ export const expiryGraceMs = 24 * 3_600_000;
 export const clockJumpWaitMs = 3 * 24 * 3_600_000;
 
 // Releases (rule 12)
-/** Ranges of received items in one release. The shortest ones wait until their gaps have closed. */
+/**
+ * Ranges of received items in one retention record. The shortest ones wait until their gaps have
+ * closed.
+ */
 export const receivedRangesMax = 48;
 /** Cancelled or deleted jobs and files of one identity that stores remember. */
 export const deletionsPerIdentityMax = 10_000;
-export const releasesMax = 50_000;
+export const retentionRecordsMax = 50_000;
 
 // Abuse
 /** Entries in the operator's deny list. */

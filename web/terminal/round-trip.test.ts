@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { RunningNetwork } from '../client/node/testing/running-network.ts';
-import { findRelease } from '../client/sdk/release/releases.ts';
+import { findRetentionRecord } from '../client/sdk/release/retention-records.ts';
 import { ledgerClient } from '../kernel/clients/ledger.ts';
 import { jobId } from '../kernel/lib/ids.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
@@ -69,7 +69,7 @@ test('only a submitter whose output was delivered releases its job', async () =>
     const job = jobId(/[0-9a-f]{64}/.exec(stderr)![0]);
     expect((await lull('results', job)).stdout).toBe('0\n1\n');
     const { jobs } = unwrap(await ledgerClient.listJobs(network.tabs[0]!.kernel.bus, { job })).body;
-    return isEvictable(await findRelease(network.tabs[0]!.kernel.bus, jobs[0]!));
+    return isEvictable(await findRetentionRecord(network.tabs[0]!.kernel.bus, jobs[0]!));
   };
   expect([await mayGo(false), await mayGo(true)]).toEqual([false, true]);
 });

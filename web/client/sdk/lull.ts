@@ -35,7 +35,7 @@ import type { Analyzer } from './functions/analysis-types.ts';
 import { Preflight } from './functions/preflight.ts';
 import { noticeUnknown, optionNames, refuseUnknown } from './option-names.ts';
 import { jobFeed, type LocalLull } from './jobs/job-feed.ts';
-import { findReleases } from './release/releases.ts';
+import { findRetentionRecords } from './release/retention-records.ts';
 
 const searchTimeoutMs = 30_000;
 /** A setting is written to disk before the reply, which takes a while on a busy machine. */
@@ -150,7 +150,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       await wakeTabs(bus(), [`jobs ${request.submitter}`]);
       await Promise.all([
         // The ledger applies the extensions that this finds.
-        findReleases(bus(), request.submitter),
+        findRetentionRecords(bus(), request.submitter),
         loadHistory(bus(), request),
         ledgerClient.findJobs(bus(), request, { timeoutMs: searchTimeoutMs }),
       ]);

@@ -47,7 +47,7 @@ export function wakingBus(bus: Bus, clock: Clock): Bus {
     const operation = `${contract.name} ${resource} ${verb}`;
     if (operation === 'apps apps create' || (uploads.has(operation) && !hasStores))
       await wakeTabs(bus, [workKey]);
-    // A release that no store has heard of would end with this peer.
+    // A retention record that no store has heard of would end with this peer.
     if (operation === 'blocks releases update' && !hasStores) {
       const { job, subject } = request as Partial<Record<'job' | 'subject', string>>;
       await wakeTabs(bus, [job === undefined ? `object ${subject}` : `job ${job}`]);

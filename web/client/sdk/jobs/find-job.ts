@@ -4,12 +4,12 @@ import { unwrap, type FaultError } from '../../../kernel/lib/outcome.ts';
 import type { Clock } from '../../../kernel/platform.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Release } from '../../../kernel/protocol/objects/release.ts';
+import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { catchUpJob } from './catch-up.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { goneReason, removalMessages } from '../release/removal.ts';
-import { findRelease, findReleases } from '../release/releases.ts';
+import { findRetentionRecord, findRetentionRecords } from '../release/retention-records.ts';
 
 const findTimeoutMs = 60_000;
 const retryMs = 300;
@@ -56,12 +56,12 @@ export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary
         'not-found',
         isExpired
           ? removalMessages.expired
-          : absenceReason(await findReleases(host.bus(), job), host.clock.wall()),
+          : absenceReason(await findRetentionRecords(host.bus(), job), host.clock.wall()),
       );
     await new Promise<void>((resolve) => void host.clock.after(retryMs, resolve));
   }
   // The ledger applies what this finds.
-  const finding = findRelease(host.bus(), summary);
+  const finding = findRetentionRecord(host.bus(), summary);
   if (summary.away && !isFollowed) await findInRemoteGroups();
   // The first peer may have just left, so fall back to the others.
   for (const peer of new Set([...(source === undefined ? [] : [source]), ...host.others()]))
@@ -71,8 +71,11 @@ export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary
   return { ...(release && { release }), ...((await lookUp()) ?? summary) };
 }
 
-/** Without the manifest, a release's owner cannot be checked. So it only selects the message. */
-function absenceReason(releases: readonly Release[], wallMs: number): string {
+/**
+ * Without the manifest, a retention record's owner cannot be checked. So it only selects the
+ * message.
+ */
+function absenceReason(releases: readonly RetentionRecord[], wallMs: number): string {
   const reasons = releases.map((release) => goneReason(release, wallMs));
   return reasons.find((reason) => reason !== '') ?? 'Job not found: no online peer has it.';
 }

@@ -31,7 +31,7 @@ import { JobView } from './job-view.ts';
 import { renewalOf } from '../../../kernel/protocol/jobs/job-life.ts';
 import { extendJob, renewJob } from '../release/job-expiry.ts';
 import { renewHolds } from '../release/file-holds.ts';
-import { findRelease } from '../release/releases.ts';
+import { findRetentionRecord } from '../release/retention-records.ts';
 import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
 import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 
@@ -186,7 +186,7 @@ export class JobHandle extends JobView implements Job {
     // Like an expiry that was chosen at submission, it also keeps what has been received.
     this.#isExtendedHere = true;
     await extendJob(this.host.bus(), summary, { extendedTo, evictableAt: null });
-    const release = await findRelease(this.host.bus(), summary);
+    const release = await findRetentionRecord(this.host.bus(), summary);
     this.update({ ...this.lifecycle.summary!, ...(release && { release }) });
     await this.extended(extendedTo);
   }

@@ -3,7 +3,7 @@ import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { jobTagOf } from '../../../kernel/protocol/objects/release.ts';
+import { jobTagOf } from '../../../kernel/protocol/objects/retention-record.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';

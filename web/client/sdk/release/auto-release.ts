@@ -5,7 +5,7 @@ import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { isAudited } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
-import { releaseJob, retainJob, type ReleaseChange } from './releases.ts';
+import { releaseJob, retainJob, type RetentionChange } from './retention-records.ts';
 
 /** A caller may die with its kernel, so a full ledger may drop its idle job once this lease ends. */
 const leaseMs = 30 * 60_000;
@@ -78,7 +78,7 @@ export class AutoRelease {
     });
   }
 
-  async #update(change: ReleaseChange): Promise<void> {
+  async #update(change: RetentionChange): Promise<void> {
     const job = this.job();
     if (job.manifest.autoRelease && job.manifest.submitter === this.host.bus().self.identity)
       await this.#inOrder.run(() => releaseJob(this.host.bus(), job, change));

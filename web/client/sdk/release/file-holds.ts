@@ -5,13 +5,13 @@ import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { batchesOf } from '../inputs/stored-inputs.ts';
-import { findObjectManifest, updateRelease } from './releases.ts';
+import { findObjectManifest, updateRetentionRecord } from './retention-records.ts';
 
 const concurrentHoldsMax = 8;
 
 /** @throws LullError */
 export const holdFile = (bus: Bus, file: ObjectId, nonce: string, expires: number): Promise<void> =>
-  updateRelease(bus, { subject: file, usedBy: nonce, expires });
+  updateRetentionRecord(bus, { subject: file, usedBy: nonce, expires });
 
 /** An object that is offline may be a file, so it is held too. @throws LullError */
 export async function renewHolds(bus: Bus, job: JobSummary, expires: number): Promise<void> {

@@ -4,11 +4,13 @@ import { expiresSoon, jobExpiry } from '../../../kernel/protocol/jobs/job-life.t
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { renewHolds } from './file-holds.ts';
-import { findObjectManifest, releaseJob, type ReleaseChange } from './releases.ts';
+import { findObjectManifest, releaseJob, type RetentionChange } from './retention-records.ts';
 import { codeType } from '../../../kernel/protocol/objects/object-manifest.ts';
 import { jobExpiredReason } from '../../../kernel/protocol/objects/retention.ts';
 
-/** A later date is probably wrong, and stores would refuse the job's releases from then on. */
+/**
+ * A later date is probably wrong, and stores would refuse the job's retention records from then on.
+ */
 const overdueMsMax = 30 * 86_400_000;
 
 /** '' unless the job `expiresSoon`. */
@@ -23,7 +25,7 @@ export function expiryWarning(job: JobSummary, wallMs: number): string {
 export async function extendJob(
   bus: Bus,
   job: JobSummary,
-  change: ReleaseChange & { readonly extendedTo: number },
+  change: RetentionChange & { readonly extendedTo: number },
 ): Promise<void> {
   const code = await findObjectManifest(bus, job.manifest.code);
   if (code?.type === codeType && code.job === undefined && code.expires === job.manifest.expires)

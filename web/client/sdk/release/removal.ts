@@ -3,7 +3,7 @@ import { intersect } from '../../../kernel/lib/collections/range-list.ts';
 import type { Span } from '../../../kernel/lib/collections/range-map.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Release } from '../../../kernel/protocol/objects/release.ts';
+import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
 import {
   jobExpiredReason,
   retentionOf,
@@ -11,7 +11,7 @@ import {
 } from '../../../kernel/protocol/objects/retention.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError } from '../errors.ts';
-import { findRelease } from './releases.ts';
+import { findRetentionRecord } from './retention-records.ts';
 
 const howToKeep = 'To keep the results of a job, submit it with an expiry date.';
 
@@ -29,23 +29,23 @@ export async function removalReason(bus: Bus, job: JobSummary, wallMs: number): 
   const reply = await ledgerClient.getFold(bus, { job: job.id });
   if (reply.ok || reply.fault.code !== 'not-found') return '';
   if (reply.fault.subcode === 'job-expired') return removalMessages.expired;
-  return goneReason(await findRelease(bus, job), wallMs);
+  return goneReason(await findRetentionRecord(bus, job), wallMs);
 }
 
 export async function hasExpired(bus: Bus, job: JobSummary, wallMs: number): Promise<boolean> {
-  const release = await findRelease(bus, job);
+  const release = await findRetentionRecord(bus, job);
   return retentionOf({ expires: job.manifest.expires, release }, wallMs).reason === 'expired';
 }
 
-/** How a release explains that its job is gone; '' if it does not. */
-export function goneReason(release: Release | undefined, wallMs: number): string {
+/** How a retention record explains that its job is gone; '' if it does not. */
+export function goneReason(release: RetentionRecord | undefined, wallMs: number): string {
   // No ledger drops the job of a caller who has yet to receive items.
   const { reason } = retentionOf({ release, expires: release?.expires, itemCount: 0 }, wallMs);
   return reason === undefined ? '' : removalMessages[reason];
 }
 
 /** @throws LullError 'not-found' if the caller of any of these items has released it */
-function throwIfReleased(release: Release | undefined, items: readonly Span[]): void {
+function throwIfReleased(release: RetentionRecord | undefined, items: readonly Span[]): void {
   const [released] = intersect(items, release?.received ?? []);
   if (released === undefined) return;
   throw new LullError(
@@ -54,7 +54,10 @@ function throwIfReleased(release: Release | undefined, items: readonly Span[]): 
   );
 }
 
-/** @throws LullError 'not-found' if the job's release explains why these results are missing */
+/**
+ * @throws LullError 'not-found' if the job's retention record explains why these results are
+ * missing
+ */
 export async function throwIfRemoved(
   bus: Bus,
   job: JobSummary,
@@ -66,7 +69,7 @@ export async function throwIfRemoved(
   if (missing.length === 0) return;
   const { expires, autoRelease } = job.manifest;
   if (!autoRelease && job.state !== 'cancelled' && wallMs < expires) return;
-  const release = await findRelease(bus, job);
+  const release = await findRetentionRecord(bus, job);
   const { reason } = retentionOf({ release, expires }, wallMs);
   if (reason === 'deleted' || reason === 'discarded') return;
   // A reader of a cancelled job gets whatever is left of it.

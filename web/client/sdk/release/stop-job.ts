@@ -3,13 +3,14 @@ import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { JobId } from '../../../kernel/lib/ids.ts';
 import { jobsPerIdentityMax } from '../../../kernel/limits.ts';
 import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Release } from '../../../kernel/protocol/objects/release.ts';
+import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { settleUsage } from '../status/usage.ts';
-import { findRelease, releaseJob } from './releases.ts';
+import { findRetentionRecord, releaseJob } from './retention-records.ts';
 
-const isStopped = (release: Release | undefined): boolean => (release?.state ?? 'kept') !== 'kept';
+const isStopped = (release: RetentionRecord | undefined): boolean =>
+  (release?.state ?? 'kept') !== 'kept';
 
 /** The final statement comes first, because it is made from the job's data. @throws LullError */
 export async function stopJob(
@@ -26,7 +27,7 @@ export function releaseCancelledJobs(bus: Bus): void {
   const seen = new Set<JobId>();
   const oneAtATime = callSemaphore(1);
   const release = async (job: JobSummary) => {
-    if (!isStopped(await findRelease(bus, job))) await stopJob(bus, job, 'cancelled');
+    if (!isStopped(await findRetentionRecord(bus, job))) await stopJob(bus, job, 'cancelled');
   };
   bus.watch(ledgerContract, 'jobs', ({ jobs }) => {
     for (const job of jobs) {

@@ -10,7 +10,7 @@ import { membershipClient } from '../../../kernel/clients/membership.ts';
 import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { failedRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
 import type { Bus } from '../../../kernel/service.ts';
-import { retainJob } from '../release/releases.ts';
+import { retainJob } from '../release/retention-records.ts';
 import { writeSetting } from '../lib/write-setting.ts';
 
 /** Resolves to whether it was recorded. Ranges beyond the limit of one event are left for later. */

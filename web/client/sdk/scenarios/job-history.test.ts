@@ -4,7 +4,7 @@ import { jobId } from '../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Release } from '../../../kernel/protocol/objects/release.ts';
+import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
 import { memoryStorage } from '../../../kernel/memory-storage.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { settleUsage } from '../status/usage.ts';
@@ -45,7 +45,7 @@ async function release(
   net: TestNetwork,
   { kernel: { bus } }: Tab,
   { id }: Job,
-  change: Partial<Pick<Release, 'state' | 'evictableAt' | 'received'>>,
+  change: Partial<Pick<RetentionRecord, 'state' | 'evictableAt' | 'received'>>,
 ) {
   const job = jobId(id);
   const listed = unwrap(await net.settle(bus.ask(ledgerContract, 'jobs', 'query', { job })));
@@ -134,7 +134,7 @@ test('no stale tab brings a deleted job back, and its donor keeps the credit', a
   expect(await heldBy(visitor)).toEqual([job!.id]);
   await net.kill([visitor]);
   await release(net, user, job!, { state: 'deleted' });
-  // After a reload, only the release remains.
+  // After a reload, only the retention record remains.
   await net.kill([user, donor]);
   const reloaded = await net.join('donor', true);
   const stale = await net.join('visitor', false);

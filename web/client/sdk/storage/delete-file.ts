@@ -7,7 +7,7 @@ import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { isFile } from '../../../kernel/protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
-import { findReleases, updateRelease } from '../release/releases.ts';
+import { findRetentionRecords, updateRetentionRecord } from '../release/retention-records.ts';
 import { fetchObjectManifest, objectIdOf } from './put-get-objects.ts';
 import { possibleFilesOf } from '../release/file-holds.ts';
 import { retentionOf } from '../../../kernel/protocol/objects/retention.ts';
@@ -41,17 +41,17 @@ export async function deleteFile(
     );
   }
   // This tab's ledger lacks the jobs of other groups.
-  const holds = (await findReleases(bus, id)).filter(({ usedBy }) => usedBy !== undefined);
+  const holds = (await findRetentionRecords(bus, id)).filter(({ usedBy }) => usedBy !== undefined);
   const hold = holds.find(({ expires }) => retentionOf({ expires }, wallMs).verdict === 'keep');
   if (hold !== undefined) throw inUseBy(`a job of ${nameOf(hold.owner)}`);
-  await updateRelease(bus, { subject: id, expires: file.expires, state: 'deleted' });
+  await updateRetentionRecord(bus, { subject: id, expires: file.expires, state: 'deleted' });
 }
 
 /** Rethrows the error of a read, with the cause if the file was deleted. */
 export async function explainMissingFile(bus: Bus, ref: unknown, error: unknown): Promise<never> {
   if (!(error instanceof LullError) || error.code !== 'not-found') throw error;
   const id = objectIdOf(ref);
-  const release = (await findReleases(bus, id)).find(
+  const release = (await findRetentionRecords(bus, id)).find(
     ({ subject, state }) => subject === id && state === 'deleted',
   );
   if (release === undefined) throw error;

@@ -12,7 +12,7 @@ import {
 } from '../../../kernel/limits.ts';
 import { blocksClient } from '../../../kernel/clients/blocks.ts';
 import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
-import type { JobTag } from '../../../kernel/protocol/objects/release.ts';
+import type { JobTag } from '../../../kernel/protocol/objects/retention-record.ts';
 import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { badInput, LullError, throwIfAborted, unlessAborted, valueOf } from '../errors.ts';
 import { checkOptions } from '../argument-checks.ts';

@@ -4,7 +4,7 @@ import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import { blocksClient } from '../../../kernel/clients/blocks.ts';
 import { itemsType } from '../../../kernel/protocol/objects/object-manifest.ts';
-import { jobTagOf } from '../../../kernel/protocol/objects/release.ts';
+import { jobTagOf } from '../../../kernel/protocol/objects/retention-record.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { PutSource } from '../storage/put-get-objects.ts';
 import type { StagedUploads } from '../storage/staged-uploads.ts';
@@ -44,7 +44,7 @@ export class JobUploads {
   async release(job: JobId | ''): Promise<void> {
     await this.staged.abandon();
     if (this.#expires === undefined) return;
-    await blocksClient.updateRelease(this.host.bus(), {
+    await blocksClient.updateRetentionRecord(this.host.bus(), {
       subject: this.nonce,
       expires: this.#expires,
       ...(job === '' ? { state: 'deleted' } : { job, state: 'cancelled' }),

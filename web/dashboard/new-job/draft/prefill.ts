@@ -16,7 +16,7 @@ import type { DraftFile } from './draft-files.ts';
 import { emptyInput, type InputDraft } from './input-draft.ts';
 import { tableDraft } from './table-from-rows.ts';
 import { checkingOfJob } from './checking-draft.ts';
-import type { Release } from '../../../kernel/protocol/objects/release.ts';
+import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
 
 async function fetchSampleFile(path: string): Promise<Blob> {
   const response = await fetch(path).catch(() => null);
@@ -90,7 +90,7 @@ export const clonedItemsMax = 2_000;
 
 /** The parts of a job's summary that cloning needs. */
 export interface CloneSource {
-  readonly release?: Release | undefined;
+  readonly release?: RetentionRecord | undefined;
   readonly manifest: Pick<
     JobManifest,
     'runtime' | 'input' | 'totalMs' | 'itemMs' | 'memoryMiB' | 'createdAt' | 'expires'

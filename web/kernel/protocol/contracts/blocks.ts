@@ -10,7 +10,7 @@ import {
 } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { objectMetadataSchema, objectManifestSchema } from '../objects/object-manifest.ts';
-import { jobTagSchema } from '../objects/release.ts';
+import { jobTagSchema } from '../objects/retention-record.ts';
 import {
   amount,
   bufferIndex,
@@ -27,7 +27,7 @@ import {
   storeIdSchema,
   text,
 } from '../schemas.ts';
-import { releaseResources, releasesSchema } from './blocks-releases.ts';
+import { releaseResources, retentionRecordsSchema } from './blocks-retention.ts';
 
 /** This many hashes of 64 digits fit in one body. */
 export const sliceQueryHashesMax = 1_024;
@@ -78,7 +78,10 @@ const manifestBytes = bytes(manifestInlineBytesMax);
  */
 const urgencySchema = v.picklist(['new', 'transient', 'repair', 'spare']);
 export type Urgency = v.InferOutput<typeof urgencySchema>;
-/** The request fails unless the store then has this slot: a release may have dropped a shared slice. */
+/**
+ * The request fails unless the store then has this slot: a retention record may have dropped a
+ * shared slice.
+ */
 const expectedSlot = v.optional(v.strictObject({ k: kSchema, index: natural }));
 const offeredSlice = v.strictObject({
   /** The leaf hash of the slice. With k = 1 the slice is the segment itself. */
@@ -540,7 +543,7 @@ export const blocksContract = contract({
   },
   publishes: {
     /** Those that are new or have changed. */
-    releases: releasesSchema,
+    releases: retentionRecordsSchema,
     repaired: observedRepairSchema,
     /** The part of `usage` that other peers may see. */
     stored: v.strictObject({ usedBytes: amount, objects: natural }),

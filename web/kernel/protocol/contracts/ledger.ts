@@ -50,7 +50,7 @@ import {
   partVotesSchema,
 } from '../jobs/votes.ts';
 import { deliverySchema } from '../jobs/shard.ts';
-import { releaseSchema } from '../objects/release.ts';
+import { retentionRecordSchema } from '../objects/retention-record.ts';
 import { groupAliasesMax } from './groups.ts';
 import { shardResources } from './ledger-shards.ts';
 import {
@@ -132,7 +132,7 @@ const jobSummarySchema = v.strictObject({
   endedAt: v.nullable(amount),
   events: natural,
   /** What its submitter allows stores to drop (rule 12). */
-  release: v.optional(releaseSchema),
+  release: v.optional(retentionRecordSchema),
   /** It has not changed since this tab archived it. */
   archived: v.optional(v.literal(true)),
   /**

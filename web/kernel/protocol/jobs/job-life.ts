@@ -1,6 +1,6 @@
 // When a job expires, and when clients warn of that or postpone it. Pure.
 import { jobLifeMsDefault } from '../../limits.ts';
-import type { Release } from '../objects/release.ts';
+import type { RetentionRecord } from '../objects/retention-record.ts';
 import { expiryOf, retentionOf } from '../objects/retention.ts';
 import type { JobManifest } from './job-manifest.ts';
 
@@ -9,7 +9,7 @@ const warningMsMax = 3 * dayMs;
 
 interface Dated {
   readonly manifest: Pick<JobManifest, 'createdAt' | 'expires'>;
-  readonly release?: Release | undefined;
+  readonly release?: RetentionRecord | undefined;
 }
 
 export const jobExpiry = ({ manifest, release }: Dated): number => expiryOf(manifest, release);

@@ -19,7 +19,7 @@ import {
   storeIdSchema,
   text,
 } from '../schemas.ts';
-import { jobTagSchema } from './release.ts';
+import { jobTagSchema } from './retention-record.ts';
 
 /** The media type of a job's input items. */
 export const itemsType = 'application/x-lull-items';

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import type { IdentityId } from '../../lib/ids.ts';
-import type { Release } from './release.ts';
+import type { RetentionRecord } from './retention-record.ts';
 import { evictionOrder, retentionOf, type RetentionFacts } from './retention.ts';
 
 const day = 86_400_000;
 const now = 20 * day;
-const release = (fields: Partial<Release>) => ({ state: 'kept', at: day, ...fields }) as Release;
+const release = (fields: Partial<RetentionRecord>) =>
+  ({ state: 'kept', at: day, ...fields }) as RetentionRecord;
 const lapsed = release({ evictableAt: 2 * day, received: [[0, 2]] });
 
 test.each<[string, RetentionFacts, string]>([

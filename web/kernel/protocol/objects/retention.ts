@@ -3,7 +3,7 @@
 import type { IdentityId } from '../../lib/ids.ts';
 import { expiryGraceMs } from '../../limits.ts';
 import type { Range } from '../schemas.ts';
-import type { Release } from './release.ts';
+import type { RetentionRecord } from './retention-record.ts';
 
 export type RemovalReason =
   | 'denied'
@@ -23,12 +23,12 @@ export interface RetentionFacts {
   /** As its manifest says. */
   readonly expires?: number | undefined;
   /** Its owner's. */
-  readonly release?: Release | undefined;
+  readonly release?: RetentionRecord | undefined;
   /** Of an object: only these items need it. */
   readonly items?: Range | undefined;
   /** Of a job. */
   readonly itemCount?: number | undefined;
-  /** By its ledger, which may know before its release arrives. */
+  /** By its ledger, which may know before its retention record arrives. */
   readonly isCancelled?: boolean;
   /** Of a file: when the last job that needs it expires. */
   readonly heldUntil?: number | undefined;
@@ -64,19 +64,19 @@ export function retentionOf(facts: RetentionFacts, time = 0): Retention {
   return isAbandoned ? evictable('received') : keep;
 }
 
-const hasReceived = ({ received = [] }: Release, [first, end]: Range): boolean =>
+const hasReceived = ({ received = [] }: RetentionRecord, [first, end]: Range): boolean =>
   first === end || received.some((range) => range[0] <= first && end <= range[1]);
 
 export const expiryOf = (
   { expires }: { readonly expires: number },
-  release: Release | undefined,
+  release: RetentionRecord | undefined,
 ): number => Math.max(expires, release?.extendedTo ?? 0);
 
 /** Whether the owner has given up the data that only `items` need, or by default all of it. */
-export const isReleased = (release: Release | undefined, items?: Range): boolean =>
+export const isReleased = (release: RetentionRecord | undefined, items?: Range): boolean =>
   retentionOf({ release, items }).verdict === 'drop';
 
-export const isEvictable = (release: Release | undefined): boolean =>
+export const isEvictable = (release: RetentionRecord | undefined): boolean =>
   retentionOf({ release }).verdict !== 'keep';
 
 export interface Occupant {

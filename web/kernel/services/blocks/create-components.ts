@@ -20,10 +20,10 @@ import { ObjectLocator } from './tracker/object-locator.ts';
 import { MemberView } from './member-view.ts';
 import { SlicePlacer } from './write/slice-placer.ts';
 import { nMaxOf } from './coding/redundancy-policy.ts';
-import { InventoryTaker } from './releases/inventory.ts';
-import { Reclaimer } from './releases/reclaimer.ts';
-import { ReleaseStore } from './releases/release-store.ts';
-import { ReleaseSync } from './releases/release-sync.ts';
+import { InventoryTaker } from './retention/inventory.ts';
+import { Reclaimer } from './retention/reclaimer.ts';
+import { RetentionStore } from './retention/retention-store.ts';
+import { RetentionSync } from './retention/retention-sync.ts';
 import { RepairObserver } from './repair/repair-observer.ts';
 import { RepairScheduler } from './repair/repair-scheduler.ts';
 import { ScatteredSliceReader } from './read/scattered-slice-reader.ts';
@@ -77,21 +77,21 @@ export function createBlocksComponents(
   );
   const blocklist = new Blocklist(clock, self, store);
   const admission = createAdmission(platform, self, store, blocklist, own, onOverShare);
-  const releases: ReleaseStore = new ReleaseStore(
+  const releases: RetentionStore = new RetentionStore(
     platform,
     expiryClock,
     async (added, displaced) => {
-      releaseSync.onChanged();
+      retentionSync.onChanged();
       context.publish('releases', { releases: added });
       await reclaimer.apply(added);
-      // Without its release, a job would no longer make room.
+      // Without its retention record, a job would no longer make room.
       for (const release of displaced) await reclaimer.evict(release);
       onUsageChanged();
     },
   );
-  const releaseSync = new ReleaseSync(context, platform.random, releases, members);
+  const retentionSync = new RetentionSync(context, platform.random, releases, members);
   const reclaimer = new Reclaimer(expiryClock, releases.table, store, blocklist, (subject) =>
-    releaseSync.fetch(subject),
+    retentionSync.fetch(subject),
   );
   store.releases = reclaimer;
   releases.table.isStoredHere = (release) => reclaimer.objectsOf(release).length > 0;
@@ -203,7 +203,7 @@ export function createBlocksComponents(
     repairObserver,
     seeder,
     releases,
-    releaseSync,
+    retentionSync,
     reclaimer,
     inventory,
     currentHealth,

@@ -13,7 +13,7 @@ import { createBlocksComponents, type BlocksState } from './create-components.ts
 import { createBundleHandlers } from './handlers/bundles.ts';
 import { createStoreHandlers } from './handlers/local-store.ts';
 import { createObjectHandlers } from './handlers/objects.ts';
-import { createReleaseHandlers } from './handlers/releases.ts';
+import { createRetentionHandlers } from './handlers/retention.ts';
 import { createRemoteReadHandlers } from './handlers/remote-reads.ts';
 import { createDistributionHandlers, createSeedHandlers } from './handlers/seeding.ts';
 
@@ -78,7 +78,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     repair,
     repairObserver,
     releases,
-    releaseSync,
+    retentionSync,
     reclaimer,
   } = components;
 
@@ -86,7 +86,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const followHistory = () => {
     if (!isLoaded || !(own.storesData() || store.usage().objects > 0)) return;
     void holdings.follow();
-    if (own.store() !== null) releaseSync.replicate();
+    if (own.store() !== null) retentionSync.replicate();
   };
 
   const sweep = () => {
@@ -110,7 +110,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       ...createBundleHandlers(components),
       ...createStoreHandlers(components),
       ...createRemoteReadHandlers(components),
-      ...createReleaseHandlers(components),
+      ...createRetentionHandlers(components),
       seeds: createSeedHandlers(components),
       distribution: createDistributionHandlers(components),
     },
@@ -146,7 +146,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         holdings.start();
         repair.start();
         announcer.start();
-        releaseSync.start();
+        retentionSync.start();
         followHistory();
         publishSoon();
       };

@@ -14,7 +14,7 @@ import { ledgerClient } from '../../clients/ledger.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import { jobTagOf } from '../../protocol/objects/release.ts';
+import { jobTagOf } from '../../protocol/objects/retention-record.ts';
 import { Denied } from '../../protocol/operator/deny-list.ts';
 import { Restrictions } from '../../protocol/operator/restrictions.ts';
 import type { SignedJob } from '../../protocol/jobs/job-manifest.ts';
@@ -44,7 +44,7 @@ import { ReplicationManager } from './replication/replication-manager.ts';
 import { JobRoles } from './job-roles.ts';
 import { shardHandlers } from './handlers/shards.ts';
 import { EventWriter } from './storage/event-writer.ts';
-import { ReleaseFollower } from './release-follower.ts';
+import { RetentionFollower } from './retention-follower.ts';
 import { DonorWorkCounter } from './donor-work.ts';
 import { JobHistory } from './job-history.ts';
 import { jobExpiredReason } from '../../protocol/objects/retention.ts';
@@ -69,7 +69,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       shards.sweep();
     },
     expiryTime: () => (releases.isLoaded ? context.expiryClock.time() : 0),
-    fetchRelease: (job) => releases.fetch(job),
+    fetchRetentionRecord: (job) => releases.fetch(job),
     dropped: (job, cause) => {
       writer.dropJob(job.id);
       publisher.unlist(job.id);
@@ -92,7 +92,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     (root) => publisher.changed(root, [], false),
     (root, shard) => donorWork.update(root, [shard]),
   );
-  const releases: ReleaseFollower = new ReleaseFollower(context, store);
+  const releases: RetentionFollower = new RetentionFollower(context, store);
   const router = new JobRouter(self.identity, roles, shards);
   const bundles = new BundleReader(platform, context);
   const publisher = new JobPublisher(platform, context, store, describe);

@@ -8,7 +8,7 @@ import { ledgerClient } from '../../clients/ledger.ts';
 import { shardsClient } from '../../clients/shards.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import { shardRangesMax, type Delivery, type Shard } from '../../protocol/jobs/shard.ts';
-import { jobTagOf } from '../../protocol/objects/release.ts';
+import { jobTagOf } from '../../protocol/objects/retention-record.ts';
 import type { Bus } from '../../service.ts';
 
 export type CallHome = <T>(request: (peer: PeerId) => Promise<Outcome<T>>) => Promise<Outcome<T>>;

@@ -14,7 +14,7 @@ import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
-import { jobKey } from '../../../protocol/objects/release.ts';
+import { jobKey } from '../../../protocol/objects/retention-record.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { isSmall } from '../coding/layout.ts';

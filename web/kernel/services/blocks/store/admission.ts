@@ -9,7 +9,7 @@ import type { Platform } from '../../../platform.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
 import type { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import { jobKey } from '../../../protocol/objects/release.ts';
+import { jobKey } from '../../../protocol/objects/retention-record.ts';
 import type { Call, Self } from '../../../service.ts';
 import { manifestsBytesMax } from './eviction-order.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
@@ -19,7 +19,7 @@ import { IncomingUploads } from './incoming-uploads.ts';
 import { IdentityShares } from './identity-shares.ts';
 import type { NamedManifest, SliceStore } from './slice-store.ts';
 import type { Recoding, SignedRecoding } from '../holdings/slot-types.ts';
-import type { ObjectOrigin } from './release-policy.ts';
+import type { ObjectOrigin } from './retention-policy.ts';
 import type { Blocklist } from './blocklist.ts';
 
 const segmentsCopiedAtOnce = 2;

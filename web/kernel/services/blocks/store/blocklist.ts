@@ -10,7 +10,7 @@ import type { Self } from '../../../service.ts';
 import { isSmall } from '../coding/layout.ts';
 import type { SliceStore } from './slice-store.ts';
 import { isFile, itemsType } from '../../../protocol/objects/object-manifest.ts';
-import type { ObjectOrigin } from './release-policy.ts';
+import type { ObjectOrigin } from './retention-policy.ts';
 
 /**
  * Members drop bundled results at slightly different times. For at least this long, repair by a

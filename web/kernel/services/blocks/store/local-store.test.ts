@@ -17,8 +17,8 @@ import { encodeManifest, idOfManifest } from '../coding/manifest-codec.ts';
 import { createAdmission } from './admission.ts';
 import { abandonAfterMs, orphanMs } from './orphan-slices.ts';
 import { Blocklist } from './blocklist.ts';
-import { Reclaimer } from '../releases/reclaimer.ts';
-import { ReleaseTable } from '../releases/release-table.ts';
+import { Reclaimer } from '../retention/reclaimer.ts';
+import { RetentionTable } from '../retention/retention-table.ts';
 import { SliceStore } from './slice-store.ts';
 
 const size = 10_000;
@@ -68,7 +68,13 @@ function setUp({ donating = true } = {}) {
   const own = { store: () => platform.storage.store, storesData: () => donating };
   const blocklist = new Blocklist(clock, self, store);
   const expiryClock = { time: () => clock.wall() };
-  store.releases = new Reclaimer(expiryClock, new ReleaseTable(), store, blocklist, async () => {});
+  store.releases = new Reclaimer(
+    expiryClock,
+    new RetentionTable(),
+    store,
+    blocklist,
+    async () => {},
+  );
   const admission = createAdmission(platform, self, store, blocklist, own, () => undefined);
   const send = async (sender: number, content: string, by = someIdentity(sender)) => {
     const { hash, expires, data, bytes } = await objectOf(content, { by });

@@ -1,7 +1,7 @@
 // Attributes a store's retained slices and manifests to jobs and owners. Pure. A slice that several
 // jobs share is charged to one of them, so the totals are estimates.
 import type { IdentityId } from '../../../lib/ids.ts';
-import { jobKey, type JobTag } from '../../../protocol/objects/release.ts';
+import { jobKey, type JobTag } from '../../../protocol/objects/retention-record.ts';
 import type { Amount } from './headroom.ts';
 import { evictionOrder } from '../../../protocol/objects/retention.ts';
 

@@ -2,7 +2,7 @@
 // After a reload or a long silence they are abandoned: the upload may still resume, unless a full
 // store evicts them first.
 import type { Clock } from '../../../platform.ts';
-import type { JobTag } from '../../../protocol/objects/release.ts';
+import type { JobTag } from '../../../protocol/objects/retention-record.ts';
 import type { SliceIndex } from './slice-index.ts';
 
 export const abandonAfterMs = 600_000;

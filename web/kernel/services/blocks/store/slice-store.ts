@@ -14,7 +14,7 @@ import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import type { ObjectCatalog } from './object-catalog.ts';
 import { capacityOf } from './headroom.ts';
 import { Occupancy, type Payer } from './occupancy.ts';
-import { nothingReleased, type ObjectOrigin, type ReleasePolicy } from './release-policy.ts';
+import { nothingReleased, type ObjectOrigin, type RetentionPolicy } from './retention-policy.ts';
 import { orphanMs, OrphanSlices } from './orphan-slices.ts';
 import { SliceDatabase } from './slice-database.ts';
 import { SliceIndex, type SlotsListener } from './slice-index.ts';
@@ -59,7 +59,7 @@ export class SliceStore {
   readonly #occupancy = new Occupancy((key) => this.releases.evictableSince(key));
   /** Objects whose slices have been dropped for good. */
   readonly emptied: ReadonlySet<ObjectId>;
-  releases: ReleasePolicy;
+  releases: RetentionPolicy;
   /** Whether a running put needs the slice, although no manifest lists it yet. */
   isInUse: (hash: string) => boolean = () => false;
   evictionPolicy: EvictionPolicy = { readable: () => false, isSurplus: () => false };

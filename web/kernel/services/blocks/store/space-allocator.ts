@@ -4,7 +4,7 @@ import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import type { WriteOp, WriteOptions } from '../../../platform.ts';
 import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { Urgency } from '../../../protocol/contracts/blocks.ts';
-import { jobKey } from '../../../protocol/objects/release.ts';
+import { jobKey } from '../../../protocol/objects/retention-record.ts';
 import {
   evictableManifests,
   evictableSlices,
@@ -14,7 +14,7 @@ import {
 } from './eviction-order.ts';
 import { capacityOf, hasHeadroom, type Amount } from './headroom.ts';
 import { ownerOf, type Account, type Payer } from './occupancy.ts';
-import type { ReleasePolicy } from './release-policy.ts';
+import type { RetentionPolicy } from './retention-policy.ts';
 import type { OrphanSlices } from './orphan-slices.ts';
 import type { SliceDatabase } from './slice-database.ts';
 import type { SliceIndex } from './slice-index.ts';
@@ -23,7 +23,7 @@ import type { SliceIndex } from './slice-index.ts';
 const evictionSlack = 1 / 64;
 
 interface StorePolicies {
-  readonly releases: ReleasePolicy;
+  readonly releases: RetentionPolicy;
   readonly evictionPolicy: EvictionPolicy;
 }
 

@@ -22,7 +22,7 @@ import type { EventWriter } from '../storage/event-writer.ts';
 import type { DonorWorkCounter } from '../donor-work.ts';
 import type { SyncStatuses } from '../replication/sync-statuses.ts';
 import type { JobHistory } from '../job-history.ts';
-import type { ReleaseFollower } from '../release-follower.ts';
+import type { RetentionFollower } from '../retention-follower.ts';
 
 type AllHandlers = Handlers<typeof ledgerContract>;
 export type LedgerHandlers<Resource extends keyof AllHandlers> = Pick<AllHandlers, Resource>;
@@ -45,7 +45,7 @@ export interface LedgerHandlerDeps {
   readonly relations: SyncStatuses;
   readonly donorWork: DonorWorkCounter;
   readonly history: JobHistory;
-  readonly releases: ReleaseFollower;
+  readonly releases: RetentionFollower;
   readonly replication: ReplicationManager;
   /**
    * Waits until the ledger is loaded. If that is slow, other tabs are refused instead, so that they

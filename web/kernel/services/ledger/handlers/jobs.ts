@@ -135,7 +135,7 @@ export function jobHandlers(
             state: 'deleted',
           } as const;
           if (error instanceof FaultError && error.subcode === 'job-quota')
-            await blocksClient.updateRelease(deps.context, deletion);
+            await blocksClient.updateRetentionRecord(deps.context, deletion);
           throw error;
         }
       },

@@ -9,7 +9,7 @@ import type { Storage, WriteOp } from '../../../platform.ts';
 import { jobStates } from '../../../protocol/contracts/ledger.ts';
 import { jobManifestSchema } from '../../../protocol/jobs/job-manifest.ts';
 import { clockSchema } from '../../../protocol/jobs/ledger-event.ts';
-import type { Release } from '../../../protocol/objects/release.ts';
+import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
 import { hashSchema, identityIdSchema, jobIdSchema, natural } from '../../../protocol/schemas.ts';
 import type { ExchangeEntry, JobLog } from './job-log.ts';
 
@@ -41,7 +41,7 @@ export class ArchivedJob {
   readonly ended = true;
   readonly denial = undefined;
   readonly scope = undefined;
-  release: Release | undefined;
+  release: RetentionRecord | undefined;
 
   private constructor(private readonly record: ArchiveRecord) {
     this.id = record.id;

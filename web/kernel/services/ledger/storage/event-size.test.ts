@@ -132,7 +132,7 @@ describe('a committed part', () => {
       changed: () => undefined,
       dropped: () => undefined,
       expiryTime: () => 0,
-      fetchRelease: async () => undefined,
+      fetchRetentionRecord: async () => undefined,
     });
     const log = unwrap(await book.storeVerifiedJob(job));
     const events = await written();

@@ -35,7 +35,7 @@ import {
   type ComputedPart,
   type JobSummary,
 } from '../../../protocol/contracts/ledger.ts';
-import type { Release } from '../../../protocol/objects/release.ts';
+import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
 import { isReleased } from '../../../protocol/objects/retention.ts';
 import { batchEnd } from '../fold/append-chain.ts';
 
@@ -76,7 +76,7 @@ export class JobLog {
    * counts as paused.
    */
   suspension: string | undefined;
-  release: Release | undefined;
+  release: RetentionRecord | undefined;
   /** Why a donor has refused the job. Only its submitter records this. */
   refusal: string | undefined;
   /** Whether the archive has a record of this very version. */
@@ -126,12 +126,12 @@ export class JobLog {
       this.denial !== undefined ||
       this.limitReached !== undefined ||
       this.fold.ended ||
-      this.#isStoppedByRelease
+      this.#isStoppedByRetentionRecord
     );
   }
 
-  /** A release reaches all groups, also those that miss the cancel. */
-  get #isStoppedByRelease(): boolean {
+  /** A retention record reaches all groups, also those that miss the cancel. */
+  get #isStoppedByRetentionRecord(): boolean {
     return (this.release?.state ?? 'kept') !== 'kept';
   }
 
@@ -143,7 +143,7 @@ export class JobLog {
   get state(): JobSummary['state'] {
     if (this.failure !== undefined) return 'failed';
     if (this.fold.ended) return this.fold.state;
-    if (this.#isStoppedByRelease) return 'cancelled';
+    if (this.#isStoppedByRetentionRecord) return 'cancelled';
     return this.suspension === undefined ? this.fold.state : 'paused';
   }
 
@@ -299,7 +299,7 @@ export class JobLog {
   }
 
   /** The objects that running the job takes: code, shared files and input, less `released`. */
-  inputs(released?: Release): ObjectId[] {
+  inputs(released?: RetentionRecord): ObjectId[] {
     if (isReleased(released)) return [];
     const { code, reduce, rerun } = this.manifest;
     const batches = this.fold.batches

@@ -1,4 +1,4 @@
-// The life of a job in this tab's ledger: admission, archiving, release and expiry. Finished jobs
+// The life of a job in this tab's ledger: admission, archiving, removal and expiry. Finished jobs
 // that nobody uses are archived: their logs leave memory, and `open` reads them again.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
@@ -20,14 +20,14 @@ import { JobLog } from './job-log.ts';
 import { makesRoom, nextVictim, retentionOfJob, type Candidate } from './ledger-quotas.ts';
 import { eventKey, loadJob, loadLedger, type StoredJob } from './load-ledger.ts';
 import { verifyJob, type VerifiedJob } from '../events/signatures.ts';
-import type { Release } from '../../../protocol/objects/release.ts';
+import type { RetentionRecord } from '../../../protocol/objects/retention-record.ts';
 import { isEvictable, jobExpiredReason } from '../../../protocol/objects/retention.ts';
 import { ExpiredJobs } from './expired-jobs.ts';
 import { deleteObsolete } from './delete-obsolete.ts';
 import { JobIndex } from './job-index.ts';
 import { EventStore, type ChangeListener } from './event-store.ts';
 import { SnapshotWriter, type SnapshotSizes } from './snapshot-writer.ts';
-import { ReleaseIndex } from './release-index.ts';
+import { RetentionIndex } from './retention-index.ts';
 import { ArchivedJob, type HeldJob } from './archived-job.ts';
 
 type DropCause = 'archived' | 'evicted' | 'removed';
@@ -37,8 +37,8 @@ export interface LedgerStoreListener extends ChangeListener {
   dropped(job: HeldJob, cause: DropCause): void;
   /** The time by which jobs expire. */
   expiryTime(): number;
-  /** Asks other stores for the job's release, and applies it. */
-  fetchRelease(job: JobId): Promise<void>;
+  /** Asks other stores for the job's retention record, and applies it. */
+  fetchRetentionRecord(job: JobId): Promise<void>;
 }
 
 /**
@@ -60,7 +60,7 @@ export class LedgerStore {
    * They are not accepted again, and peers are notified.
    */
   readonly #tombstones = new Map<JobId, number>();
-  readonly #releases = new ReleaseIndex();
+  readonly #releases = new RetentionIndex();
   #denied: Denied = nothingDenied;
   #restrictions = noRestrictions;
   #compacting = false;
@@ -291,14 +291,15 @@ export class LedgerStore {
         : success(existing);
     }
     // A tab that stores no data does not know of earlier extensions.
-    if (this.#expiresSoon(job)) await this.listener.fetchRelease(job.id);
+    if (this.#expiresSoon(job)) await this.listener.fetchRetentionRecord(job.id);
     const admitted = this.#admit(job);
     if (!admitted.ok) return admitted;
     const written = await this.platform.storage.write([
       { table: 'jobs', key: job.id, value: encodeWire(job.signed) },
     ]);
     if (!written.ok) return written;
-    // Meanwhile another member may have sent it, or a release, or a job that took its place.
+    // Meanwhile another member may have sent it, or a retention record, or a job that took its
+    // place.
     if (this.index.held(job.id)) return this.storeVerifiedJob(job);
     const confirmed = this.#admit(job);
     if (!confirmed.ok) {
@@ -335,7 +336,8 @@ export class LedgerStore {
     const expiredAmong = (jobs: HeldJob[], time = this.listener.expiryTime()) =>
       jobs.filter((job) => this.#isExpiredAt(job, time));
     // Somebody may be waiting for a job in memory, in a tab that has missed its extension.
-    for (const { id } of expiredAmong([...this.index.logs()])) await this.listener.fetchRelease(id);
+    for (const { id } of expiredAmong([...this.index.logs()]))
+      await this.listener.fetchRetentionRecord(id);
     await this.#dropAll(expiredAmong(this.index.all()));
     this.#releases.dropExpired(this.listener.expiryTime());
   }
@@ -364,8 +366,11 @@ export class LedgerStore {
     return gone;
   }
 
-  /** Applies releases, and returns the logs that they have changed. Deleted jobs are dropped. */
-  async release(releases: readonly Release[]): Promise<JobLog[]> {
+  /**
+   * Applies retention records, and returns the logs that they have changed. Deleted jobs are
+   * dropped.
+   */
+  async release(releases: readonly RetentionRecord[]): Promise<JobLog[]> {
     const news = releases.filter((release) => this.#releases.add(release));
     // A job is welcome again once its submitter has retried or extended it.
     for (const release of news)

@@ -28,7 +28,7 @@ const manifest = manifestOf(items, { submitter });
 const nothing = {
   changed: () => undefined,
   dropped: () => undefined,
-  fetchRelease: async () => undefined,
+  fetchRetentionRecord: async () => undefined,
 };
 
 interface Profile {

@@ -3,7 +3,7 @@ import type { ObjectId } from '../../../lib/ids.ts';
 import { putSegmentsInFlightMax, segmentBytes } from '../../../limits.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import type { JobTag } from '../../../protocol/objects/release.ts';
+import type { JobTag } from '../../../protocol/objects/retention-record.ts';
 import type { Bus } from '../../../service.ts';
 
 /** For one segment, so that a large state gets through a slow line too. */

@@ -13,7 +13,7 @@ import { blocksClient } from '../../../clients/blocks.ts';
 import type { SavedState } from '../../../protocol/contracts/executor.ts';
 import { queueClient } from '../../../clients/queue.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { jobTagOf } from '../../../protocol/objects/release.ts';
+import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
 import type { Bus } from '../../../service.ts';
 import { putChunk } from './put-chunk.ts';
 import type { CheckpointUploadBudget } from './upload-budget.ts';

@@ -21,7 +21,7 @@ import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { longestPhases, type Phase } from '../../../protocol/jobs/phases.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
-import { jobTagOf } from '../../../protocol/objects/release.ts';
+import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';

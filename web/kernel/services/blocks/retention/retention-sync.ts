@@ -1,6 +1,7 @@
-// Spreads releases. The owner pushes a new one to its group. Tabs that hold data, and bridges,
-// replicate all of them: each announces its digest when that changes or it meets a peer, and the
-// peer pulls the buckets that differ. So an idle network sends nothing, and a visitor gets no history.
+// Spreads retention records. The owner pushes a new one to its group. Tabs that hold data, and
+// bridges, replicate all of them: each announces its digest when that changes or it meets a peer,
+// and the peer pulls the buckets that differ. So an idle network sends nothing, and a visitor gets
+// no history.
 import { findStoreNodes } from '../../../find-store-nodes.ts';
 import { Disseminator } from '../../../gossip/disseminator.ts';
 import { GroupCaller } from '../../../group-caller.ts';
@@ -13,10 +14,10 @@ import { ignoreFault, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { ackWaitMs, linksMax } from '../../../limits.ts';
 import type { Random } from '../../../platform.ts';
 import {
-  releaseBuckets,
-  releaseDigestBytes,
-  releasesPerMessageMax,
-} from '../../../protocol/contracts/blocks-releases.ts';
+  retentionBuckets,
+  retentionDigestBytes,
+  retentionRecordsPerMessageMax,
+} from '../../../protocol/contracts/blocks-retention.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import { groupsContract } from '../../../protocol/contracts/groups.ts';
 import {
@@ -25,14 +26,14 @@ import {
   type Member,
 } from '../../../protocol/contracts/membership.ts';
 import type { KeyVersion } from '../../../protocol/gossip.ts';
-import type { SignedRelease } from '../../../protocol/objects/release.ts';
+import type { SignedRetentionRecord } from '../../../protocol/objects/retention-record.ts';
 import { retry } from '../../../runtime/retry.ts';
 import { Semaphore } from '../../../runtime/semaphore.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ScopedBus } from '../../../service.ts';
 import type { MemberView } from '../member-view.ts';
-import type { ReleaseStore } from './release-store.ts';
-import { bucketOf } from './release-table.ts';
+import type { RetentionStore } from './retention-store.ts';
+import { bucketOf } from './retention-table.ts';
 
 const announceAfterMs = 500;
 const announceEveryMs = 3_000;
@@ -45,11 +46,11 @@ const pageTimeoutMs = 15_000;
 const reloadMsMax = 15_000;
 const pushBackoff = { retryMs: 500, retryMsMax: 2_000, attemptsMax: 10 };
 
-/** A full store accepts nothing, but needs releases most of all. */
+/** A full store accepts nothing, but needs retention records most of all. */
 const holdsData = (member: Member): boolean =>
   storesForOthers(member) || (member.store !== null && (member.offer?.storage.usedMiB ?? 0) > 0);
 
-export class ReleaseSync {
+export class RetentionSync {
   readonly #disseminator: Disseminator<KeyVersion>;
   readonly #announceTimer: Timer;
   readonly #groups: GroupCaller;
@@ -68,7 +69,7 @@ export class ReleaseSync {
   constructor(
     private readonly bus: ScopedBus,
     private readonly random: Random,
-    private readonly releases: ReleaseStore,
+    private readonly records: RetentionStore,
     private readonly members: MemberView,
   ) {
     this.#groups = new GroupCaller(bus);
@@ -76,7 +77,11 @@ export class ReleaseSync {
       bus,
       () => (this.#announcements === 0 ? [] : [{ key: '', version: [this.#announcements] }]),
       (peer) =>
-        blocksClient.announceReleases(bus, { digest: releases.table.digest.slice() }, { peer }),
+        blocksClient.announceRetentionRecords(
+          bus,
+          { digest: records.table.digest.slice() },
+          { peer },
+        ),
     );
     this.#announceTimer = new Timer(bus.scope, () => {
       this.#announcements++;
@@ -98,7 +103,7 @@ export class ReleaseSync {
     });
   }
 
-  /** From now on, this tab has all releases and passes them on. */
+  /** From now on, this tab has all retention records and passes them on. */
   replicate(): void {
     if (this.#isReplica) return;
     this.#isReplica = true;
@@ -109,28 +114,32 @@ export class ReleaseSync {
   }
 
   onChanged(): void {
-    const { table } = this.releases;
+    const { table } = this.records;
     if (!this.#isReplica || table.size === 0) return;
     evictOldest(this.#earlierDigests.add(hexOf(table.digest)), earlierDigestsMax);
     const dueInMs = this.#announcedAt + announceEveryMs - this.bus.scope.now();
     this.#announceTimer.start(Math.max(announceAfterMs, dueInMs));
   }
 
-  /** Sends a new release of this identity, and returns how many stores have acknowledged it. */
-  async push(signed: SignedRelease): Promise<number> {
+  /**
+   * Sends a new retention record of this identity, and returns how many stores have acknowledged
+   * it.
+   */
+  async push(signed: SignedRetentionRecord): Promise<number> {
     const { bus } = this;
     const request = { releases: [signed] };
     for (const member of this.members.alive())
-      if (!holdsData(member)) void blocksClient.pushReleases(bus, request, { peer: member.peer });
+      if (!holdsData(member))
+        void blocksClient.pushRetentionRecords(bus, request, { peer: member.peer });
     const replies = await this.#askStores(Infinity, (peer) =>
-      blocksClient.pushReleases(bus, request, { peer }),
+      blocksClient.pushRetentionRecords(bus, request, { peer }),
     );
     if (replies.length === 0) this.replicate();
     return replies.length;
   }
 
   /** Like `push`, but waits for stores that may be reloading, if none acknowledges. */
-  async deliver(signed: SignedRelease): Promise<number> {
+  async deliver(signed: SignedRetentionRecord): Promise<number> {
     const { scope } = this.bus;
     let acknowledged = 0;
     await retry(scope, pushBackoff, async () => {
@@ -140,60 +149,65 @@ export class ReleaseSync {
     return acknowledged;
   }
 
-  async onPushed(from: PeerId, signed: readonly SignedRelease[]): Promise<void> {
-    const isNews = await this.releases.accept(signed);
+  async onPushed(from: PeerId, signed: readonly SignedRetentionRecord[]): Promise<void> {
+    const isNews = await this.records.accept(signed);
     // A peer of another group has told only this member.
     if (isNews && !this.members.members().some(({ peer }) => peer === from)) this.replicate();
   }
 
-  /** Fetches the releases of one job or file. */
+  /** Fetches the retention records of one job or file. */
   async fetch(id: string): Promise<void> {
     const replies = await this.#askStores(storesAskedMax, (peer) =>
-      blocksClient.fetchReleases(this.bus, { id }, { peer }),
+      blocksClient.fetchRetentionRecords(this.bus, { id }, { peer }),
     );
-    for (const { body } of replies) await this.releases.accept(body.releases);
+    for (const { body } of replies) await this.records.accept(body.releases);
   }
 
   /** @throws FaultError if the pull fails, so that the peer announces again */
   async onAnnounced(peer: PeerId, digest: Uint8Array): Promise<void> {
     if (!this.#isReplica) return evictOldest(this.#deferred.set(peer, digest), linksMax);
-    const { table } = this.releases;
+    const { table } = this.records;
     const isKnown = () =>
       equalBytes(digest, table.digest) || this.#earlierDigests.has(hexOf(digest));
     await this.#pulls.run(async () => {
-      for (let from = 0; from < releaseBuckets && !isKnown();) {
+      for (let from = 0; from < retentionBuckets && !isKnown();) {
         const request = { digests: table.digests.slice(), from };
         const options = { peer, timeoutMs: pageTimeoutMs };
-        const { body } = unwrap(await blocksClient.pullReleases(this.bus, request, options));
-        await this.releases.accept(body.releases);
+        const { body } = unwrap(
+          await blocksClient.pullRetentionRecords(this.bus, request, options),
+        );
+        await this.records.accept(body.releases);
         from = Math.max(from + 1, body.next);
       }
     });
   }
 
   /** The buckets from `from` on that differ from a peer's, as many as fit one message. */
-  page(theirs: Uint8Array, from: number): { releases: SignedRelease[]; next: number } {
-    const { table } = this.releases;
-    const buckets = Array.from({ length: releaseBuckets }, (): SignedRelease[] => []);
+  page(theirs: Uint8Array, from: number): { releases: SignedRetentionRecord[]; next: number } {
+    const { table } = this.records;
+    const buckets = Array.from({ length: retentionBuckets }, (): SignedRetentionRecord[] => []);
     for (const entry of table.entries()) buckets[bucketOf(entry)]!.push(entry.signed);
-    const releases: SignedRelease[] = [];
-    for (let next = from; next < releaseBuckets; next++) {
+    const records: SignedRetentionRecord[] = [];
+    for (let next = from; next < retentionBuckets; next++) {
       const digestIn = (all: Uint8Array) =>
-        all.subarray(next * releaseDigestBytes, (next + 1) * releaseDigestBytes);
+        all.subarray(next * retentionDigestBytes, (next + 1) * retentionDigestBytes);
       if (equalBytes(digestIn(theirs), digestIn(table.digests))) continue;
       const bucket = buckets[next]!;
-      if (releases.length > 0 && releases.length + bucket.length > releasesPerMessageMax)
-        return { releases, next };
+      if (records.length > 0 && records.length + bucket.length > retentionRecordsPerMessageMax)
+        return { releases: records, next };
       // Only an attacker overfills a bucket. Each reply then has another part of it.
       const first =
-        bucket.length > releasesPerMessageMax
+        bucket.length > retentionRecordsPerMessageMax
           ? Math.floor(this.random.fraction() * bucket.length)
           : 0;
-      releases.push(
-        ...[...bucket.slice(first), ...bucket.slice(0, first)].slice(0, releasesPerMessageMax),
+      records.push(
+        ...[...bucket.slice(first), ...bucket.slice(0, first)].slice(
+          0,
+          retentionRecordsPerMessageMax,
+        ),
       );
     }
-    return { releases, next: releaseBuckets };
+    return { releases: records, next: retentionBuckets };
   }
 
   /** Asks members that hold data, or if there are none, the store nodes and the neighbours. */

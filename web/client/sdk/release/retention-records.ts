@@ -1,22 +1,22 @@
-// Reads and changes the release of a job (rule 12).
+// Reads and changes the retention record of a job (rule 12).
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
 import type { RequestOf } from '../../../kernel/protocol/contract.ts';
 import { blocksClient } from '../../../kernel/clients/blocks.ts';
 import type { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Release } from '../../../kernel/protocol/objects/release.ts';
+import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import type { IdentityId, JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
 
 type Update = RequestOf<typeof blocksContract, 'releases', 'update'>;
-export type ReleaseChange = Pick<Update, 'state' | 'received' | 'evictableAt' | 'extendedTo'>;
+export type RetentionChange = Pick<Update, 'state' | 'received' | 'evictableAt' | 'extendedTo'>;
 
 /** @throws LullError */
-export async function updateRelease(bus: Bus, update: Update): Promise<void> {
+export async function updateRetentionRecord(bus: Bus, update: Update): Promise<void> {
   valueOf(
-    await blocksClient.updateRelease(bus, update, { timeoutMs: slowTransferMsMax }),
+    await blocksClient.updateRetentionRecord(bus, update, { timeoutMs: slowTransferMsMax }),
     'The change could not be recorded',
   );
 }
@@ -25,9 +25,14 @@ export async function updateRelease(bus: Bus, update: Update): Promise<void> {
 export const releaseJob = (
   bus: Bus,
   { id, manifest }: JobSummary,
-  change: ReleaseChange,
+  change: RetentionChange,
 ): Promise<void> =>
-  updateRelease(bus, { subject: manifest.nonce, job: id, expires: manifest.expires, ...change });
+  updateRetentionRecord(bus, {
+    subject: manifest.nonce,
+    job: id,
+    expires: manifest.expires,
+    ...change,
+  });
 
 /** Precedes a new round, whose results nobody has received. @throws LullError */
 export async function retainJob(bus: Bus, job: JobSummary): Promise<void> {
@@ -43,16 +48,19 @@ export async function findObjectManifest(
   return reply.ok ? reply.value.body.manifest : undefined;
 }
 
-/** Also asks other stores, because this tab may have joined after the release. */
-export async function findReleases(
+/** Also asks other stores, because this tab may have joined after the retention record. */
+export async function findRetentionRecords(
   bus: Bus,
   id: JobId | ObjectId | IdentityId,
-): Promise<Release[]> {
-  const reply = await blocksClient.findReleases(bus, { id });
+): Promise<RetentionRecord[]> {
+  const reply = await blocksClient.findRetentionRecords(bus, { id });
   return reply.ok ? reply.value.body.releases : [];
 }
 
-export const findRelease = async (bus: Bus, job: JobSummary): Promise<Release | undefined> =>
-  (await findReleases(bus, job.id)).find(
+export const findRetentionRecord = async (
+  bus: Bus,
+  job: JobSummary,
+): Promise<RetentionRecord | undefined> =>
+  (await findRetentionRecords(bus, job.id)).find(
     ({ owner, subject }) => owner === job.manifest.submitter && subject === job.manifest.nonce,
   );

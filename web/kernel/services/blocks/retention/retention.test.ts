@@ -5,7 +5,7 @@ import type { ObjectId } from '../../../lib/ids.ts';
 import { unwrap } from '../../../lib/outcome.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import { itemsType } from '../../../protocol/objects/object-manifest.ts';
-import type { JobTag } from '../../../protocol/objects/release.ts';
+import type { JobTag } from '../../../protocol/objects/retention-record.ts';
 import {
   BlocksCluster,
   bytesOf,
@@ -14,7 +14,7 @@ import {
   type BlocksTab,
 } from '../../../testing/blocks-cluster.ts';
 import type { PutSettings } from '../write/slice-placer.ts';
-import type { ReleaseChange } from './release-store.ts';
+import type { RetentionChange } from './retention-store.ts';
 import { isEvictable } from '../../../protocol/objects/retention.ts';
 
 const KiB = 1024;
@@ -45,7 +45,7 @@ async function open() {
       await clock.finish(by.tab.bus.ask(blocksContract, 'objects', 'insert', request, { buffers })),
     ).body;
   };
-  const release = async (by: BlocksTab, subject: string, change: Partial<ReleaseChange>) =>
+  const release = async (by: BlocksTab, subject: string, change: Partial<RetentionChange>) =>
     unwrap(
       await clock.finish(
         by.tab.bus.ask(blocksContract, 'releases', 'update', { subject, expires, ...change }),

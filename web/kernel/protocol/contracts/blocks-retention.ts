@@ -4,10 +4,10 @@ import { manifestsMax } from '../../limits.ts';
 import { operation } from '../contract.ts';
 import {
   jobTagSchema,
-  releaseSchema,
-  signedReleaseSchema,
+  retentionRecordSchema,
+  signedRetentionRecordSchema,
   subjectSchema,
-} from '../objects/release.ts';
+} from '../objects/retention-record.ts';
 import {
   amount,
   bytes,
@@ -22,13 +22,13 @@ import {
   text,
 } from '../schemas.ts';
 
-export const releasesPerMessageMax = 512;
-export const releaseBuckets = 256;
-export const releaseDigestBytes = 8;
+export const retentionRecordsPerMessageMax = 512;
+export const retentionBuckets = 256;
+export const retentionDigestBytes = 8;
 export const inventoryFilesMax = 5_000;
 
-const signedReleases = listOf(signedReleaseSchema, releasesPerMessageMax);
-export const releasesSchema = v.strictObject({ releases: v.array(releaseSchema) });
+const signedRecords = listOf(signedRetentionRecordSchema, retentionRecordsPerMessageMax);
+export const retentionRecordsSchema = v.strictObject({ releases: v.array(retentionRecordSchema) });
 /** The id or nonce of a job, the id of a file, or an identity whose extensions are wanted. */
 const byId = v.strictObject({ id: v.union([hashSchema, subjectSchema]) });
 
@@ -53,47 +53,53 @@ export type Inventory = v.InferOutput<typeof inventorySchema>;
 export const releaseResources = {
   releases: {
     /**
-     * Changes this identity's release of a subject, and signs and spreads it. Absent fields keep
-     * their values, `received` is added, and null clears `evictableAt`. Replies once it is applied
-     * here and other stores have it; `acknowledged` counts them.
+     * Changes this identity's retention record of a subject, and signs and spreads it. Absent
+     * fields keep their values, `received` is added, and null clears `evictableAt`. Replies once it
+     * is applied here and other stores have it; `acknowledged` counts them.
      */
     update: operation(
       'local',
       v.strictObject({
         subject: subjectSchema,
-        job: releaseSchema.entries.job,
+        job: retentionRecordSchema.entries.job,
         expires: amount,
-        state: v.optional(releaseSchema.entries.state),
+        state: v.optional(retentionRecordSchema.entries.state),
         received: v.optional(v.array(rangeSchema)),
         evictableAt: v.optional(v.nullable(amount)),
-        extendedTo: releaseSchema.entries.extendedTo,
-        usedBy: releaseSchema.entries.usedBy,
+        extendedTo: retentionRecordSchema.entries.extendedTo,
+        usedBy: retentionRecordSchema.entries.usedBy,
       }),
       v.strictObject({ acknowledged: natural }),
     ),
     /** All that this tab knows. Only a tab that stores data knows those from before it joined. */
-    query: operation('local', empty, releasesSchema),
-    /** Also asks other stores. Anybody can sign a release with that id, so check its `owner`. */
-    lookup: operation('local', byId, releasesSchema),
+    query: operation('local', empty, retentionRecordsSchema),
+    /**
+     * Also asks other stores. Anybody can sign a retention record with that id, so check its
+     * `owner`.
+     */
+    lookup: operation('local', byId, retentionRecordsSchema),
   },
-  /** Signed releases, between peers (services/blocks/releases/release-sync.ts). */
+  /**
+   * Signed retention records, between peers (services/blocks/retention records/retention
+   * record-sync.ts).
+   */
   tombstones: {
-    insert: operation('member', v.strictObject({ releases: signedReleases }), empty),
-    get: operation('member', byId, v.strictObject({ releases: signedReleases })),
+    insert: operation('member', v.strictObject({ releases: signedRecords }), empty),
+    get: operation('member', byId, v.strictObject({ releases: signedRecords })),
     /** Announces the caller's digest. The receiver pulls what it lacks, and then replies. */
-    update: operation('member', v.strictObject({ digest: bytes(releaseDigestBytes) }), empty),
+    update: operation('member', v.strictObject({ digest: bytes(retentionDigestBytes) }), empty),
     /** The buckets from `from` to before `next` whose digests differ from the caller's. */
     query: operation(
       'member',
-      v.strictObject({ digests: bytes(releaseBuckets * releaseDigestBytes), from: natural }),
-      v.strictObject({ releases: signedReleases, next: natural }),
+      v.strictObject({ digests: bytes(retentionBuckets * retentionDigestBytes), from: natural }),
+      v.strictObject({ releases: signedRecords, next: natural }),
     ),
   },
   jobs: {
     /**
-     * Drops this store's objects of a job, if its release makes it evictable. With `untagged`, drops
-     * those instead: the objects from before format 11 that the ledger of a discarded or deleted job
-     * names, with their authors.
+     * Drops this store's objects of a job, if its retention record makes it evictable. With
+     * `untagged`, drops those instead: the objects from before format 11 that the ledger of a
+     * discarded or deleted job names, with their authors.
      */
     delete: operation(
       'local',

@@ -1,6 +1,6 @@
-// A release is an owner's signed statement of how long stores keep its data (rule 12). It names no
-// objects: each object's manifest is tagged with its job, so a store needs no ledger to apply it,
-// and nobody can remove another owner's data. retention.ts says what follows from it.
+// A retention record is an owner's signed statement of how long stores keep its data (rule 12). It
+// names no objects: each object's manifest is tagged with its job, so a store needs no ledger to
+// apply it, and nobody can remove another owner's data. retention.ts says what follows from it.
 import * as v from 'valibot';
 import type { IdentityId } from '../../lib/ids.ts';
 import { receivedRangesMax } from '../../limits.ts';
@@ -39,21 +39,21 @@ export const jobTagOf = (
  *   discarded  a cancel before format 12, which dropped the job's input and results
  *   deleted    the job or file is dropped altogether
  */
-export const releaseStates = ['kept', 'cancelled', 'discarded', 'deleted'] as const;
+export const retentionStates = ['kept', 'cancelled', 'discarded', 'deleted'] as const;
 
 /** The nonce of a job, or the id of a file. */
 export const subjectSchema = v.union([nonceSchema, objectIdSchema]);
 
-export const releaseSchema = v.strictObject({
+export const retentionRecordSchema = v.strictObject({
   owner: identityIdSchema,
   subject: subjectSchema,
   /** Lets a reader who has only the id learn what became of the job. It authorises nothing. */
   job: v.optional(jobIdSchema),
-  /** That of the job or file. The release is kept until no store can have either. */
+  /** That of the job or file. The retention record is kept until no store can have either. */
   expires: amount,
-  /** By the owner's clock. Of two releases in one state, the later one counts. */
+  /** By the owner's clock. Of two retention records in one state, the later one counts. */
   at: amount,
-  state: v.picklist(releaseStates),
+  state: v.picklist(retentionStates),
   /** Items whose input and results are dropped, because their caller has the results. */
   received: v.optional(listOf(rangeSchema, receivedRangesMax)),
   /** The job's program has all results. If later than `at`, the end of its caller's lease instead. */
@@ -63,18 +63,21 @@ export const releaseSchema = v.strictObject({
   /** Makes this a hold: the owner's job with this nonce needs the file, which may be anybody's. */
   usedBy: v.optional(nonceSchema),
 });
-export type Release = v.InferOutput<typeof releaseSchema>;
+export type RetentionRecord = v.InferOutput<typeof retentionRecordSchema>;
 
 /** The signature covers the tag `lull release 1` and `bytes`. */
-export const signedReleaseSchema = v.strictObject({ bytes: bytes(1_024), signature: bytes(64) });
-export type SignedRelease = v.InferOutput<typeof signedReleaseSchema>;
+export const signedRetentionRecordSchema = v.strictObject({
+  bytes: bytes(1_024),
+  signature: bytes(64),
+});
+export type SignedRetentionRecord = v.InferOutput<typeof signedRetentionRecordSchema>;
 
-export const releaseKey = (owner: IdentityId, subject: string): string => `${owner} ${subject}`;
-export const jobKey = ({ owner, nonce }: JobTag): string => releaseKey(owner, nonce);
+export const retentionKey = (owner: IdentityId, subject: string): string => `${owner} ${subject}`;
+export const jobKey = ({ owner, nonce }: JobTag): string => retentionKey(owner, nonce);
 
-/** Of two releases of one subject, the higher counts. */
-export const releaseVersion = ({ state, extendedTo = 0, at }: Release): number[] => [
-  releaseStates.indexOf(state),
+/** Of two retention records of one subject, the higher counts. */
+export const retentionVersion = ({ state, extendedTo = 0, at }: RetentionRecord): number[] => [
+  retentionStates.indexOf(state),
   extendedTo,
   at,
 ];

@@ -7,16 +7,16 @@ import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { codeType, isFile, itemsType } from '../../../protocol/objects/object-manifest.ts';
 import {
   jobKey,
-  releaseKey,
+  retentionKey,
   type JobTag,
-  type Release,
-} from '../../../protocol/objects/release.ts';
+  type RetentionRecord,
+} from '../../../protocol/objects/retention-record.ts';
 import { Semaphore } from '../../../runtime/semaphore.ts';
 import type { ManifestSummary } from '../store/object-catalog.ts';
-import type { ObjectOrigin, ReleasePolicy } from '../store/release-policy.ts';
+import type { ObjectOrigin, RetentionPolicy } from '../store/retention-policy.ts';
 import { inWriteBatches } from '../store/slice-persistence.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import { keyOf, type ReleaseTable } from './release-table.ts';
+import { keyOf, type RetentionTable } from './retention-table.ts';
 import {
   isEvictable,
   isReleased,
@@ -40,22 +40,22 @@ export function untaggedJobExpiry(
   return type === itemsType && by === owner ? expires : undefined;
 }
 
-export class Reclaimer implements ReleasePolicy {
+export class Reclaimer implements RetentionPolicy {
   /** One at a time, or each of several writes would evict for all of them. */
   readonly #evictions = new Semaphore(1);
 
   constructor(
     private readonly expiryClock: Pick<ExpiryClock, 'time'>,
-    private readonly table: ReleaseTable,
+    private readonly table: RetentionTable,
     private readonly store: SliceStore,
     private readonly blocklist: Blocklist,
-    private readonly fetchReleases: (subject: string) => Promise<void>,
+    private readonly fetchRetentionRecords: (subject: string) => Promise<void>,
   ) {}
 
   retentionOf(origin: ObjectOrigin, id?: ObjectId): Retention {
     const { job, by, type = '', expires } = origin;
     const file = isFile({ job, type }) ? id : undefined;
-    const key = job ? jobKey(job) : file && by && releaseKey(by, file);
+    const key = job ? jobKey(job) : file && by && retentionKey(by, file);
     const holds = (file ? this.table.holdsOn(file) : []).filter(({ owner }) =>
       this.blocklist.honours(owner, file!),
     );
@@ -72,7 +72,7 @@ export class Reclaimer implements ReleasePolicy {
   async lookUpRetention(origin: ObjectOrigin, id: ObjectId): Promise<Retention> {
     const { reason } = this.retentionOf(origin, id);
     if (reason === 'expired' || reason === 'denied')
-      await this.fetchReleases(origin.job?.nonce ?? id);
+      await this.fetchRetentionRecords(origin.job?.nonce ?? id);
     return this.retentionOf(origin, id);
   }
 
@@ -83,24 +83,24 @@ export class Reclaimer implements ReleasePolicy {
   }
 
   evictableSince(key: string): number | undefined {
-    const release = this.table.get(key);
-    return isEvictable(release) ? release!.at : undefined;
+    const record = this.table.get(key);
+    return isEvictable(record) ? record!.at : undefined;
   }
 
-  /** The stored objects of a release's subject. */
-  objectsOf(release: Release): ObjectId[] {
-    if (!isHex64(release.subject)) return this.store.objectsOf(keyOf(release));
-    return [objectId(release.subject)].filter((id) => this.store.facts(id) !== undefined);
+  /** The stored objects of a retention record's subject. */
+  objectsOf(record: RetentionRecord): ObjectId[] {
+    if (!isHex64(record.subject)) return this.store.objectsOf(keyOf(record));
+    return [objectId(record.subject)].filter((id) => this.store.facts(id) !== undefined);
   }
 
   /** A result's manifest stays until its job is deleted, because usage statements are made from it. */
-  async apply(releases: readonly Release[]): Promise<void> {
+  async apply(records: readonly RetentionRecord[]): Promise<void> {
     const { store } = this;
     const dropped: ObjectId[] = [];
     const emptied: ObjectId[] = [];
-    for (const release of releases) {
-      if (!isReleased(release) && release.received === undefined) continue;
-      for (const id of this.objectsOf(release)) {
+    for (const record of records) {
+      if (!isReleased(record) && record.received === undefined) continue;
+      for (const id of this.objectsOf(record)) {
         const facts = store.facts(id)!;
         const { verdict, reason } = this.retentionOf(facts, id);
         // A cancelled job is often corrected and submitted again.
@@ -116,27 +116,29 @@ export class Reclaimer implements ReleasePolicy {
     ]);
   }
 
-  /** Catches what was still being written when its release arrived, or a crash has left. */
+  /**
+   * Catches what was still being written when its retention record arrived, or a crash has left.
+   */
   sweep(): Promise<void> {
-    return this.apply(this.table.entries().map(({ release }) => release));
+    return this.apply(this.table.entries().map(({ record }) => record));
   }
 
   /** Only the ledger knows `itemCount`, and so whether a silent caller has all of its results. */
-  async evict(release: Release | undefined, itemCount?: number): Promise<void> {
-    const { verdict } = retentionOf({ release, itemCount }, this.expiryClock.time());
-    if (release !== undefined && verdict !== 'keep')
-      await this.store.dropObjects(this.store.objectsOf(keyOf(release)));
+  async evict(record: RetentionRecord | undefined, itemCount?: number): Promise<void> {
+    const { verdict } = retentionOf({ release: record, itemCount }, this.expiryClock.time());
+    if (record !== undefined && verdict !== 'keep')
+      await this.store.dropObjects(this.store.objectsOf(keyOf(record)));
   }
 
   /** Any ledger can name any object, so its author and expiry must match too. */
   async dropUntagged(
-    release: Release | undefined,
+    record: RetentionRecord | undefined,
     named: readonly { id: ObjectId; by: IdentityId }[],
   ): Promise<void> {
-    if (release === undefined || !isReleased(release)) return;
+    if (record === undefined || !isReleased(record)) return;
     const own = named.filter(({ id, by }) => {
       const facts = this.store.facts(id);
-      return facts?.by === by && untaggedJobExpiry(facts, release.owner) === release.expires;
+      return facts?.by === by && untaggedJobExpiry(facts, record.owner) === record.expires;
     });
     await this.store.dropObjects(own.map(({ id }) => id));
   }

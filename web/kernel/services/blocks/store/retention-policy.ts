@@ -2,14 +2,14 @@
 import type { ObjectId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
-import type { JobTag } from '../../../protocol/objects/release.ts';
+import type { JobTag } from '../../../protocol/objects/retention-record.ts';
 import { retentionOf, type Retention } from '../../../protocol/objects/retention.ts';
 import type { Payer } from './occupancy.ts';
 
 /** A slice that arrives before its manifest has only some of these. */
 export type ObjectOrigin = Partial<Pick<ObjectManifest, 'by' | 'type' | 'job' | 'expires'>>;
 
-export interface ReleasePolicy {
+export interface RetentionPolicy {
   retentionOf(origin: ObjectOrigin, id?: ObjectId): Retention;
   /** The same, after asking other stores whether data that seems expired has been extended. */
   lookUpRetention(origin: ObjectOrigin, id: ObjectId): Promise<Retention>;
@@ -21,7 +21,7 @@ export interface ReleasePolicy {
   makeRoom(payer: Payer, isEnough: () => boolean): Promise<boolean>;
 }
 
-export const nothingReleased = (clock: Clock): ReleasePolicy => ({
+export const nothingReleased = (clock: Clock): RetentionPolicy => ({
   retentionOf: (origin) => retentionOf(origin, clock.wall()),
   lookUpRetention: (origin) => Promise.resolve(retentionOf(origin, clock.wall())),
   isStopped: () => false,

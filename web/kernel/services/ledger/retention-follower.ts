@@ -1,4 +1,4 @@
-// Applies to the ledger the releases that the blocks service has verified (rule 12).
+// Applies to the ledger the retention records that the blocks service has verified (rule 12).
 import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
@@ -6,7 +6,7 @@ import { jobsMax, slowTransferMsMax } from '../../limits.ts';
 import { Reconciler } from '../../runtime/reconciler.ts';
 import { blocksClient } from '../../clients/blocks.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { jobTagOf, type Release } from '../../protocol/objects/release.ts';
+import { jobTagOf, type RetentionRecord } from '../../protocol/objects/retention-record.ts';
 import { isReleased } from '../../protocol/objects/retention.ts';
 import type { ScopedBus } from '../../service.ts';
 import type { JobLog } from './storage/job-log.ts';
@@ -17,7 +17,7 @@ const lookupPolicy = { retryMs: 5_000, retryMsMax: 600_000, repeatMs: 60_000, ke
 const concurrentLookupsMax = 8;
 const searchMsMax = 3_000;
 
-export class ReleaseFollower {
+export class RetentionFollower {
   readonly #lookups: Reconciler<JobId>;
   readonly #fetches = new Map<JobId, Promise<void>>();
   #isLoaded = false;
@@ -30,8 +30,16 @@ export class ReleaseFollower {
   }
 
   async start(): Promise<void> {
-    this.bus.watch(blocksContract, 'releases', ({ releases }) => void this.#apply(releases));
-    const known = await blocksClient.listReleases(this.bus, {}, { timeoutMs: slowTransferMsMax });
+    this.bus.watch(
+      blocksContract,
+      'releases',
+      ({ releases: records }) => void this.#apply(records),
+    );
+    const known = await blocksClient.listRetentionRecords(
+      this.bus,
+      {},
+      { timeoutMs: slowTransferMsMax },
+    );
     if (known.ok) await this.#apply(known.value.body.releases);
     this.#isLoaded = known.ok || known.fault.code === 'unknown-uri';
   }
@@ -41,14 +49,20 @@ export class ReleaseFollower {
     return this.#isLoaded;
   }
 
-  /** A member has dropped these jobs. This tab follows if their expiry or release allows it. */
+  /**
+   * A member has dropped these jobs. This tab follows if their expiry or retention record allows
+   * it.
+   */
   async onOver(jobs: readonly JobId[]): Promise<void> {
     await this.store.dropEarly(jobs);
     await forEachConcurrently(jobs, concurrentLookupsMax, (job) => this.lookUp(job));
     await this.store.dropEarly(jobs);
   }
 
-  /** If the submitter's next job needs room, looks up releases until the oldest victim is known. */
+  /**
+   * If the submitter's next job needs room, looks up retention records until the oldest victim is
+   * known.
+   */
   async findRoom(submitter: IdentityId): Promise<void> {
     const { scope } = this.bus;
     const rivals = this.store
@@ -63,7 +77,9 @@ export class ReleaseFollower {
     await waitAtMost(scope, searchMsMax, search);
   }
 
-  /** Asks other stores, because a tab that stores no data knows only the recent releases. */
+  /**
+   * Asks other stores, because a tab that stores no data knows only the recent retention records.
+   */
   async lookUp(job: JobId): Promise<void> {
     if (this.store.index.held(job) !== undefined) await this.fetch(job);
   }
@@ -72,16 +88,16 @@ export class ReleaseFollower {
   async fetch(job: JobId): Promise<void> {
     await singleFlight(this.#fetches, job, () =>
       this.#lookups.attempt(job, async () => {
-        const found = await blocksClient.findReleases(this.bus, { id: job });
-        const releases = found.ok ? found.value.body.releases : [];
-        await this.#apply(releases);
-        return releases.length > 0;
+        const found = await blocksClient.findRetentionRecords(this.bus, { id: job });
+        const records = found.ok ? found.value.body.releases : [];
+        await this.#apply(records);
+        return records.length > 0;
       }),
     );
   }
 
-  async #apply(releases: readonly Release[]): Promise<void> {
-    for (const log of await this.store.release(releases))
+  async #apply(records: readonly RetentionRecord[]): Promise<void> {
+    for (const log of await this.store.release(records))
       if (isReleased(log.release)) this.#dropUntagged(log);
   }
 

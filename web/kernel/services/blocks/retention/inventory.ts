@@ -4,7 +4,7 @@ import { GroupCaller } from '../../../group-caller.ts';
 import type { GroupId, IdentityId, ObjectId } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import { manifestsMax } from '../../../limits.ts';
-import { inventoryFilesMax, type Inventory } from '../../../protocol/contracts/blocks-releases.ts';
+import { inventoryFilesMax, type Inventory } from '../../../protocol/contracts/blocks-retention.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import { isFile } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';

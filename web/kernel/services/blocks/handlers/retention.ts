@@ -1,49 +1,59 @@
-// Handlers that issue, exchange and apply releases, and tell what an identity's data occupies.
-import { releasesPerMessageMax } from '../../../protocol/contracts/blocks-releases.ts';
-import { jobKey, releaseKey } from '../../../protocol/objects/release.ts';
+// Handlers that issue, exchange and apply retention records, and tell what an identity's data
+// occupies.
+import { retentionRecordsPerMessageMax } from '../../../protocol/contracts/blocks-retention.ts';
+import { jobKey, retentionKey } from '../../../protocol/objects/retention-record.ts';
 import { isReleased } from '../../../protocol/objects/retention.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
 const holdsCheckedMax = 16;
 
-export function createReleaseHandlers(
+export function createRetentionHandlers(
   components: BlocksComponents,
 ): Pick<BlocksHandlers, 'releases' | 'tombstones' | 'jobs' | 'inventory'> {
-  const { self, state, locations, releases, releaseSync, own, reclaimer, inventory } = components;
-  const { table } = releases;
+  const {
+    self,
+    state,
+    locations,
+    releases: records,
+    retentionSync,
+    own,
+    reclaimer,
+    inventory,
+  } = components;
+  const { table } = records;
   return {
     releases: {
       update: async (change) => {
         await state.loaded;
         // It must supersede what another of the owner's machines has signed, whatever that one's clock.
         const isLasting = change.extendedTo !== undefined || (change.state ?? 'kept') !== 'kept';
-        if (isLasting || change.evictableAt === null) await releaseSync.fetch(change.subject);
-        const { signed, applied } = await releases.issue(change);
-        // A tab without a store may exit next, and its last release would be lost with it.
+        if (isLasting || change.evictableAt === null) await retentionSync.fetch(change.subject);
+        const { signed, applied } = await records.issue(change);
+        // A tab without a store may exit next, and its last retention record would be lost with it.
         const mayBeLost = isLasting && own.store() === null;
-        const sending = mayBeLost ? releaseSync.deliver(signed) : releaseSync.push(signed);
+        const sending = mayBeLost ? retentionSync.deliver(signed) : retentionSync.push(signed);
         const [acknowledged] = await Promise.all([sending, applied]);
         return { acknowledged };
       },
       query: async () => {
         await state.loaded;
-        return { releases: table.entries().map(({ release }) => release) };
+        return { releases: table.entries().map(({ record }) => record) };
       },
       lookup: async ({ id }) => {
         await state.loaded;
-        // A tab that does not replicate releases may have missed the end of a hold.
+        // A tab that does not replicate retention records may have missed the end of a hold.
         const holders = table
           .holdsOn(id)
           .slice(0, holdsCheckedMax)
           .map(({ usedBy }) => usedBy!);
-        await Promise.all([id, ...holders].map((subject) => releaseSync.fetch(subject)));
-        return { releases: table.about(id).map(({ release }) => release) };
+        await Promise.all([id, ...holders].map((subject) => retentionSync.fetch(subject)));
+        return { releases: table.about(id).map(({ record }) => record) };
       },
     },
     tombstones: {
       insert: async ({ releases: signed }, { from }) => {
         await state.loaded;
-        await releaseSync.onPushed(from, signed);
+        await retentionSync.onPushed(from, signed);
         return {};
       },
       get: async ({ id }) => {
@@ -51,27 +61,27 @@ export function createReleaseHandlers(
         return {
           releases: table
             .about(id)
-            .slice(0, releasesPerMessageMax)
+            .slice(0, retentionRecordsPerMessageMax)
             .map(({ signed }) => signed),
         };
       },
       update: async ({ digest }, { from }) => {
         await state.loaded;
-        await releaseSync.onAnnounced(from, digest);
+        await retentionSync.onAnnounced(from, digest);
         return {};
       },
       query: async ({ digests, from }) => {
         await state.loaded;
-        return releaseSync.page(digests, from);
+        return retentionSync.page(digests, from);
       },
     },
     jobs: {
       delete: async ({ job, itemCount, untagged }) => {
         await state.loaded;
-        const release = table.get(jobKey(job));
+        const record = table.get(jobKey(job));
         await (untagged === undefined
-          ? reclaimer.evict(release, itemCount)
-          : reclaimer.dropUntagged(release, untagged));
+          ? reclaimer.evict(record, itemCount)
+          : reclaimer.dropUntagged(record, untagged));
         return {};
       },
     },
@@ -84,7 +94,7 @@ export function createReleaseHandlers(
         ]);
         // Other groups learn of a release a few seconds later.
         const remains = (subject: string) =>
-          !isReleased(table.get(releaseKey(self.identity, subject)));
+          !isReleased(table.get(retentionKey(self.identity, subject)));
         return {
           jobs: jobs.filter(({ key }) => remains(key)),
           files: files.filter(({ id }) => remains(id)),

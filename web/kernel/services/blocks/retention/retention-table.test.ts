@@ -1,25 +1,28 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { IdentityId } from '../../../lib/ids.ts';
-import { releaseStates, type Release } from '../../../protocol/objects/release.ts';
+import {
+  retentionStates,
+  type RetentionRecord,
+} from '../../../protocol/objects/retention-record.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
-import { ReleaseTable, type ReleaseEntry, type TableLimits } from './release-table.ts';
+import { RetentionTable, type RetentionEntry, type TableLimits } from './retention-table.ts';
 
 const entryOf = (
   owner: string,
   subject: string,
   at: number,
-  state: Release['state'],
-): ReleaseEntry => ({
-  release: { owner: owner as IdentityId, subject, at, state, expires: 0 },
+  state: RetentionRecord['state'],
+): RetentionEntry => ({
+  record: { owner: owner as IdentityId, subject, at, state, expires: 0 },
   signed: {
     bytes: new Uint8Array(),
     signature: seededRandom(`${owner}${subject}${at}${state}`).bytes(64),
   },
 });
 
-function tableOf(entries: readonly ReleaseEntry[], limits?: TableLimits) {
-  const table = new ReleaseTable(limits);
+function tableOf(entries: readonly RetentionEntry[], limits?: TableLimits) {
+  const table = new RetentionTable(limits);
   for (const entry of entries) if (table.isNews(entry)) table.add(entry);
   return table;
 }
@@ -27,14 +30,14 @@ function tableOf(entries: readonly ReleaseEntry[], limits?: TableLimits) {
 test('the order of arrival does not matter, and a deletion is final', () => {
   const letter = fc.constantFrom('a', 'b');
   const entry = fc
-    .tuple(letter, letter, fc.nat(3), fc.constantFrom(...releaseStates))
+    .tuple(letter, letter, fc.nat(3), fc.constantFrom(...retentionStates))
     .map((all) => entryOf(...all));
   fc.assert(
     fc.property(fc.array(entry), (entries) => {
       const table = tableOf(entries);
       expect(tableOf(entries.toReversed()).digests).toEqual(table.digests);
-      for (const { release } of entries.filter((each) => each.release.state === 'deleted'))
-        expect(table.get(`${release.owner} ${release.subject}`)?.state).toBe('deleted');
+      for (const { record } of entries.filter((each) => each.record.state === 'deleted'))
+        expect(table.get(`${record.owner} ${record.subject}`)?.state).toBe('deleted');
     }),
   );
 });
@@ -51,15 +54,15 @@ test("a flood displaces neither its owner's deletions nor other owners' releases
   expect(
     table
       .entries()
-      .map(({ release }) => release.owner + release.subject)
+      .map(({ record }) => record.owner + record.subject)
       .toSorted(),
   ).toEqual(['a18', 'a19', 'aold', 'b18', 'b19', 'cold']);
 });
 
 test('a flood of identities does not displace the extension of stored data', () => {
-  const { release, signed } = entryOf('a', 'old', 0, 'kept');
+  const { record, signed } = entryOf('a', 'old', 0, 'kept');
   const limits = { keptMax: 3, finalMax: 3, allMax: 3 };
-  const table = tableOf([{ release: { ...release, extendedTo: 1 }, signed }], limits);
+  const table = tableOf([{ record: { ...record, extendedTo: 1 }, signed }], limits);
   table.isStoredHere = ({ owner }) => owner === 'a';
   for (let n = 0; n < 10; n++) table.add(entryOf(`${n}`, 'new', 1, 'kept'));
   expect([table.size, table.get('a old')?.extendedTo]).toEqual([3, 1]);

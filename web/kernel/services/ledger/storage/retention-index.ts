@@ -1,0 +1,47 @@
+// The latest retention record of each job, whether or not this tab holds the job.
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { retentionRecordsMax } from '../../../limits.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import {
+  retentionKey,
+  retentionVersion,
+  type RetentionRecord,
+} from '../../../protocol/objects/retention-record.ts';
+import { expiryOf, retentionOf } from '../../../protocol/objects/retention.ts';
+import { isNewer } from '../../../gossip/gossip.ts';
+
+export class RetentionIndex {
+  /** With extensions. Apart from the others, which must not crowd them out. */
+  readonly #final = new Map<string, RetentionRecord>();
+  readonly #kept = new Map<string, RetentionRecord>();
+
+  of({ submitter, nonce }: Pick<JobManifest, 'submitter' | 'nonce'>): RetentionRecord | undefined {
+    const key = retentionKey(submitter, nonce);
+    return this.#final.get(key) ?? this.#kept.get(key);
+  }
+
+  /** Returns whether the retention record is news. */
+  add(record: RetentionRecord): boolean {
+    if (record.usedBy !== undefined) return false;
+    const known = this.of({ submitter: record.owner, nonce: record.subject });
+    if (known !== undefined && !isNewer(retentionVersion(record), retentionVersion(known)))
+      return false;
+    const key = retentionKey(record.owner, record.subject);
+    this.#kept.delete(key);
+    evictOldest(
+      (record.state === 'kept' && record.extendedTo === undefined ? this.#kept : this.#final).set(
+        key,
+        record,
+      ),
+      retentionRecordsMax,
+    );
+    return true;
+  }
+
+  dropExpired(time: number): void {
+    for (const records of [this.#final, this.#kept])
+      for (const [key, record] of records)
+        if (retentionOf({ expires: expiryOf(record, record) }, time).verdict === 'drop')
+          records.delete(key);
+  }
+}
