@@ -4,7 +4,7 @@ import { objectId, type ObjectId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { resultType } from '../formats/result-metadata.ts';
 import { smallBytesMax } from '../limits.ts';
-import { bundleType } from '../protocol/objects/bundle.ts';
+import { shardBundleType } from '../protocol/objects/shard-bundle.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { resourcesContract } from '../protocol/contracts/resources.ts';
 import { bytesOf } from '../testing/blocks-cluster.ts';
@@ -158,12 +158,12 @@ test('an invalid bundle is malformed, and cannot hide a valid one', async () => 
   const malformed = { code: 'malformed' };
   for (const broken of [bytes.slice(1), bytes.slice(0, 2), flipped(-1), flipped(-5)])
     await expect(
-      open(reader, await net.upload(author, [broken], bundleType)),
+      open(reader, await net.upload(author, [broken], shardBundleType)),
     ).rejects.toMatchObject(malformed);
   await expect(open(reader, objectId('0'.repeat(64)))).rejects.toMatchObject({ code: 'not-found' });
   await open(packer, id);
   for (const broken of [flipped(0), flipped(20)]) {
-    const forged = await net.upload(author, [broken], bundleType);
+    const forged = await net.upload(author, [broken], shardBundleType);
     for (const tab of [reader, packer]) await open(tab, forged);
     await expect(net.read(reader, ids[0]!)).rejects.toMatchObject(malformed);
     await expect(

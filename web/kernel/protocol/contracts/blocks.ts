@@ -274,7 +274,7 @@ export const blocksContract = contract({
       ),
     },
     /**
-     * Many small objects and an opaque header, stored as one object (protocol/objects/bundle.ts).
+     * Many small objects and an opaque header, stored as one object (shard-bundle.ts).
      */
     bundles: {
       /**

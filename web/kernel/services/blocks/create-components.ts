@@ -6,7 +6,7 @@ import { RemoteGroupReader } from './read/remote-group-reader.ts';
 import { createAdmission } from './store/admission.ts';
 import { Blocklist } from './store/blocklist.ts';
 import { TrackerAnnouncer } from './tracker/tracker-announcer.ts';
-import { BundleCache } from './read/bundle-cache.ts';
+import { ShardBundleCache } from './read/bundle-cache.ts';
 import { ObjectCopier } from './repair/object-copier.ts';
 import { ObjectReader } from './read/object-reader.ts';
 import {
@@ -120,7 +120,7 @@ export function createBlocksComponents(
     remoteReader,
     reader,
   );
-  const bundles = new BundleCache(platform, store, reader, locations);
+  const bundles = new ShardBundleCache(platform, store, reader, locations);
   const copier = new ObjectCopier(
     platform,
     context,

@@ -22,7 +22,7 @@ import type { Call, Handlers, ServiceFactory } from '../../service.ts';
 import { AntiEntropy } from './sync/anti-entropy.ts';
 import { chunksOf } from './sync/clock-exchange.ts';
 import { LedgerStore } from './storage/ledger-store.ts';
-import { BundleReader } from './sharding/bundle-reader.ts';
+import { ShardBundleReader } from './sharding/bundle-reader.ts';
 import { LeaderElection } from './replication/leader-election.ts';
 import type { EventChunk } from './events/event-table.ts';
 import { JobFinder } from './replication/job-finder.ts';
@@ -94,7 +94,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   );
   const releases: RetentionFollower = new RetentionFollower(context, store);
   const router = new JobRouter(self.identity, roles, shards);
-  const bundles = new BundleReader(platform, context);
+  const bundles = new ShardBundleReader(platform, context);
   const publisher = new JobPublisher(platform, context, store, describe);
   const writer = new EventWriter(platform, self, store, (log, events) =>
     members.broadcast(

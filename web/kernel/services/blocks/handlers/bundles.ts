@@ -2,7 +2,7 @@
 import type { ObjectId } from '../../../lib/ids.ts';
 import { ignoreFault } from '../../../lib/outcome.ts';
 import { bundleHeaderBytesMax } from '../../../limits.ts';
-import { bundleType } from '../../../protocol/objects/bundle.ts';
+import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
 import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';
 import { packBundle } from '../write/bundle-writer.ts';
@@ -33,7 +33,7 @@ export function createBundleHandlers(
           bufferOf(call, header, bundleHeaderBytesMax),
           missing,
         );
-        const put = uploads.create({ name: '', type: bundleType, expires, owner, job });
+        const put = uploads.create({ name: '', type: shardBundleType, expires, owner, job });
         const { id } = uploads.onPlaced(await put.storeAll(segments));
         return { id, missing };
       },

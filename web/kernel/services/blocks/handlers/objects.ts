@@ -4,7 +4,7 @@ import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { unwrap } from '../../../lib/outcome.ts';
 import { segmentBytesMax, smallBytesMax, tinyBytesMax } from '../../../limits.ts';
-import { bundleType } from '../../../protocol/objects/bundle.ts';
+import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
 import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
@@ -81,7 +81,7 @@ export function createObjectHandlers(
         const here = currentHealth(id, k, n);
         // Bundles are stored by other groups, even if the submitter's browser has a copy too.
         const there =
-          includeRemote && (here.online < here.k || type === bundleType)
+          includeRemote && (here.online < here.k || type === shardBundleType)
             ? await remoteReader.health(id)
             : undefined;
         return {

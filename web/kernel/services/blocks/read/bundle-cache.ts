@@ -6,7 +6,7 @@ import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts'
 import { singleFlight } from '../../../lib/async/single-flight.ts';
 import { bundleObjectsMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
-import { BundleReader } from './bundle-reader.ts';
+import { ShardBundleReader } from './bundle-reader.ts';
 import { ByteCache } from '../store/byte-cache.ts';
 import type { ObjectReader } from './object-reader.ts';
 import type { ObjectLocator } from '../tracker/object-locator.ts';
@@ -16,14 +16,14 @@ import type { SliceStore } from '../store/slice-store.ts';
 /** Whole bundles are evicted, so at least the last 100 000 objects stay. */
 const indexedMax = 100_000 + bundleObjectsMax;
 const headerCacheBytes = 32 * 1024 * 1024;
-const weightOf = (bundle: BundleReader) => Math.max(1, bundle.count);
+const weightOf = (bundle: ShardBundleReader) => Math.max(1, bundle.count);
 
-export class BundleCache {
+export class ShardBundleCache {
   /** Least recently opened first. */
-  readonly #open = new Map<ObjectId, BundleReader>();
-  readonly #opening = new Map<ObjectId, Promise<BundleReader>>();
+  readonly #open = new Map<ObjectId, ShardBundleReader>();
+  readonly #opening = new Map<ObjectId, Promise<ShardBundleReader>>();
   /** All bundles that list an object, so that a false entry cannot hide a true one. */
-  readonly #containing = new Map<ObjectId, readonly BundleReader[]>();
+  readonly #containing = new Map<ObjectId, readonly ShardBundleReader[]>();
   readonly #headers: ByteCache;
   #indexed = 0;
 
@@ -41,7 +41,7 @@ export class BundleCache {
     const bundle =
       this.#open.get(id) ??
       (await singleFlight(this.#opening, id, () =>
-        BundleReader.open(this.platform.digest, this.objectReader, id),
+        ShardBundleReader.open(this.platform.digest, this.objectReader, id),
       ));
     this.#touch(bundle);
     this.locations.referencedBy(id, bundle.referenced);
@@ -55,7 +55,7 @@ export class BundleCache {
 
   /** The stored object that holds the bytes of `id`: its bundle, or itself. */
   containerOf(id: ObjectId): Promise<ObjectId> {
-    const verified = (bundle: BundleReader) => bundle.manifest(id).then(() => bundle.id);
+    const verified = (bundle: ShardBundleReader) => bundle.manifest(id).then(() => bundle.id);
     return this.#read(id, verified, () => this.objectReader.manifest(id).then(() => id));
   }
 
@@ -67,7 +67,7 @@ export class BundleCache {
   }
 
   chunks(id: ObjectId, segment: number, pin: boolean): Promise<BufferList> {
-    const inlined = async (bundle: BundleReader) => {
+    const inlined = async (bundle: ShardBundleReader) => {
       const data = segment === 0 ? await bundle.data(id, pin) : undefined;
       if (data === undefined)
         throw new FaultError('not-found', `The object has no segment ${segment}.`);
@@ -86,7 +86,7 @@ export class BundleCache {
    */
   async #read<T>(
     id: ObjectId,
-    inlined: (bundle: BundleReader) => Promise<T>,
+    inlined: (bundle: ShardBundleReader) => Promise<T>,
     loose: () => Promise<T>,
   ): Promise<T> {
     let fault: FaultError | undefined;
@@ -104,7 +104,7 @@ export class BundleCache {
     return value;
   }
 
-  #touch(bundle: BundleReader): void {
+  #touch(bundle: ShardBundleReader): void {
     const wasOpen = this.#open.delete(bundle.id);
     this.#open.set(bundle.id, bundle);
     if (wasOpen) return;
@@ -118,7 +118,7 @@ export class BundleCache {
     }
   }
 
-  #evict(bundle: BundleReader): void {
+  #evict(bundle: ShardBundleReader): void {
     this.#open.delete(bundle.id);
     this.#indexed -= weightOf(bundle);
     for (const id of bundle.inlined.keys()) {

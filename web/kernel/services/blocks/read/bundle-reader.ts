@@ -1,4 +1,4 @@
-// Reads one bundle (protocol/objects/bundle.ts). It is untrusted, so every length is checked, and
+// Reads one bundle (shard-bundle.ts). It is untrusted, so every length is checked, and
 // every member is verified against its id.
 import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import { objectId, type ObjectId } from '../../../lib/ids.ts';
@@ -12,8 +12,8 @@ import {
   bundleIndexBytesMax,
   bundleIndexSchema,
   bundleTrailerBytes,
-  bundleType,
-} from '../../../protocol/objects/bundle.ts';
+  shardBundleType,
+} from '../../../protocol/objects/shard-bundle.ts';
 import { isSmall } from '../coding/layout.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
@@ -26,7 +26,7 @@ interface BundleEntry {
   readonly manifestBytes: number;
 }
 
-export class BundleReader {
+export class ShardBundleReader {
   readonly inlined = new Map<ObjectId, BundleEntry>();
   referenced: readonly ObjectId[] = [];
   #headerAt = 0;
@@ -43,8 +43,8 @@ export class BundleReader {
     digest: Digest,
     objectReader: ObjectReader,
     id: ObjectId,
-  ): Promise<BundleReader> {
-    const reader = new BundleReader(digest, objectReader, id);
+  ): Promise<ShardBundleReader> {
+    const reader = new ShardBundleReader(digest, objectReader, id);
     await reader.#readIndex();
     return reader;
   }
@@ -90,7 +90,8 @@ export class BundleReader {
   async #readIndex(): Promise<void> {
     const { type, size } = await this.objectReader.manifest(this.id);
     const trailerAt = size - bundleTrailerBytes;
-    if (type !== bundleType || trailerAt < 0) throw this.#invalid('the object is not a bundle');
+    if (type !== shardBundleType || trailerAt < 0)
+      throw this.#invalid('the object is not a bundle');
     const trailer = await this.#read(trailerAt, bundleTrailerBytes);
     const indexBytes = new DataView(trailer.buffer, trailer.byteOffset).getUint32(0, true);
     if (indexBytes > Math.min(trailerAt, bundleIndexBytesMax))

@@ -6,11 +6,11 @@ import { Semaphore } from '../../../runtime/semaphore.ts';
 import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
-import { bundleType } from '../../../protocol/objects/bundle.ts';
+import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import type { Bus, Call } from '../../../service.ts';
 import type { Admission, LocalStore } from '../store/admission.ts';
-import { BundleReader } from '../read/bundle-reader.ts';
+import { ShardBundleReader } from '../read/bundle-reader.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
 import { objectHealthOf } from '../holdings/object-health.ts';
 import type { ObjectLocator } from '../tracker/object-locator.ts';
@@ -85,8 +85,8 @@ export class ObjectCopier {
   }
 
   async #withReferences(id: ObjectId, store: (id: ObjectId) => Promise<void>): Promise<void> {
-    if ((await this.objectReader.manifest(id)).type !== bundleType) return store(id);
-    const bundle = await BundleReader.open(this.platform.digest, this.objectReader, id);
+    if ((await this.objectReader.manifest(id)).type !== shardBundleType) return store(id);
+    const bundle = await ShardBundleReader.open(this.platform.digest, this.objectReader, id);
     await store(id);
     // The copy will be relied on, so a forged member must be detected now and not on first read.
     await forEachConcurrently([...bundle.inlined.keys()], objectsAtOnce, (member) =>

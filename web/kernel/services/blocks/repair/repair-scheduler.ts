@@ -13,7 +13,7 @@ import type { Platform } from '../../../platform.ts';
 import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
-import { bundleType } from '../../../protocol/objects/bundle.ts';
+import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
 import { jobKey } from '../../../protocol/objects/retention-record.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ScopedBus } from '../../../service.ts';
@@ -554,7 +554,7 @@ export class RepairScheduler {
       id,
       small: k === 1 && isSmall(manifest),
       urgency: urgencyOf(manifest),
-      isLazy: type === bundleType || isResultType(type),
+      isLazy: type === shardBundleType || isResultType(type),
       k,
       by,
       size,

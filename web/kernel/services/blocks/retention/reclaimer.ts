@@ -3,7 +3,7 @@
 import { isResultType } from '../../../formats/result-metadata.ts';
 import { isHex64, objectId, type IdentityId, type ObjectId } from '../../../lib/ids.ts';
 import { expiryGraceMs } from '../../../limits.ts';
-import { bundleType } from '../../../protocol/objects/bundle.ts';
+import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
 import { codeType, isFile, itemsType } from '../../../protocol/objects/object-manifest.ts';
 import {
   jobKey,
@@ -36,7 +36,7 @@ export function untaggedJobExpiry(
   owner: IdentityId,
 ): number | undefined {
   if (job !== undefined) return undefined;
-  if (isResultType(type) || type === bundleType) return expires - expiryGraceMs;
+  if (isResultType(type) || type === shardBundleType) return expires - expiryGraceMs;
   return type === itemsType && by === owner ? expires : undefined;
 }
 

@@ -5,7 +5,7 @@ import type { ObjectId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { isResultType } from '../../../formats/result-metadata.ts';
 import type { Clock } from '../../../platform.ts';
-import { bundleType } from '../../../protocol/objects/bundle.ts';
+import { shardBundleType } from '../../../protocol/objects/shard-bundle.ts';
 import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';
 import { trackerClient } from '../../../clients/tracker.ts';
 import { itemsType } from '../../../protocol/objects/object-manifest.ts';
@@ -77,7 +77,7 @@ export class TrackerAnnouncer {
         key: trackerKey(isCached ? 'cached' : 'object', id),
         isCached,
         rank,
-        isBundle: facts.type === bundleType,
+        isBundle: facts.type === shardBundleType,
       });
     }
     const keys = entries

@@ -1,4 +1,4 @@
-// Packs objects into the segments of a bundle (protocol/objects/bundle.ts).
+// Packs objects into the segments of a bundle (shard-bundle.ts).
 import { bytesOfHex, concatBytes } from '../../../lib/bytes/bytes.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { encodeLarge } from '../../../lib/encoding/wire-codec.ts';
@@ -7,17 +7,17 @@ import { segmentBytes, smallBytesMax } from '../../../limits.ts';
 import {
   bundleTrailerBytes,
   inlinedManifestBytesMax,
-  type BundleIndex,
-} from '../../../protocol/objects/bundle.ts';
+  type ShardBundleIndex,
+} from '../../../protocol/objects/shard-bundle.ts';
 import { isSmall } from '../coding/layout.ts';
-import type { BundleCache } from '../read/bundle-cache.ts';
+import type { ShardBundleCache } from '../read/bundle-cache.ts';
 
 /** Objects fetched at once: at most 8 MiB. */
 const batchSize = 128;
 
 /** Yields the bundle's segments, and adds the objects that could not be read to `missing`. */
 export async function* packBundle(
-  source: BundleCache,
+  source: ShardBundleCache,
   isAvailable: (id: ObjectId) => Promise<boolean>,
   objects: readonly ObjectId[],
   header: Uint8Array,
@@ -34,7 +34,7 @@ export async function* packBundle(
       : undefined;
   };
   const ids = [...new Set(objects)];
-  const index: BundleIndex = { v: 1, headerBytes: header.length, inlined: [], referenced: [] };
+  const index: ShardBundleIndex = { v: 1, headerBytes: header.length, inlined: [], referenced: [] };
   const manifests: Uint8Array[] = [];
   let data: Uint8Array = new Uint8Array(0);
   for (let at = 0; at < ids.length; at += batchSize) {

@@ -6,7 +6,7 @@ import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
 import type { Call, Handlers, ServiceContext } from '../../../service.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
-import type { BundleReader } from '../sharding/bundle-reader.ts';
+import type { ShardBundleReader } from '../sharding/bundle-reader.ts';
 import type { JobFinder } from '../replication/job-finder.ts';
 import type { GroupSync } from '../replication/group-sync.ts';
 import type { LedgerMerkleTree } from '../sync/merkle-tree.ts';
@@ -34,7 +34,7 @@ export interface LedgerHandlerDeps {
   readonly roles: JobRoles;
   readonly shards: LocalShards;
   readonly router: JobRouter;
-  readonly bundles: BundleReader;
+  readonly bundles: ShardBundleReader;
   readonly publisher: JobPublisher;
   readonly writer: EventWriter;
   readonly tree: LedgerMerkleTree;

@@ -16,7 +16,7 @@ import type { VectorClock } from '../../../protocol/jobs/ledger-event.ts';
 import { previousGroupsMax, shardFragmentsMax } from '../../../protocol/jobs/shard.ts';
 import { WithBuffers, type Call, type Handlers, type ServiceContext } from '../../../service.ts';
 import { packBundleHeader, resultObjectsOf } from '../sharding/bundle-header.ts';
-import type { BundleReader } from '../sharding/bundle-reader.ts';
+import type { ShardBundleReader } from '../sharding/bundle-reader.ts';
 import type { LeaderElection } from '../replication/leader-election.ts';
 import { batchSignedEvents } from '../sync/clock-exchange.ts';
 import type { JobLog } from '../storage/job-log.ts';
@@ -33,7 +33,7 @@ interface ShardHandlerDeps {
   readonly election: LeaderElection;
   readonly shards: LocalShards;
   readonly router: JobRouter;
-  readonly bundles: BundleReader;
+  readonly bundles: ShardBundleReader;
   readonly logOf: (job: JobId, call?: Call) => Promise<JobLog>;
 }
 

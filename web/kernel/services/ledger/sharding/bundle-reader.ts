@@ -45,16 +45,16 @@ export function deliveryOf({
   );
 }
 
-interface VerifiedBundle {
+interface VerifiedShardBundle {
   readonly log: JobLog;
   /** Voters' results that were unreachable when it was packed. */
   readonly missing: ObjectId[];
 }
 
-export class BundleReader {
+export class ShardBundleReader {
   readonly #cache = new Map<
     string,
-    { readonly bundle: Promise<Outcome<VerifiedBundle>>; expiresAt: number }
+    { readonly bundle: Promise<Outcome<VerifiedShardBundle>>; expiresAt: number }
   >();
   readonly #convicted = new WeakMap<JobLog, IdentityId[]>();
 
@@ -64,7 +64,7 @@ export class BundleReader {
   ) {}
 
   /** Faults: 'malformed' if the bundle is invalid; any other if it cannot be fetched now. */
-  async open(root: JobLog, delivery: Delivery): Promise<Outcome<VerifiedBundle>> {
+  async open(root: JobLog, delivery: Delivery): Promise<Outcome<VerifiedShardBundle>> {
     const { clock } = this.platform;
     const key = JSON.stringify([root.id, delivery]);
     const cached = this.#cache.get(key);
@@ -134,7 +134,7 @@ export class BundleReader {
       if (shard !== undefined && !deliveries.has(event))
         deliveries.set(event, deliveryOf(root.computedBody(event))!);
     const upcoming = [...deliveries.values()];
-    const opened = new Map<Delivery, Outcome<VerifiedBundle>>();
+    const opened = new Map<Delivery, Outcome<VerifiedShardBundle>>();
     const spans: DecidedSpan[] = [];
     for (const span of coarse) {
       if (spans.length >= max || span.range[0] >= end) break;
@@ -152,7 +152,7 @@ export class BundleReader {
     return spans.slice(0, max);
   }
 
-  async #load(root: JobLog, delivery: Delivery): Promise<Outcome<VerifiedBundle>> {
+  async #load(root: JobLog, delivery: Delivery): Promise<Outcome<VerifiedShardBundle>> {
     const { bundle: id, groups, ranges } = delivery;
     const reply = await blocksClient.openBundle(
       this.bus,
@@ -173,7 +173,11 @@ export class BundleReader {
   }
 }
 
-function partsOf(span: DecidedSpan, bundle: Outcome<VerifiedBundle>, end: number): DecidedSpan[] {
+function partsOf(
+  span: DecidedSpan,
+  bundle: Outcome<VerifiedShardBundle>,
+  end: number,
+): DecidedSpan[] {
   const { range, outcome, accepted, raised } = span;
   const shard = span.shard!;
   if (!bundle.ok)

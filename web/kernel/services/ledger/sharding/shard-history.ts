@@ -8,7 +8,7 @@ import type { LeaseChange } from '../../../protocol/contracts/ledger-shards.ts';
 import type { CountedDelivery, ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import { decidedSpansIn } from './bundle-header.ts';
-import { deliveryOf, type BundleReader } from './bundle-reader.ts';
+import { deliveryOf, type ShardBundleReader } from './bundle-reader.ts';
 import type { JobLog } from '../storage/job-log.ts';
 
 const eventsPerPage = 1_024;
@@ -55,7 +55,7 @@ export function countedDeliveries({ fold }: JobLog): CountedDelivery[] {
 
 /** @throws FaultError */
 export async function readDelivery(
-  bundles: BundleReader,
+  bundles: ShardBundleReader,
   root: JobLog,
   event: EventId,
   within?: readonly Range[],

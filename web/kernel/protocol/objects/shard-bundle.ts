@@ -6,7 +6,7 @@ import * as v from 'valibot';
 import { bundleHeaderBytesMax, bundleObjectsMax, smallBytesMax } from '../../limits.ts';
 import { bytes, listOf, natural } from '../schemas.ts';
 
-export const bundleType = 'application/x-lull-bundle';
+export const shardBundleType = 'application/x-lull-bundle';
 export const bundleTrailerBytes = 4;
 export const bundleIndexBytesMax = 64 * bundleObjectsMax;
 /** The manifest of one segment needs less than this, whatever its name and holders. */
@@ -29,4 +29,4 @@ export const bundleIndexSchema = v.strictObject({
   /** Large objects, which are stored by themselves. */
   referenced: listOf(id, bundleObjectsMax),
 });
-export type BundleIndex = v.InferOutput<typeof bundleIndexSchema>;
+export type ShardBundleIndex = v.InferOutput<typeof bundleIndexSchema>;
