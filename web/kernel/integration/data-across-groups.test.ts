@@ -95,7 +95,7 @@ describe('a shared file', () => {
     const uploaded = copiesSent(home);
     const second = await net.open(8);
     await net.distribute(id, second);
-    // Home's gateways collect the slices, then send each segment once.
+    // Home's importers collect the slices, then send each segment once.
     expect(copiesSent(home) - uploaded).toBeLessThan(2);
     expect(copiesSent(second)).toBeLessThan(7.2);
     for (const tab of second) expect(copiesSent([tab])).toBeLessThan(2.1);
@@ -120,7 +120,7 @@ describe('a shared file', () => {
     ['forge it', () => new WithBuffers({ referral: null }, [new Uint8Array(segmentSize)])],
     ['refuse it', () => Promise.reject(new FaultError('refused', 'Not now.'))],
     ['never reply', never],
-  ])('arrives intact when gateways %s', async (_, get) => {
+  ])('arrives intact when importers %s', async (_, get) => {
     const net = new MultiGroupNetwork(2);
     const id = await net.upload((await net.open(2))[0]!, segments);
     await net.open(

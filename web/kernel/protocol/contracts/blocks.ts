@@ -117,7 +117,7 @@ const putSettings = {
 };
 
 /**
- * The role in which a tab is asked for a segment: any member of its group, the group's gateway, or
+ * The role in which a tab is asked for a segment: any member of its group, the group's importer, or
  * a relay that was sent the segment.
  */
 const swarmRole = v.picklist(['contact', 'gateway', 'relay']);
@@ -415,7 +415,7 @@ export const blocksContract = contract({
      * hints.
      */
     swarm: {
-      /** From a member to its gateway. */
+      /** From a member to its importer. */
       lookup: operation(
         'member',
         v.strictObject({ id: objectIdSchema, groups }),

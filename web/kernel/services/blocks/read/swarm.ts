@@ -1,6 +1,6 @@
 // Spreads what every donor of a job reads: code and shared files. In each group one member, the
-// gateway, fetches a segment for all. A tab sends a segment to two members and to two other groups,
-// and refers later requests to those, so each segment travels down a binary tree.
+// importer, fetches a segment for all. A tab sends a segment to two members and to two other
+// groups, and refers later requests to those, so each segment travels down a binary tree.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { GroupId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { ignoreFault, FaultError, type Outcome } from '../../../lib/outcome.ts';
@@ -26,18 +26,18 @@ import type { HoldingsView } from '../holdings/slot-types.ts';
 
 const fanOut = 2;
 /**
- * Gateways per object and group. More would use more uplinks, but each needs its own links to other
- * groups.
+ * Importers per object and group. More would use more uplinks, but each needs its own links to
+ * other groups.
  */
 const stripes = 6;
-const gatewaysTried = 2;
+const importersTried = 2;
 const referralsMax = 16;
 /** With no more other members than this, holders serve them all directly. */
 const directReadersMax = 5;
 /** A reply begins only when the segment has come down the tree. */
 const smallTimeoutMs = 10_000;
 const largeTimeoutMs = 90_000;
-/** A gateway that stalls, forges or predates this protocol is passed over for this long. */
+/** An importer that stalls, forges or predates this protocol is passed over for this long. */
 const avoidMs = 300_000;
 const avoidedMax = 256;
 const treesMax = 16_384;
@@ -54,8 +54,8 @@ interface Segment {
 const timeoutOf = ({ size }: Segment) => (size <= smallBytesMax ? smallTimeoutMs : largeTimeoutMs);
 
 export class Swarm {
-  // Reads wait for gateways, and imports only for other groups. Sharing one map would deadlock
-  // members that take each other for the gateway.
+  // Reads wait for importers, and imports only for other groups. Sharing one map would deadlock
+  // members that take each other for the importer.
   readonly #reading = new Map<string, Promise<BufferList>>();
   readonly #importing = new Map<string, Promise<BufferList>>();
   /** The peers that got each segment from this tab, separately for members and other groups. */
@@ -77,7 +77,7 @@ export class Swarm {
   async manifest(id: ObjectId): Promise<ObjectManifest> {
     const isNear =
       this.objectReader.cachedManifest(id) !== undefined || this.holdings.of(id).length > 0;
-    const [peer] = isNear || this.locations.neighbours().length === 0 ? [] : this.#gateways(id, 0);
+    const [peer] = isNear || this.locations.neighbours().length === 0 ? [] : this.#importers(id, 0);
     if (peer === undefined || peer === this.bus.self.peer) return this.objectReader.manifest(id);
     const request = { id, groups: this.locations.hintsOf(id) };
     const reply = await this.#call(peer, () =>
@@ -105,7 +105,7 @@ export class Swarm {
 
   async serveManifest(id: ObjectId, groups: readonly GroupId[], from: PeerId): Promise<Uint8Array> {
     if (!this.#isMember(from))
-      throw new FaultError('refused', 'A gateway fetches only for members of its own group.');
+      throw new FaultError('refused', 'An importer fetches only for members of its own group.');
     this.locations.hint([id], groups);
     return (await this.objectReader.encodedManifest(id)).bytes;
   }
@@ -122,12 +122,12 @@ export class Swarm {
       : (await this.remoteReader.serve(() => this.objectReader.manifestInGroup(object))).manifest;
     const segment = segmentOf(object, manifest, index);
     const isLarge = segment.size > smallBytesMax;
-    const [gateway] =
+    const [importer] =
       role === 'contact' && isLarge && failed === undefined
-        ? this.#gateways(object, index, manifest)
+        ? this.#importers(object, index, manifest)
         : [];
-    if (gateway !== undefined && gateway !== this.bus.self.peer)
-      return { peer: gateway, role: 'gateway' };
+    if (importer !== undefined && importer !== this.bus.self.peer)
+      return { peer: importer, role: 'gateway' };
 
     const children = this.#childrenOf(`${segment.hash} ${isMember}`);
     if (failed !== undefined) children.delete(failed);
@@ -168,9 +168,9 @@ export class Swarm {
   }
 
   async #read(segment: Segment): Promise<BufferList> {
-    for (const peer of this.#gateways(segment.object, segment.index, segment.manifest).slice(
+    for (const peer of this.#importers(segment.object, segment.index, segment.manifest).slice(
       0,
-      gatewaysTried,
+      importersTried,
     )) {
       if (peer === this.bus.self.peer) break;
       const chunks = await this.#descend(segment, { peer, role: 'gateway' });
@@ -180,7 +180,7 @@ export class Swarm {
   }
 
   /**
-   * Gets a segment without a gateway: from what this group holds, else from another group's tree,
+   * Gets a segment without an importer: from what this group holds, else from another group's tree,
    * else by any means.
    */
   #import(segment: Segment): Promise<BufferList> {
@@ -259,7 +259,7 @@ export class Swarm {
    * In an order on which all members agree. The author is spared: it has already uploaded every
    * slice.
    */
-  #gateways(id: ObjectId, segment: number, manifest?: ObjectManifest): PeerId[] {
+  #importers(id: ObjectId, segment: number, manifest?: ObjectManifest): PeerId[] {
     const now = this.platform.clock.now();
     const peers = [this.memberView.own(), ...this.memberView.alive()]
       .flatMap((member) =>
