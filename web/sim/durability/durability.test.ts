@@ -14,7 +14,7 @@ test.each(seeds)('data survives what its level promises, seed %s', async (seed) 
 test.each([
   ['replicated', 2, 'donor', 'slices', 'insert'],
   ['remote', 1, 'donor', 'backups', 'create'],
-  ['archived', 1, 'store node', 'backups', 'create'],
+  ['backed-up', 1, 'store node', 'backups', 'create'],
 ] as const)(
   "the level '%s' holds, but not if stores acknowledge what they do not keep",
   async (level, groupSize, other, resource, verb) => {

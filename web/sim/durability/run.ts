@@ -102,7 +102,7 @@ export async function checkDurability(
   const { level } = unwrap(await net.clock.finish(ensuring, slowTransferMsMax)).body;
   if (level === 'local') return { level, loss: undefined };
   await net.kill(
-    { replicated: [author], remote: net.inGroups(self.group()), archived: browsers }[level],
+    { replicated: [author], remote: net.inGroups(self.group()), 'backed-up': browsers }[level],
   );
 
   await net.clock.advance(30_000);

@@ -17,9 +17,9 @@ import {
  *   local       nothing: it may exist only in this browser
  *   replicated  the loss of this browser
  *   remote      the loss of the group in which it was made
- *   archived    the loss of all browsers, because a store node has it
+ *   backed-up   the loss of all browsers, because a store node has it
  */
-const levelSchema = v.picklist(['local', 'replicated', 'remote', 'archived']);
+const levelSchema = v.picklist(['local', 'replicated', 'remote', 'backed-up']);
 export type DurabilityLevel = v.InferOutput<typeof levelSchema>;
 
 const statusSchema = v.strictObject({

@@ -89,7 +89,7 @@ export class ResultPolicy {
     const { scope } = this.bus;
     if (scope.now() < this.#skippedUntil.storeNodes) return undefined;
     const outcome = await this.targets.copyToStoreNodes(id, size);
-    if (outcome === 'copied') return { level: 'archived' };
+    if (outcome === 'copied') return { level: 'backed-up' };
     if (outcome === 'none') this.#skippedUntil.storeNodes = scope.now() + skipWaitMs;
     // A submitter who is online reads the result, and a shard's results are copied on delivery.
     const isUnattended = !isSharded && !members.some(({ identity }) => identity === submitter);

@@ -32,7 +32,7 @@ export class UploadPolicy {
 
   async ensureFile({ id, size }: Subject<'file'>): Promise<DurabilityStatus> {
     const { targets } = this;
-    if ((await targets.copyToStoreNodes(id, size)) === 'copied') return { level: 'archived' };
+    if ((await targets.copyToStoreNodes(id, size)) === 'copied') return { level: 'backed-up' };
     if (await this.#areReplicated([id])) return { level: 'replicated' };
     const group = await targets.copyToAnyOf(await targets.storingNeighbours(), [id]);
     if (group !== undefined) return { level: 'remote', group };
@@ -64,12 +64,12 @@ export class UploadPolicy {
     waitsForStandby: boolean,
   ): Promise<DurabilityStatus> {
     const { bus, targets } = this;
-    const archiving = (await findStoreNodes(bus)).map(
+    const backingUp = (await findStoreNodes(bus)).map(
       async (node) =>
         (await ledgerClient.syncWithGroup(bus, { job, ...node })).ok &&
         (await targets.copyToPeer(node.peer, inputs)).ok,
     );
-    if (await anySucceeds(archiving)) return { level: 'archived' };
+    if (await anySucceeds(backingUp)) return { level: 'backed-up' };
 
     // A member without an offer yet may turn out to store data.
     const stores = (await this.#otherStores()).filter(
@@ -77,7 +77,7 @@ export class UploadPolicy {
     );
     const hasFewStores = stores.filter(({ status }) => status === 'alive').length < 2;
     const hasNeighbours = (await targets.storingNeighbours()).length > 0;
-    const isPending = archiving.length > 0 || stores.length > 0 || hasNeighbours;
+    const isPending = backingUp.length > 0 || stores.length > 0 || hasNeighbours;
     if (away || (isShardable(manifest) && hasFewStores && hasNeighbours)) {
       const homes = await ledgerClient.syncReplicas(bus, { job });
       const standbys = homes.ok ? homes.value.body.groups : [];

@@ -1,4 +1,4 @@
-// Polls the usage counters of apps, archives them as statements, and samples them for anomalies.
+// Polls the usage counters of apps, saves them as statements, and samples them for anomalies.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { roundUsed } from '../../lib/usage/resource-usage.ts';
 import { appsClient } from '../../clients/apps.ts';
@@ -9,7 +9,7 @@ import type { ScopedBus } from '../../service.ts';
 import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
 import { AppSamples } from './anomalies/app-samples.ts';
 import type { AnomalyHistoryStore } from './history-store.ts';
-import type { StatementArchive } from './statement-archive.ts';
+import type { StatementStore } from './statement-store.ts';
 
 const pollMsMax = 8_000;
 const appsInMemoryMax = 32;
@@ -19,7 +19,7 @@ export class AppStatements {
 
   constructor(
     private readonly bus: ScopedBus,
-    private readonly archive: () => Promise<StatementArchive>,
+    private readonly openStore: () => Promise<StatementStore>,
     private readonly histories: AnomalyHistoryStore,
   ) {}
 
@@ -44,10 +44,10 @@ export class AppStatements {
       manifest: { name },
       history,
     } = app;
-    const archived = await this.archive();
+    const store = await this.openStore();
     const ended = history.members.length === 0;
     const lines = await this.sample(app);
-    const before = archived.entries.get(id)?.statement;
+    const before = store.entries.get(id)?.statement;
     const fresh = lines
       ? {
           id,
@@ -56,7 +56,7 @@ export class AppStatements {
           pending: 0,
         }
       : { id, name, lines: before?.lines ?? [], pending: ended ? (before?.pending ?? 1) : 1 };
-    if (JSON.stringify(fresh) !== JSON.stringify(before)) await archived.put(fresh, 0);
+    if (JSON.stringify(fresh) !== JSON.stringify(before)) await store.put(fresh, 0);
   }
 
   /** Polls the counters for the anomaly detector, and returns them; undefined without a response. */

@@ -23,7 +23,7 @@ import {
 } from '../../protocol/contracts/usage.ts';
 import { Reconciler } from '../../runtime/reconciler.ts';
 import type { ServiceContext } from '../../service.ts';
-import type { StatementArchive } from './statement-archive.ts';
+import type { StatementStore } from './statement-store.ts';
 import { callsIn } from './compute-statement.ts';
 
 const pullPolicy = { retryMs: 10_000, retryMsMax: 10_000, repeatMs: 10_000, keysMax: 1_000 };
@@ -57,12 +57,12 @@ export class FinalStatements {
 
   constructor(
     private readonly context: ServiceContext<typeof usageContract>,
-    private readonly archive: () => Promise<StatementArchive>,
+    private readonly openStore: () => Promise<StatementStore>,
     private readonly summaryOf: (job: JobId) => Promise<JobSummary | undefined>,
   ) {
     this.gossip = new Gossip(context, finalStatementsTopic, {
       get: async (job) => {
-        const entry = (await archive()).entries.get(job);
+        const entry = (await openStore()).entries.get(job);
         if (entry?.signed === undefined) return undefined;
         const record = { job: jobId(job), ...entry.signed };
         return { version: versionOf(entry.statement, entry.signed), record };
@@ -89,7 +89,7 @@ export class FinalStatements {
   /** A donor in another group, or one that was offline, may first hear of the end from a deletion. */
   async onDeleted(job: JobSummary): Promise<void> {
     evictOldest(this.#deleted.set(job.id, job), deletedJobsMax);
-    const entry = (await this.archive()).entries.get(job.id);
+    const entry = (await this.openStore()).entries.get(job.id);
     const isCurrent =
       job.state === 'done' && entry?.events === job.events && !entry.statement.unread;
     if (entry?.signed === undefined && !isCurrent) await this.pull(job);
@@ -127,7 +127,7 @@ export class FinalStatements {
         'The usage statement is malformed, or names another job or submitter.',
       );
     // A statement from a finished job's own events yields only to one that covers more.
-    const own = job.state === 'cancelled' ? undefined : (await this.archive()).entries.get(id);
+    const own = job.state === 'cancelled' ? undefined : (await this.openStore()).entries.get(id);
     if (own === undefined || callsIn(statement) > callsIn(own.statement))
       await this.#store(job, statement, signed);
   }
@@ -138,8 +138,8 @@ export class FinalStatements {
     signed: SignedStatement,
   ): Promise<boolean> {
     const { identity } = this.context.self;
-    const archive = await this.archive();
-    const existing = archive.entries.get(statement.id);
+    const store = await this.openStore();
+    const existing = store.entries.get(statement.id);
     if (
       existing?.signed !== undefined &&
       !isNewer(versionOf(statement, signed), versionOf(existing.statement, existing.signed))
@@ -149,13 +149,13 @@ export class FinalStatements {
       manifest.submitter === identity ||
       existing?.statement.lines.some(({ giver }) => giver === identity) === true;
     const heldBytes = () =>
-      [...archive.entries.values()].reduce(
+      [...store.entries.values()].reduce(
         (sum, entry) => sum + (entry.signed?.bytes.length ?? 0),
         0,
       );
     if (!isParty && heldBytes() + signed.bytes.length > foreignBytesMax)
       throw new FaultError('overloaded', 'This tab cannot store any more usage statements.');
-    await archive.put({ ...statement, final: true }, events, signed);
+    await store.put({ ...statement, final: true }, events, signed);
     return true;
   }
 

@@ -1,4 +1,4 @@
-// Keeps the archived statements of jobs up to date: on request, when a job goes quiet, and when it
+// Keeps the saved statements of jobs up to date: on request, when a job goes quiet, and when it
 // ends, because it may then be archived or removed.
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
@@ -17,7 +17,7 @@ import { callsIn, withEarlierAmounts } from './compute-statement.ts';
 import { FinalStatements } from './final-statements.ts';
 import type { AnomalyHistoryStore } from './history-store.ts';
 import { JobUsage } from './job-usage.ts';
-import type { StatementArchive } from './statement-archive.ts';
+import type { StatementStore } from './statement-store.ts';
 
 /** How long one request waits for measurements. The next one continues where it stopped. */
 const fetchMsMax = 8_000;
@@ -47,13 +47,13 @@ export class JobStatements {
 
   constructor(
     private readonly context: ServiceContext<typeof usageContract>,
-    private readonly archive: () => Promise<StatementArchive>,
+    private readonly openStore: () => Promise<StatementStore>,
     private readonly histories: AnomalyHistoryStore,
   ) {
-    this.finals = new FinalStatements(context, archive, (job) => this.#summaryOf(job));
+    this.finals = new FinalStatements(context, openStore, (job) => this.#summaryOf(job));
     this.#dueTimer = new Timer(
       context.scope,
-      () => void this.#duePasses.run(() => this.#archiveDue()),
+      () => void this.#duePasses.run(() => this.#saveDue()),
     );
   }
 
@@ -61,7 +61,7 @@ export class JobStatements {
     return this.context.scope.now() + fetchMsMax;
   }
 
-  /** Brings the archive up to date for these jobs, within the time of one request. */
+  /** Brings the store up to date for these jobs, within the time of one request. */
   async refresh(filter: (job: JobSummary) => boolean, party?: IdentityId): Promise<void> {
     const jobs = await this.completeJobs(filter);
     const until = this.deadline();
@@ -73,16 +73,16 @@ export class JobStatements {
     const job = await this.#summaryOf(id);
     if (job?.manifest.submitter !== this.context.self.identity || !hasEnded(job)) return;
     await this.refresh((each) => each.id === id);
-    const entry = (await this.archive()).entries.get(id);
+    const entry = (await this.openStore()).entries.get(id);
     if (job.state !== 'cancelled' && entry !== undefined && entry.statement.lines.length > 0)
       await this.finals.issue(job, entry.statement);
   }
 
   /** A job whose calls are being released cannot wait, because their measurements may be evicted. */
-  archiveQuietJobs(): void {
-    void this.#archiveJobs(
-      ({ events, isAdvancing, release }, archivedEvents) =>
-        (!isAdvancing || release?.received !== undefined) && events !== archivedEvents,
+  saveQuietJobs(): void {
+    void this.#saveJobs(
+      ({ events, isAdvancing, release }, savedEvents) =>
+        (!isAdvancing || release?.received !== undefined) && events !== savedEvents,
     );
   }
 
@@ -98,7 +98,7 @@ export class JobStatements {
       if (cancelled.has(id) && manifest.submitter === this.context.self.identity)
         this.#cancelledHere.add(id);
     evictOldest(this.#cancelledHere, 1_000);
-    if (cancelled.size > 0) void this.#archiveJobs(({ id }) => cancelled.has(id));
+    if (cancelled.size > 0) void this.#saveJobs(({ id }) => cancelled.has(id));
     this.#scheduleEnded(jobs);
   }
 
@@ -118,11 +118,11 @@ export class JobStatements {
     if (this.#due.size > 0) this.#dueTimer.start(endedBatchMs);
   }
 
-  async #archiveDue(): Promise<void> {
-    const { entries } = await this.archive();
+  async #saveDue(): Promise<void> {
+    const { entries } = await this.openStore();
     for (const [id, job] of this.#due) {
       this.#due.delete(id);
-      if (entries.get(id)?.events !== job.events) await this.#archiveJob(job).catch(ignoreFault);
+      if (entries.get(id)?.events !== job.events) await this.#saveJob(job).catch(ignoreFault);
     }
   }
 
@@ -148,7 +148,7 @@ export class JobStatements {
     return (await this.#allJobs()).filter(filter);
   }
 
-  /** Brings the job's statement in the archive up to date. */
+  /** Brings the job's statement in the store up to date. */
   async #update(
     job: JobSummary,
     party: IdentityId | undefined,
@@ -156,10 +156,10 @@ export class JobStatements {
     readsBundles = true,
   ): Promise<void> {
     const { id, manifest, events, state, partial } = job;
-    const archived = await this.archive();
+    const store = await this.openStore();
     if (this.#cancelledHere.has(id) && !partial) {
       // The first statement does not wait for measurements, in case the page is about to close.
-      if (!archived.entries.get(id)?.signed)
+      if (!store.entries.get(id)?.signed)
         void this.finals.issue(
           job,
           await this.usageOf(id).statement(manifest, undefined, 0, false),
@@ -169,7 +169,7 @@ export class JobStatements {
         await this.usageOf(id).statement(manifest, undefined, until, true),
       );
     }
-    const before = archived.entries.get(id);
+    const before = store.entries.get(id);
     if (before?.signed) return;
     const cancelled = state === 'cancelled';
     if (
@@ -183,9 +183,9 @@ export class JobStatements {
       ...(partial && { unread: 1 }),
       ...(await this.usageOf(id).statement(manifest, party, until, readsBundles)),
     };
-    const stored = archived.entries.get(id);
+    const stored = store.entries.get(id);
     // Before format 12 a cancel dropped the events, and measurements leave with their holders.
-    // Neither may shrink the archived statement.
+    // Neither may shrink the saved statement.
     if (stored !== undefined && (cancelled || stored.events === events)) {
       const more = callsIn(fresh) - callsIn(stored.statement);
       if (
@@ -203,7 +203,7 @@ export class JobStatements {
       callsIn(fresh) < callsIn(stored.statement);
     const mayBeEvicted = stored !== undefined && job.release !== undefined && fresh.pending > 0;
     const latest = mayBeEvicted ? withEarlierAmounts(fresh, stored.statement) : fresh;
-    await archived.put(isBehind ? { ...stored.statement, unread: fresh.unread } : latest, events);
+    await store.put(isBehind ? { ...stored.statement, unread: fresh.unread } : latest, events);
   }
 
   #pullFinals(jobs: readonly JobSummary[]): Promise<void> {
@@ -223,11 +223,11 @@ export class JobStatements {
   /**
    * In the background only the submitter reads bundles, and continues while that makes progress.
    */
-  async #archiveJob(job: JobSummary): Promise<void> {
+  async #saveJob(job: JobSummary): Promise<void> {
     const isOwn = job.manifest.submitter === this.context.self.identity;
     for (let before = Infinity; !this.context.scope.isClosed;) {
       await this.#update(job, this.context.self.identity, this.deadline(), isOwn);
-      const unread = (await this.archive()).entries.get(job.id)?.statement.unread;
+      const unread = (await this.openStore()).entries.get(job.id)?.statement.unread;
       if (!isOwn || unread === undefined || unread >= before) return;
       before = unread;
     }
@@ -237,18 +237,18 @@ export class JobStatements {
    * Runs in the background, so it fetches only the measurements of work that this identity donated
    * or submitted.
    */
-  async #archiveJobs(
-    filter: (job: JobSummary, archivedEvents: number | undefined) => boolean,
+  async #saveJobs(
+    filter: (job: JobSummary, savedEvents: number | undefined) => boolean,
   ): Promise<void> {
     try {
-      const { entries } = await this.archive();
+      const { entries } = await this.openStore();
       const jobs = await this.#allJobs();
       for (const job of jobs)
         if (
           (job.committed + job.failed > 0 || this.#cancelledHere.has(job.id)) &&
           filter(job, entries.get(job.id)?.events)
         )
-          await this.#archiveJob(job).catch(ignoreRemoved);
+          await this.#saveJob(job).catch(ignoreRemoved);
       // Only a long-running job has a cycle to learn.
       for (const { id, manifest, state } of jobs)
         if (

@@ -1,4 +1,4 @@
-// The usage service: builds statements on request, and archives those of apps and of jobs that have
+// The usage service: builds statements on request, and saves those of apps and of jobs that have
 // gone quiet.
 import { jobId, type JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
@@ -14,34 +14,34 @@ import { AppStatements } from './app-statements.ts';
 import { AnomalyHistoryStore } from './history-store.ts';
 import { JobStatements, jobsInMemoryMax } from './job-statements.ts';
 import { PrimaryMonitor } from './primary-monitor.ts';
-import { StatementArchive } from './statement-archive.ts';
+import { StatementStore } from './statement-store.ts';
 
-const archiveEveryMs = 60_000;
+const saveEveryMs = 60_000;
 
 export const usageService: ServiceFactory<typeof usageContract> = (
   context,
 ): Service<typeof usageContract> => {
   const { platform, self, scope } = context;
-  let opening: Promise<StatementArchive> | undefined;
+  let opening: Promise<StatementStore> | undefined;
   let apps: readonly AppView[] = [];
-  const archiveTimer = new Timer(scope, archiveQuietWork);
+  const saveTimer = new Timer(scope, saveQuietWork);
 
-  const archive = () => (opening ??= StatementArchive.open(platform));
+  const openStore = () => (opening ??= StatementStore.open(platform));
   const histories = new AnomalyHistoryStore(platform);
-  const jobStatements = new JobStatements(context, archive, histories);
-  const appStatements = new AppStatements(context, archive, histories);
+  const jobStatements = new JobStatements(context, openStore, histories);
+  const appStatements = new AppStatements(context, openStore, histories);
   const primaryMonitor = new PrimaryMonitor(context, appStatements);
   const usageOf = (job: JobId) => jobStatements.usageOf(job);
   const refreshApp = (app: AppView) => appStatements.refresh(app);
 
-  function archiveQuietWork(): void {
-    jobStatements.archiveQuietJobs();
+  function saveQuietWork(): void {
+    jobStatements.saveQuietJobs();
     const own = apps.filter(
       ({ here, manifest, history }) =>
         history.members.length > 0 && (here || manifest.owner === self.identity),
     );
     for (const app of own) void refreshApp(app);
-    if (own.some(({ standing }) => standing?.asleep === false)) archiveTimer.start(archiveEveryMs);
+    if (own.some(({ standing }) => standing?.asleep === false)) saveTimer.start(saveEveryMs);
   }
 
   return {
@@ -54,11 +54,11 @@ export const usageService: ServiceFactory<typeof usageContract> = (
           else if (!apps.some(isRequested)) await loadHistory(context, { job: jobId(of) });
           await jobStatements.refresh(isRequested, party);
           // It may be an app that this tab does not know yet. Requesting its usage registers it.
-          if (of !== undefined && !(await archive()).entries.has(of) && !apps.some(isRequested))
+          if (of !== undefined && !(await openStore()).entries.has(of) && !apps.some(isRequested))
             await appsClient.getUsage(context, { app: of });
           await Promise.all(apps.filter(isRequested).map(refreshApp));
           return {
-            statements: [...(await archive()).entries.values()]
+            statements: [...(await openStore()).entries.values()]
               .map(({ statement }) => statement)
               .filter(isRequested),
           };
@@ -113,14 +113,14 @@ export const usageService: ServiceFactory<typeof usageContract> = (
       context.watch(appsContract, 'apps', (publication) => {
         apps = publication.apps;
         primaryMonitor.onApps(apps);
-        if (apps.length > 0) archiveTimer.start(archiveEveryMs);
+        if (apps.length > 0) saveTimer.start(saveEveryMs);
       });
       context.watch(ledgerContract, 'removed', ({ last }) => {
         if (last?.release?.state === 'deleted') void jobStatements.finals.onDeleted(last);
       });
       context.watch(ledgerContract, 'jobs', ({ jobs }) => {
         jobStatements.onJobs(jobs);
-        if (jobs.length > 0) archiveTimer.start(archiveEveryMs);
+        if (jobs.length > 0) saveTimer.start(saveEveryMs);
       });
     },
   };

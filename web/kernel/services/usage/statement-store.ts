@@ -23,16 +23,16 @@ const entrySchema = v.object({
   at: amount,
   signed: v.optional(signedStatementSchema),
 });
-type ArchiveEntry = v.InferOutput<typeof entrySchema>;
+type StoredStatement = v.InferOutput<typeof entrySchema>;
 
-export class StatementArchive {
+export class StatementStore {
   private constructor(
     private readonly platform: Platform,
     /** The oldest first. */
-    readonly entries: Map<string, ArchiveEntry>,
+    readonly entries: Map<string, StoredStatement>,
   ) {}
 
-  static async open(platform: Platform): Promise<StatementArchive> {
+  static async open(platform: Platform): Promise<StatementStore> {
     const stored = await platform.storage.entries('meta', prefix);
     if (!stored.ok)
       platform.report(
@@ -42,14 +42,14 @@ export class StatementArchive {
     const entries = (stored.ok ? stored.value : []).flatMap(([, entry]) =>
       v.is(entrySchema, entry) ? [entry] : [],
     );
-    return new StatementArchive(
+    return new StatementStore(
       platform,
       new Map(entries.toSorted((a, b) => a.at - b.at).map((entry) => [entry.statement.id, entry])),
     );
   }
 
   async put(
-    statement: ArchiveEntry['statement'],
+    statement: StoredStatement['statement'],
     events: number,
     signed?: SignedStatement,
   ): Promise<void> {
