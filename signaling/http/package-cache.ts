@@ -34,7 +34,7 @@ export class DownloadError extends Error {
   constructor(
     message: string,
     /** See `PackageProblem`. */
-    readonly isTransient = false,
+    readonly isRetryable = false,
   ) {
     super(message);
   }

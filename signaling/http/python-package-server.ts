@@ -148,7 +148,7 @@ export class PythonPackageServer {
       if (error instanceof DownloadError)
         return sendJson(response, 502, {
           problem: error.message,
-          ...(error.isTransient && { transient: true }),
+          ...(error.isRetryable && { transient: true }),
         });
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       cache.evict(locked);

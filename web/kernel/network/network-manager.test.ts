@@ -700,7 +700,7 @@ async function star(others: readonly string[]) {
   return { ...world, hub, peerOf, call, callPending };
 }
 
-test('an idle transient link is closed, but not one with a heartbeat or a pending call', async () => {
+test('an idle on-demand link is closed, but not one with a heartbeat or a pending call', async () => {
   const { clock, hub, call, callPending, linksOf, peerOf } = await star([
     'idle',
     'heartbeat',
@@ -742,7 +742,7 @@ test('a tab whose links are all busy refuses more, even when they arrive togethe
   expect(await call('late')).toMatchObject({ ok: false });
 });
 
-test('transient peers dial each other instead of relaying, and long calls take a direct link', async () => {
+test('on-demand peers dial each other instead of relaying, and long calls take a direct link', async () => {
   const { kernels, call, link, linksOf, peerOf } = await star(['ada', 'bob']);
   await kernels['bob']!.bus.ask(networkContract, 'links', 'update', {
     members: [peerOf('hub')],

@@ -103,7 +103,7 @@ export class NetworkManager implements RemoteSender {
   /** When the last dial to each peer failed. */
   readonly #failedAt = new Map<PeerId, number>();
   /**
-   * Members and the far ends of bridges. All other links are transient. Until it is set, none is.
+   * Members and the far ends of bridges. All other links are on demand. Until it is set, none is.
    */
   #pinned: ReadonlySet<PeerId> | undefined;
   #members: ReadonlySet<PeerId> = new Set();
@@ -237,15 +237,15 @@ export class NetworkManager implements RemoteSender {
     return session.ok ? session.value : undefined;
   }
 
-  #isTransient(peer: PeerId): boolean {
+  #isOnDemand(peer: PeerId): boolean {
     return this.#pinned?.has(peer) === false;
   }
 
-  /** Transient links, least recently used first. */
+  /** On-demand links, least recently used first. */
   #unusedFor(ms: number): LinkSession[] {
     const now = this.options.platform.clock.now();
     return [...this.#sessions.values()]
-      .filter(({ peer, usedAt }) => this.#isTransient(peer) && now - usedAt >= ms)
+      .filter(({ peer, usedAt }) => this.#isOnDemand(peer) && now - usedAt >= ms)
       .toSorted((a, b) => a.usedAt - b.usedAt);
   }
 
@@ -299,7 +299,7 @@ export class NetworkManager implements RemoteSender {
   }
 
   /**
-   * Calls to a transient peer avoid two kinds of relay if there is time to dial: a non-member,
+   * Calls to an on-demand peer avoid two kinds of relay if there is time to dial: a non-member,
    * whose failure is detected late, and any relay for a long call, because it cannot see that the
    * call is pending and would close its own link as idle.
    */
@@ -307,7 +307,7 @@ export class NetworkManager implements RemoteSender {
     const { clock, transport } = this.options.platform;
     const failedRecently =
       clock.now() - (this.#failedAt.get(hop.peer) ?? -Infinity) < preferRelayMs;
-    if (!this.#isTransient(hop.peer) || !transport.introduces() || failedRecently) return false;
+    if (!this.#isOnDemand(hop.peer) || !transport.introduces() || failedRecently) return false;
     return waitMs >= (this.#members.has(hop.via.peer) ? foreignLinkIdleMs : callTimeoutMs);
   }
 
@@ -525,12 +525,12 @@ export class NetworkManager implements RemoteSender {
   }
 
   /**
-   * Transient peers are not advertised to each other, or a tab that many groups call would become
+   * On-demand peers are not advertised to each other, or a tab that many groups call would become
    * their relay.
    */
   #advertise(sessions: Iterable<LinkSession>, onlyIfNeeded = false): void {
     const all = new Set(this.#sessions.keys());
-    const pinned = new Set([...all].filter((peer) => !this.#isTransient(peer)));
+    const pinned = new Set([...all].filter((peer) => !this.#isOnDemand(peer)));
     for (const session of sessions)
       session.advertiseNeighbours(
         pinned.has(session.peer) ? all : pinned,

@@ -58,7 +58,7 @@ export const networkContract = contract({
       insert: operation('local', v.strictObject({ peer: peerIdSchema }), linkSchema),
       delete: operation('local', v.strictObject({ peer: peerIdSchema }), empty),
       /**
-       * Links to all other peers are transient: at `linksMax`, the least recently used idle one is
+       * Links to all other peers are on demand: at `linksMax`, the least recently used idle one is
        * evicted.
        */
       update: operation(
@@ -66,7 +66,9 @@ export const networkContract = contract({
         v.strictObject({ members: v.array(peerIdSchema), bridgeEnds: v.array(peerIdSchema) }),
         empty,
       ),
-      /** Replaces stalled links, and closes transient ones that are idle for `foreignLinkIdleMs`. */
+      /**
+       * Replaces stalled links, and closes on-demand ones that are idle for `foreignLinkIdleMs`.
+       */
       drop: operation('local', empty, empty),
       query: operation(
         'local',
