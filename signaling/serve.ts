@@ -19,7 +19,7 @@ type ServeOptions = Omit<Extract<ServerCommand, { kind: 'start' }>, 'kind'> &
  * @throws Error with a one-line message for the user
  */
 export async function serve(
-  { environment, lan: isForLan, ...given }: ServeOptions,
+  { environment, lan: isForLan, ...overrides }: ServeOptions,
   distDirectory: string,
   onListening: (server: RunningServer) => void = () => undefined,
 ): Promise<RunningServer & { readonly printedUrl: string }> {
@@ -45,7 +45,7 @@ export async function serve(
     : undefined;
   const server = await startServer({
     ...options,
-    ...given,
+    ...overrides,
     ...lan?.options,
     siteDirectory,
     previousSitesDirectory,

@@ -122,7 +122,7 @@ async function serve({
     onOutdated: kernel.markOutdated,
   });
   let restart: () => void = () => undefined;
-  const start = (storage: Storage, profileRole: 'speaker' | 'second', before?: Storage) => {
+  const start = (storage: Storage, profileRole: 'leader' | 'second', before?: Storage) => {
     restart = () => void start(storage, profileRole);
     return kernel.run(() => starter(storage, profileRole, before));
   };
@@ -138,9 +138,9 @@ async function serve({
         const before = followerStorage;
         followerStorage = undefined;
         const memory = before ?? memoryStorage(random);
-        const onLate = (storage: Storage) => void start(storage, 'speaker', memory);
+        const onLate = (storage: Storage) => void start(storage, 'leader', memory);
         void openStorage({ random, name: store, onLate }).then((opened) =>
-          opened.ok ? start(opened.value, 'speaker', before) : start(memory, 'speaker'),
+          opened.ok ? start(opened.value, 'leader', before) : start(memory, 'leader'),
         );
       },
       onWaiting: startAsFollower,

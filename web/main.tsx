@@ -159,7 +159,7 @@ async function run(): Promise<void> {
   let restart: () => void = () => undefined;
   const start = (
     storage: Storage,
-    profileRole: 'speaker' | 'second',
+    profileRole: 'leader' | 'second',
     before?: Storage,
   ): Promise<boolean> => {
     restart = () => void start(storage, profileRole);
@@ -185,7 +185,7 @@ async function run(): Promise<void> {
   const restartInMemory = async (storageClosed: string) => {
     snapshots.setState({ storageClosed });
     const { resources } = snapshots.getState();
-    if ((await start(memoryStorage(random), 'speaker')) && resources?.value.donating === true)
+    if ((await start(memoryStorage(random), 'leader')) && resources?.value.donating === true)
       await lull.donate(true, resources.value.limits);
   };
   const startAsLeader = async () => {
@@ -199,15 +199,15 @@ async function run(): Promise<void> {
       onClosed: (reason) => void restartInMemory(reason),
       // Until the database opens, this tab runs in memory and shows a warning.
       onLate: (storage) =>
-        void start(storage, 'speaker', memory).then((started) => {
+        void start(storage, 'leader', memory).then((started) => {
           if (started) snapshots.setState({ storageError: '' });
         }),
     });
     // Without a database the tab still works, but stores nothing for others and shows a warning.
     if (!opened.ok) snapshots.setState({ storageError: opened.fault.message });
     const started = await (opened.ok
-      ? start(opened.value, 'speaker', before)
-      : start(memory, 'speaker'));
+      ? start(opened.value, 'leader', before)
+      : start(memory, 'leader'));
     formerLeader?.close();
     if (started && tabs !== undefined) serveFollowers(tabs, host.bus(), (id) => lull.find(id));
     const answer = profile.takeAnswer();

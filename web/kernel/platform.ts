@@ -432,11 +432,11 @@ export interface Platform {
   /** Absent when the site has no operator: then nothing is denied, and there are no reports. */
   readonly operator?: OperatorClient;
   /**
-   * 'speaker' is the leader tab of this profile's store. 'second' is any other tab of the profile,
+   * 'leader' is the leader tab of this profile's store. 'second' is any other tab of the profile,
    * which neither stores nor donates. 'store' is a store node, which stores the data of every group
    * without donating.
    */
-  readonly profileRole?: 'speaker' | 'second' | 'store';
+  readonly profileRole?: 'leader' | 'second' | 'store';
   /** Whether the peer closes its links while nothing needs it, so that its machine can sleep. */
   readonly mayGoDormant?: boolean;
   /** Receives every scheduling decision, in simulations and tests. */

@@ -80,14 +80,14 @@ export class NoSiteError extends LullError {}
  * 'refused' if the invite link has been replaced
  */
 export async function openSite(
-  given: SiteAddress,
+  requested: SiteAddress,
   env: Environment,
   signal?: AbortSignal,
 ): Promise<OpenedSite> {
-  const { origin, networkKey } = given;
+  const { origin, networkKey } = requested;
   const url = new URL(origin);
   const proxy = await necessaryProxy(url, env);
-  const address = { ...given, proxy };
+  const address = { ...requested, proxy };
   const request = siteFetch(address);
   const deadline = AbortSignal.any([
     AbortSignal.timeout(responseMsMax),

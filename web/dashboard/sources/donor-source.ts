@@ -83,7 +83,7 @@ export function donorSource(bus: () => Bus, fetchEvents: typeof catchUpJob): Don
       unwrap(await resourcesClient.pause(bus(), { ms }));
     },
     async anyway(job) {
-      unwrap(await resourcesClient.computeAnyway(bus(), { job }));
+      unwrap(await resourcesClient.forceJob(bus(), { job }));
     },
     async handOver() {
       await schedulerClient.handOverStates(bus());

@@ -31,11 +31,11 @@ export function withReturnedValue<R extends object>(item: unknown, result: R): R
 }
 
 function spell({ name, args, keywords }: PythonCall, max: number): string {
-  const given = [
+  const shownArguments = [
     ...args.slice(0, max).map(literal),
     ...keywords.slice(0, max).map(([key, value]) => `${formatInline(key)}=${literal(value)}`),
   ];
-  return `${name}(${given.join(', ')})`;
+  return `${name}(${shownArguments.join(', ')})`;
 }
 
 function literal(value: unknown): string {

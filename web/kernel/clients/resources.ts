@@ -6,6 +6,6 @@ export const resourcesClient = createClient(resourcesContract, {
   getState: ['state', 'get'],
   setLimits: ['limits', 'update'],
   pause: ['pause', 'replace'],
-  computeAnyway: ['anyway', 'replace'],
+  forceJob: ['anyway', 'replace'],
   setConsent: ['consent', 'replace'],
 });

@@ -184,7 +184,7 @@ describe('a donor', () => {
     await ann.setLimits({ ...yielding, idleAfterSeconds: 30 });
     const [other, forced] = [await ann.submit(200), await ann.submit(100)];
     await clock.until(async () => (await ann.committed(other)) > 0, 60_000);
-    await ann.reply(resourcesClient.computeAnyway(ann.bus, { job: forced }));
+    await ann.reply(resourcesClient.forceJob(ann.bus, { job: forced }));
     ann.input();
     await clock.advance(500);
     const before = await ann.committed(other);

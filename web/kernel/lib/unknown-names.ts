@@ -19,13 +19,13 @@ export interface UnknownName {
 
 /** A name whose value is undefined counts as absent. */
 export function unknownNamesIn(
-  given: object,
+  options: object,
   { known, protective = [], noun, isShared = false }: NameRules,
 ): UnknownName[] {
-  const isGiven = (name: string) => Reflect.get(given, name) !== undefined;
-  const isSet = (name: string) => known.includes(name) && isGiven(name);
-  return Object.keys(given).flatMap((name) => {
-    if (known.includes(name) || !isGiven(name)) return [];
+  const isPresent = (name: string) => Reflect.get(options, name) !== undefined;
+  const isSet = (name: string) => known.includes(name) && isPresent(name);
+  return Object.keys(options).flatMap((name) => {
+    if (known.includes(name) || !isPresent(name)) return [];
     const nearest = nearestName(name, known);
     // Slips are rare in the first letter: FULL_URL is not meant to be LULL_URL.
     const isMeant =

@@ -9,13 +9,13 @@ export interface ClockUnderTest {
 }
 
 export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): void {
-  const clockTest = (name: string, run: (given: ClockUnderTest) => Promise<void>) =>
+  const clockTest = (name: string, run: (fixture: ClockUnderTest) => Promise<void>) =>
     test(`clock: ${name}`, async () => {
-      const given = make();
+      const fixture = make();
       try {
-        await run(given);
+        await run(fixture);
       } finally {
-        given.dispose();
+        fixture.dispose();
       }
     });
 

@@ -52,7 +52,7 @@ export class QueueCluster extends MessageNetwork {
   async add(
     name: string,
     storage?: Storage,
-    role: 'speaker' | 'second' = 'speaker',
+    role: 'leader' | 'second' = 'leader',
     informed = true,
   ): Promise<QueueTab> {
     const plain = this.connect(name, { group, profileRole: role, ...(storage && { storage }) });

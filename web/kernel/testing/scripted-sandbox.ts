@@ -326,16 +326,16 @@ function runSpan(
       );
     const ended = (
       ms: number,
-      given:
+      outcome:
         | { readonly value: unknown }
         | { readonly raw: Uint8Array }
         | { readonly error: string; readonly name?: string },
     ) => {
       took.push(ms);
-      if ('error' in given) {
+      if ('error' in outcome) {
         values.push(new Uint8Array(0));
-        errors.push({ index, name: given.name ?? 'Error', message: given.error, stack: '' });
-      } else values.push('raw' in given ? given.raw : encodeValue(given.value));
+        errors.push({ index, name: outcome.name ?? 'Error', message: outcome.error, stack: '' });
+      } else values.push('raw' in outcome ? outcome.raw : encodeValue(outcome.value));
       if (span.careful || clock.now() - flushedAt >= flushEveryMs) flush();
       // A flush may have stopped this sandbox.
       hooks.live(() => item(index + 1))();

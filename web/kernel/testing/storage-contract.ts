@@ -19,13 +19,13 @@ const code = (outcome: Outcome<unknown>) => (outcome.ok ? 'ok' : outcome.fault.c
 const bytes = (length: number, fill: number) => new Uint8Array(length).fill(fill);
 
 export function storageContract({ test }: SuiteApi, make: () => Promise<StorageUnderTest>): void {
-  const storageTest = (name: string, run: (given: StorageUnderTest) => Promise<void>) =>
+  const storageTest = (name: string, run: (fixture: StorageUnderTest) => Promise<void>) =>
     test(`storage: ${name}`, async () => {
-      const given = await make();
+      const fixture = await make();
       try {
-        await run(given);
+        await run(fixture);
       } finally {
-        await given.dispose();
+        await fixture.dispose();
       }
     });
 

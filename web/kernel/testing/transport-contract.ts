@@ -53,19 +53,19 @@ const value = <T>(outcome: Outcome<T>): T => {
 const stepMs = 10_000;
 
 export function transportContract({ test }: SuiteApi, make: () => TransportUnderTest): void {
-  const transportTest = (name: string, run: (given: TransportUnderTest) => Promise<void>) =>
+  const transportTest = (name: string, run: (fixture: TransportUnderTest) => Promise<void>) =>
     test(`transport: ${name}`, async () => {
-      const given = make();
+      const fixture = make();
       try {
-        await run(given);
+        await run(fixture);
       } finally {
-        given.near.stop();
-        given.far.stop();
-        given.dispose();
+        fixture.near.stop();
+        fixture.far.stop();
+        fixture.dispose();
       }
     });
-  const linkTest = (name: string, run: (given: Linked) => Promise<void>) =>
-    transportTest(name, async (given) => run(await linked(given)));
+  const linkTest = (name: string, run: (fixture: Linked) => Promise<void>) =>
+    transportTest(name, async (fixture) => run(await linked(fixture)));
 
   linkTest(
     'a dial gives both sides a link that names the other and shares a binding',
@@ -268,9 +268,9 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
 
   transportTest(
     'a link opened through forwarded offer and answer works like any other',
-    async (given) => {
-      const inboundAll = await started(given);
-      const { near, far, nearPeer, farPeer, until } = given;
+    async (fixture) => {
+      const inboundAll = await started(fixture);
+      const { near, far, nearPeer, farPeer, until } = fixture;
       const link = value(
         await settled(
           near.dialThrough(farPeer, (offer) => far.answer(nearPeer, offer)),
@@ -300,9 +300,9 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
 
   transportTest(
     'an undelivered offer, an invalid answer and an invalid offer are faults',
-    async (given) => {
-      const inboundAll = await started(given);
-      const { near, far, nearPeer, farPeer, until } = given;
+    async (fixture) => {
+      const inboundAll = await started(fixture);
+      const { near, far, nearPeer, farPeer, until } = fixture;
       const refused = await settled(
         near.dialThrough(farPeer, async () => ({
           ok: false,
@@ -389,12 +389,12 @@ async function started({
   return inboundAll;
 }
 
-async function linked(given: TransportUnderTest): Promise<Linked> {
-  const { near, farPeer, until } = given;
-  const inboundAll = await started(given);
+async function linked(fixture: TransportUnderTest): Promise<Linked> {
+  const { near, farPeer, until } = fixture;
+  const inboundAll = await started(fixture);
   const link = value(await settled(near.dial(farPeer), until));
   await until(() => inboundAll.length === 1, stepMs, 'the inbound link');
-  return { ...given, link, inbound: inboundAll[0]!, inboundAll };
+  return { ...fixture, link, inbound: inboundAll[0]!, inboundAll };
 }
 
 async function settled<T>(work: Promise<T>, until: Until): Promise<T> {

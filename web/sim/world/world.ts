@@ -161,7 +161,7 @@ export class SimWorld extends CheckedWorld<SimTab> {
       this.note(`tab ${tab.number} begins without its database`);
       this.later(databaseMs, () => void this.openLate(tab, memory));
     }
-    tab.process = await this.#open(tab, life, memory, 'speaker');
+    tab.process = await this.#open(tab, life, memory, 'leader');
     tab.starting = false;
     if (tab.process === undefined) return;
     const { kernel } = tab.process;
@@ -175,7 +175,7 @@ export class SimWorld extends CheckedWorld<SimTab> {
     tab: SimTab,
     life: string,
     memory: Storage | undefined,
-    profileRole: 'speaker' | 'second',
+    profileRole: 'leader' | 'second',
   ): Promise<SimProcess | undefined> {
     const own = memory ?? tab.store;
     const draw = new SeededRng(`${life} ports`);

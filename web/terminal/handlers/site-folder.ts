@@ -39,13 +39,13 @@ export async function copySiteKey(folder: string, env: Environment): Promise<voi
 }
 
 export async function siteFolder(
-  given: string | undefined,
+  requested: string | undefined,
   localUrl: string,
   siteId: string | undefined,
   env: Environment,
 ): Promise<string> {
   return resolve(
-    given ??
+    requested ??
       (await findNetworkFolder(storesFolder(env), parseSiteUrl(localUrl), siteId, isRunning)),
   );
 }

@@ -18,7 +18,9 @@ const invalidCharacter = /[<>:"|?*\p{Cc}]/u;
 const isSameName = (a: string, b: string) =>
   a.length === b.length && a.toUpperCase() === b.toUpperCase();
 
-/** The current drive is the root, so that Python's own paths stay valid. Others are folders in it. */
+/**
+ * The current drive is the root, so that Python's own paths stay valid. Others are folders in it.
+ */
 export class WindowsPaths {
   readonly #python: Internals;
   readonly #drive: string;
@@ -66,11 +68,11 @@ export class WindowsPaths {
     return mapped;
   }
 
-  #absolute(given: string): string {
+  #absolute(original: string): string {
     const cwd = `${this.#python.FS.cwd()}/`;
     // System calls put the working folder before all that does not start with a slash.
-    const rest = given.startsWith(cwd) ? given.slice(cwd.length) : given;
-    const path = (rest.startsWith('/') ? given : rest)
+    const rest = original.startsWith(cwd) ? original.slice(cwd.length) : original;
+    const path = (rest.startsWith('/') ? original : rest)
       .replace(/^\\\\\?\\(UNC\\)?/, (_, isShare) => (isShare ? '//' : ''))
       .replaceAll('\\', '/');
     const [drive = ''] = drivePattern.exec(path) ?? [];

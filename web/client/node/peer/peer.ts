@@ -40,7 +40,7 @@ export interface PeerOptions {
   /** Default: a temporary one. The peer does not close it. */
   readonly storage?: Storage;
   /** A 'store' peer stores the data of every group. */
-  readonly role?: 'speaker' | 'store';
+  readonly role?: 'leader' | 'store';
 }
 
 export interface Peer {
@@ -74,7 +74,7 @@ export async function startPeer({
   site,
   identity,
   storage,
-  role = 'speaker',
+  role = 'leader',
 }: PeerOptions): Promise<Peer> {
   const access = { url: new URL(address.origin), fetch: siteFetch(address) };
   await configureWebSockets(address);

@@ -25,12 +25,15 @@ export async function recordOperatorFolder(folder: string, operator = ''): Promi
 const recordedIn = async (folder: string) => (await readFileIfExists(recordIn(folder))) ?? '';
 
 /**
- * The folder that the site last used, or else `given`, or else the default.
+ * The folder that the site last used, or else `requested`, or else the default.
  * @throws Error if the site has an operator whose files cannot be read
  */
-export async function findOperatorFolder(folder: string, given = ''): Promise<string | undefined> {
+export async function findOperatorFolder(
+  folder: string,
+  requested = '',
+): Promise<string | undefined> {
   const recorded = await recordedIn(folder);
-  for (const candidate of [recorded, given].filter((each) => each !== ''))
+  for (const candidate of [recorded, requested].filter((each) => each !== ''))
     if ((await readFileIfExists(join(candidate, publicKeyFile))) !== undefined)
       return resolve(candidate);
   const own = operatorFolderIn(folder);

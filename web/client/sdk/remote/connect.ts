@@ -65,8 +65,9 @@ function addressOf(url: string | URL | undefined): Address {
     // Reported below.
   }
   if (parsed === undefined || (parsed.protocol !== 'https:' && parsed.protocol !== 'http:')) {
-    const given = url === undefined ? '' : ` "${String(url).slice(0, 200)}" is not an HTTP(S) URL.`;
-    throw badInput(`Pass the site URL: connect("https://...").${given}`);
+    const complaint =
+      url === undefined ? '' : ` "${String(url).slice(0, 200)}" is not an HTTP(S) URL.`;
+    throw badInput(`Pass the site URL: connect("https://...").${complaint}`);
   }
   const invite = parseInvite(parsed.hash);
   if (invite === 'damaged') throw badInput('This invite link is damaged: its key is incomplete.');

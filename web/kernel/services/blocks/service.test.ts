@@ -177,7 +177,7 @@ describe('objects', () => {
     'from a storeless tab go to the store of the same browser, which need not donate: %s',
     async (_, segments) => {
       world = new World('two tabs of one browser');
-      const speaker = await world.add('speaker', { identity: 'one', donating: false });
+      const leader = await world.add('leader', { identity: 'one', donating: false });
       const second = await world.add('second', {
         identity: 'one',
         storage: memoryStorage(seededRandom('second')),
@@ -188,12 +188,12 @@ describe('objects', () => {
       expect([ref.copies, await world.copies(second, ref.id)]).toEqual([1, 1]);
       expect(await slicesOf(stranger)).toEqual([]);
       world.kill(second);
-      speaker.tab.sent.clear();
+      leader.tab.sent.clear();
       for (const [at, bytes] of segments.entries())
-        expect(await world.get(speaker, ref.id, at)).toEqual(bytes);
-      expect(speaker.tab.sent.size).toBe(0);
+        expect(await world.get(leader, ref.id, at)).toEqual(bytes);
+      expect(leader.tab.sent.size).toBe(0);
       // The owner's store does not count it as a copy.
-      expect(await world.copies(speaker, ref.id)).toBe(0);
+      expect(await world.copies(leader, ref.id)).toBe(0);
     },
   );
 

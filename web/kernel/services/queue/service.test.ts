@@ -117,7 +117,7 @@ describe('the queue of a lone tab', () => {
 
 describe('a tab that is not the leader of a store', () => {
   it('holds its own parts in memory when alone', async () => {
-    for (const role of ['speaker', 'second'] as const) {
+    for (const role of ['leader', 'second'] as const) {
       const cluster = new QueueCluster(`storeless ${role}`);
       const storage = memoryStorage(seededRandom('store'), { durable: role === 'second' });
       const tab = await cluster.add('a', storage, role);

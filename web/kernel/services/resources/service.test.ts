@@ -24,11 +24,11 @@ import { resourcesService } from './service.ts';
 
 interface TabOptions {
   readonly storage?: Storage;
-  readonly profileRole?: 'speaker' | 'second';
+  readonly profileRole?: 'leader' | 'second';
   readonly cores?: number;
 }
 
-function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
+function tab({ storage, profileRole = 'leader', cores = 4 }: TabOptions = {}) {
   const clock = new VirtualClock();
   const random = seededRandom('resources');
   const signer = testSigner('donor');

@@ -40,7 +40,7 @@ import { TrafficMeter } from './traffic-meter.ts';
 const consentKey = 'resources/consent';
 const idlePeriodsKey = 'resources/stretches';
 const pauseKey = 'resources/pause';
-const anywayKey = 'resources/anyway';
+const forcedJobKey = 'resources/anyway';
 /**
  * The shortest interval between offers that only update figures. A change of state is sent
  * immediately.
@@ -166,20 +166,20 @@ class ResourcesService implements Service<typeof resourcesContract> {
 
   async #restore(): Promise<void> {
     const { storage } = this.context.platform;
-    const [consent, limits, idlePeriods, pause, anyway] = await Promise.all([
+    const [consent, limits, idlePeriods, pause, forced] = await Promise.all([
       storage.get('meta', consentKey),
       storage.get('meta', limitsKey),
       storage.get('meta', idlePeriodsKey),
       storage.get('meta', pauseKey),
-      storage.get('meta', anywayKey),
+      storage.get('meta', forcedJobKey),
       this.#traffic.load(),
     ]);
     this.#consent = consent.ok && typeof consent.value === 'boolean' ? consent.value : null;
     const parsed = v.safeParse(chosenLimitsSchema, limits.ok ? (limits.value ?? {}) : {});
     if (parsed.success) this.#chosen = parsed.output;
     if (pause.ok && typeof pause.value === 'number') this.#pausedUntil = pause.value;
-    if (anyway.ok && typeof anyway.value === 'string' && isHex64(anyway.value))
-      this.#forcedJob = jobId(anyway.value);
+    if (forced.ok && typeof forced.value === 'string' && isHex64(forced.value))
+      this.#forcedJob = jobId(forced.value);
     const periods = v.safeParse(idlePeriodsSchema, idlePeriods.ok ? (idlePeriods.value ?? []) : []);
     if (periods.success) this.#idlePeriods = periods.output;
   }
@@ -256,7 +256,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
       finishing: this.#finishing,
       // A clock that was set back must not extend the pause beyond the maximum.
       pausedMs: Math.min(pauseMsMax, Math.max(0, this.#pausedUntil - clock.wall())),
-      anyway: this.#forcedJob,
+      forcedJob: this.#forcedJob,
       visible: machine.visible(),
       quietMs: Math.max(0, nowMs - (this.#lastInteraction?.atMs ?? this.#openedAt)),
       touch: this.#lastInteraction?.kind ?? null,
@@ -352,7 +352,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
   async #forceJob(job: JobId | null): Promise<ResourceState> {
     this.#forcedJob = job;
     const state = this.#resetAndUpdate();
-    await this.#persist(anywayKey, job);
+    await this.#persist(forcedJobKey, job);
     return state;
   }
 

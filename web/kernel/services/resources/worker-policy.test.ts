@@ -22,7 +22,7 @@ const facts = (change: Partial<ResourceFacts> = {}): ResourceFacts => ({
   secondTab: false,
   finishing: false,
   pausedMs: 0,
-  anyway: null,
+  forcedJob: null,
   visible: true,
   quietMs: 60_000,
   touch: 'input',
@@ -47,21 +47,21 @@ const signals = (change: Partial<MachineSignals>): Partial<ResourceFacts> => ({
 
 describe('a forced job', () => {
   const job = jobId('d'.repeat(64));
-  const anyway = (change: Partial<ResourceFacts>) => {
-    const { state } = of({ anyway: job, ...change });
+  const forced = (change: Partial<ResourceFacts>) => {
+    const { state } = of({ forcedJob: job, ...change });
     return [state.state, state.workersAllowed, state.anyway?.alone];
   };
 
   test('runs alone while the machine is in use or busy', () => {
-    expect(anyway({ quietMs: 0 })).toEqual(['in use', 3, true]);
-    expect(anyway({ quietMs: 5_000 })).toEqual(['in use', 3, true]);
-    expect(anyway({ load: loadLeaving(1) })).toEqual(['in use', 3, true]);
+    expect(forced({ quietMs: 0 })).toEqual(['in use', 3, true]);
+    expect(forced({ quietMs: 5_000 })).toEqual(['in use', 3, true]);
+    expect(forced({ load: loadLeaving(1) })).toEqual(['in use', 3, true]);
     const pressed = {
       holds: { by: { pressure: { clearedAtMs: null, clearMs: 1_000 } }, pressedAtMs: 0 },
     };
     const { state } = decideWorkers(
       { ...initialPolicyMemory, ...pressed },
-      facts({ anyway: job, ...signals({ pressure: 'critical' }) }),
+      facts({ forcedJob: job, ...signals({ pressure: 'critical' }) }),
     );
     expect([state.reason.code, state.workersAllowed, state.anyway?.alone]).toEqual([
       'pressure',
@@ -71,7 +71,7 @@ describe('a forced job', () => {
   });
 
   test('shares the machine with other jobs while the user is away', () =>
-    expect(anyway({})).toEqual(['idle', 3, false]));
+    expect(forced({})).toEqual(['idle', 3, false]));
 
   test('still respects the chosen limits and a low battery', () => {
     for (const change of [
@@ -79,23 +79,23 @@ describe('a forced job', () => {
       { limits: { ...limits, schedule: [{ days: [1], from: 0, until: 1 }] } },
       { pausedMs: 1_000 },
     ])
-      expect(of({ anyway: job, quietMs: 0, ...change }).state.workersAllowed).toBe(0);
+      expect(of({ forcedJob: job, quietMs: 0, ...change }).state.workersAllowed).toBe(0);
   });
 
   test.each([null, false])(
     'runs alone, even on battery, if the consent to donate is %s',
     (consent) => {
       const unplugged = (level: number) => signals({ battery: { charging: false, level } });
-      expect(anyway({ consent })).toEqual(['off', 3, true]);
-      expect(anyway({ consent, quietMs: 0, ...unplugged(0.9) })).toEqual(['off', 3, true]);
-      expect(of({ anyway: job, consent }).state.donating).toBe(false);
+      expect(forced({ consent })).toEqual(['off', 3, true]);
+      expect(forced({ consent, quietMs: 0, ...unplugged(0.9) })).toEqual(['off', 3, true]);
+      expect(of({ forcedJob: job, consent }).state.donating).toBe(false);
       for (const change of [
         unplugged(0.1),
         signals({ frozen: true }),
         { storageFull: true },
         { secondTab: true },
       ])
-        expect(of({ anyway: job, consent, ...change }).state.workersAllowed).toBe(0);
+        expect(of({ forcedJob: job, consent, ...change }).state.workersAllowed).toBe(0);
     },
   );
 });

@@ -60,7 +60,7 @@ export interface ResourceFacts extends ConstraintFacts {
   /** The time left of a pause that the user requested; 0 if there is none. */
   readonly pausedMs: number;
   /** One of the user's own jobs, which runs even while they use the machine, or do not donate. */
-  readonly anyway: JobId | null;
+  readonly forcedJob: JobId | null;
   readonly visible: boolean;
   /**
    * How long ago the last input or change of visibility was, or the opening of the tab if there was
@@ -119,7 +119,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
     coresOfMachine,
     donating: consent === true && !secondTab,
     finishing: false,
-    anyway: facts.anyway === null ? null : { job: facts.anyway, alone: false },
+    anyway: facts.forcedJob === null ? null : { job: facts.forcedJob, alone: false },
     today: facts.today,
     takenByOthers: facts.load.taken,
     signals: facts.signals,
@@ -142,7 +142,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
   };
   if (!common.donating) {
     const off = offReason(consent, secondTab);
-    if (facts.anyway === null || secondTab)
+    if (facts.forcedJob === null || secondTab)
       return { memory: initialPolicyMemory, state: state('off', 0, [off], null), againInMs: null };
     const { holds, held, againInMs } = evaluateConstraints(before.holds, facts);
     const blockers = held.map(({ code }) => code).filter((code) => !donationOnly.has(code));
@@ -152,7 +152,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
       memory: { ...initialPolicyMemory, holds },
       state: {
         ...state('off', workers, [off, ...blockers], null),
-        anyway: { job: facts.anyway, alone: true },
+        anyway: { job: facts.forcedJob, alone: true },
       },
       againInMs,
     };
@@ -210,7 +210,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
     else if (isPageSlow) codes.push('slow-page');
     started = true;
     decided = state(workers === 0 ? 'constrained' : 'idle', workers, codes, 0);
-    if (soft < workers && facts.anyway === null) decided = { ...decided, softLimit: soft };
+    if (soft < workers && facts.forcedJob === null) decided = { ...decided, softLimit: soft };
   }
   decided = withForcedJob(decided);
   const starts = started && !before.started;

@@ -178,7 +178,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
         const forcedJob = view.resources?.anyway?.job;
         const forced = forcedJob && jobs.get(forcedJob);
         if (forcedJob && (!forced || hasEnded(forced)))
-          void resourcesClient.computeAnyway(context, { job: null });
+          void resourcesClient.forceJob(context, { job: null });
         changed();
       });
       context.watch(ledgerContract, 'decided', ({ job, ranges, ended }) => {

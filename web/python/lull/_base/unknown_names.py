@@ -9,13 +9,13 @@ from lull._base.errors import LullError, warn
 
 
 def notice_near_misses(
-    given: Collection[str], known: Collection[str], noun: str, protective: Collection[str] = ()
+    passed: Collection[str], known: Collection[str], noun: str, protective: Collection[str] = ()
 ) -> None:
     """Among names that others use too. Refuses a slip of a `protective` name, or else warns."""
     initials = {_letters_of(name)[0] for name in known}
-    for name in [name for name in given if _letters_of(name)[:1] in initials]:
+    for name in [name for name in passed if _letters_of(name)[:1] in initials]:
         meant = nearest_name(name, known)
-        if meant is None or meant in given or _letters_of(name)[0] != _letters_of(meant)[0]:
+        if meant is None or meant in passed or _letters_of(name)[0] != _letters_of(meant)[0]:
             continue
         if meant in protective and _name_distance(name, meant) <= 1 and not name.startswith(meant):
             raise LullError(unknown_name_message(name, known, noun))

@@ -68,9 +68,9 @@ class Comparison:
             else:
                 return None
         elif type(remote) is type(local) is list:
-            return _sentence(f"len({path})", len(remote), len(local))
+            return _describe(f"len({path})", len(remote), len(local))
         else:
-            difference = None if self._agree(remote, local) else _sentence(path, remote, local)
+            difference = None if self._agree(remote, local) else _describe(path, remote, local)
         may_excuse = self._tolerance.is_lenient and self._tolerance.excuses_order
         if difference and may_excuse and (excuse := self._excuse(remote, local)):
             self.omissions.setdefault(excuse, path)
@@ -99,7 +99,7 @@ class Comparison:
     def _array_difference(self, remote: Any, local: Any, path: str) -> str | None:
         numpy, (relative, absolute, *_) = sys.modules["numpy"], self._tolerance
         if remote.shape != local.shape:
-            return _sentence(f"{path}.shape", remote.shape, local.shape)
+            return _describe(f"{path}.shape", remote.shape, local.shape)
         agrees = remote == local
         if remote.dtype.kind in "fc" or local.dtype.kind in "fc":
             with numpy.errstate(all="ignore"):
@@ -109,7 +109,7 @@ class Comparison:
         if agrees.all():
             return None
         at = numpy.unravel_index(agrees.argmin(), local.shape)
-        return _sentence(path + "".join(f"[{n}]" for n in at), remote[at].item(), local[at].item())
+        return _describe(path + "".join(f"[{n}]" for n in at), remote[at].item(), local[at].item())
 
     def _agree(self, remote: Any, local: Any) -> bool:
         pair, (relative, absolute, is_lenient, _) = (remote, local), self._tolerance
@@ -147,7 +147,7 @@ def _words_of(text: str) -> list[Any]:
     return [word or float(number) for number, word in found]
 
 
-def _sentence(path: str, remote: Any, local: Any) -> str:
+def _describe(path: str, remote: Any, local: Any) -> str:
     # Python refuses to print a huge integer in decimal.
     there, here = (snapshot_label(v) if type(v) is int else repr(v) for v in (remote, local))
     return f"{path} is {there:.80} on donors, but {here:.80} here."

@@ -57,8 +57,8 @@ _check_histories: dict[Hashable, _CheckHistory] = collections.defaultdict(_Check
 class CrossCheck:
     """That of one pool or map. `obstacle` says why nothing can be compared, if so."""
 
-    def __init__(self, is_strict: bool, obstacle: str | None) -> None:
-        self._is_strict, self._obstacle = is_strict, obstacle
+    def __init__(self, fails_on_mismatch: bool, obstacle: str | None) -> None:
+        self._fails_on_mismatch, self._obstacle = fails_on_mismatch, obstacle
         self._one_process = threading.Lock()
 
     def sample(
@@ -121,7 +121,7 @@ class CrossCheck:
             message = f"{local.label}: {comparison.difference}"
         _report_finding(function, f"WARNING: {message}")
         _report_finding(None, _MISMATCH_ADVICE)
-        return LullError(printable(message), "mismatch") if self._is_strict else None
+        return LullError(printable(message), "mismatch") if self._fails_on_mismatch else None
 
 
 def _report_omission(function: Hashable, what: str, reason: str) -> None:

@@ -21,8 +21,8 @@ class Workspace:
             name: source if isinstance(source, bytes) else os.path.abspath(source)
             for name, source in _shared_roots(shared, rules.mirrors).items()
         }
-        self._given_outputs = [os.path.abspath(path) for path in _as_paths(outputs)]
-        self.outputs = [os.path.realpath(path) for path in self._given_outputs]
+        self._unresolved_outputs = [os.path.abspath(path) for path in _as_paths(outputs)]
+        self.outputs = [os.path.realpath(path) for path in self._unresolved_outputs]
         if any(JOURNAL_FOLDER in path.split(os.sep) for path in self.outputs):
             raise LullError(
                 f"{JOURNAL_FOLDER} holds the results of resume=, and cannot be an output."
@@ -53,7 +53,7 @@ class Workspace:
         """By name."""
         self.names_in_outputs: set[str] = set()
         """Of the files that donors find in an output, and not under another path."""
-        tops = (*self._places.values(), *self._given_outputs)
+        tops = (*self._places.values(), *self._unresolved_outputs)
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
         self._real_roots = roots = [self.resolve(top) for top in self._places.values()]
         self._named_links = links_along(tops, self.cwd) if self.rules.mirrors else {}
@@ -101,7 +101,7 @@ class Workspace:
             return False
         if self.rules.mirrors:
             return not links_along([absolute], self.cwd).keys() <= self.links.keys()
-        tops = (*self._places.values(), *self._given_outputs)
+        tops = (*self._places.values(), *self._unresolved_outputs)
         return os.path.isabs(path) or not any(
             pathlib.Path(self.resolve(top), relative_path(absolute, top)) == pathlib.Path(real)
             for top in tops
@@ -126,7 +126,7 @@ class Workspace:
     def _layout(self) -> dict[str, Any]:
         layout: dict[str, Any] = {
             "folders": [self._on_donors(path) for path in self._folders],
-            "outputs": [self._on_donors(path) for path in self._given_outputs],
+            "outputs": [self._on_donors(path) for path in self._unresolved_outputs],
         }
         if self.rules.mirrors:
             moves = [place for place in self._places.items() if not self._is_in_place(*place)]
@@ -154,7 +154,7 @@ class Workspace:
             if not isinstance(file, bytes):
                 self.real_paths[name] = self.resolve(file)
                 is_placed = root in self._places or self._is_in_place(name, file)
-                if is_placed and any(is_within(str(file), top) for top in self._given_outputs):
+                if is_placed and any(is_within(str(file), top) for top in self._unresolved_outputs):
                     self.names_in_outputs.add(name)
                 try:
                     self.versions[self.real_paths[name]] = _version_of(file)

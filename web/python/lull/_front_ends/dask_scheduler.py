@@ -30,16 +30,16 @@ _STRUCTURAL_DASK_NAMES = ("_identity_cast", "identity")
 _LOCAL_POOL_OPTIONS = ("num_workers", "chunksize", "pool")
 
 
-def _dask_get(graph: Any, keys: Any, **given: Any) -> Any:
+def _dask_get(graph: Any, keys: Any, **keywords: Any) -> Any:
     import dask.local
 
     if "dask._task_spec" not in sys.modules:
         raise LullError("The scheduler needs Dask 2025.1 or later.")
-    notice_near_misses(given, POOL_OPTIONS, "option")
-    options = {name: given.pop(name) for name in POOL_OPTIONS if name in given}
-    settings = {name: value for name, value in given.items() if name not in _LOCAL_POOL_OPTIONS}
+    notice_near_misses(keywords, POOL_OPTIONS, "option")
+    options = {name: keywords.pop(name) for name in POOL_OPTIONS if name in keywords}
+    settings = {name: value for name, value in keywords.items() if name not in _LOCAL_POOL_OPTIONS}
     dispatcher = open_dispatcher(
-        Options(DASK, options), WorkerSetup(processes=given.get("num_workers"))
+        Options(DASK, options), WorkerSetup(processes=keywords.get("num_workers"))
     )
     request = dispatcher.request()
     tasks = sys.modules["dask._task_spec"].convert_legacy_graph(

@@ -35,23 +35,23 @@ class _JoblibBackend:
         self._active_calls = 0
         self._seeds: dict[str | None, Seed | None] = {}
 
-    def configure(self, n_jobs: int | None = 1, parallel: Any = None, **given: Any) -> int:
+    def configure(self, n_jobs: int | None = 1, parallel: Any = None, **keywords: Any) -> int:
         from joblib.parallel import FallbackToBackend, ThreadingBackend, get_active_backend
 
         # Such calls are short or change their arguments, as when scikit-learn fits a forest.
         # `Parallel(backend="lull")` still overrides the hint.
-        if given.get("prefer") == "threads" and get_active_backend()[0] is self:
+        if keywords.get("prefer") == "threads" and get_active_backend()[0] is self:
             raise FallbackToBackend(ThreadingBackend(nesting_level=self.nesting_level))
-        notice_near_misses(given, POOL_OPTIONS, "option")
-        known = given.keys() & {"initializer", "initargs", *POOL_OPTIONS}
-        self._settings = {**self._defaults, **{name: given[name] for name in known}}
+        notice_near_misses(keywords, POOL_OPTIONS, "option")
+        known = keywords.keys() & {"initializer", "initargs", *POOL_OPTIONS}
+        self._settings = {**self._defaults, **{name: keywords[name] for name in known}}
         # By default joblib would keep only a few donors busy.
         spelling = getattr(parallel, "pre_dispatch", None)
         is_sklearn_default = self._settings.get("local") and spelling == _SKLEARN_PRE_DISPATCH
         if spelling == _DEFAULT_PRE_DISPATCH or is_sklearn_default:
             parallel.pre_dispatch = _CALLS_IN_FLIGHT
         self._count = count = self.effective_n_jobs(n_jobs)
-        options = {k: v for k, v in {**self._defaults, **given}.items() if k in _PROCESS_OPTIONS}
+        options = {k: v for k, v in {**self._defaults, **keywords}.items() if k in _PROCESS_OPTIONS}
         self._start_processes = functools.partial(_local_backend, count, parallel, options)
         return count
 

@@ -130,12 +130,14 @@ def dataclass_step(cls: Any, is_own: Callable[[str], bool]) -> Step | None:
     names = ("default", "default_factory", "init", "repr", "hash", "compare", "metadata", "kw_only")
     fields = []
     for field in cls.__dataclass_fields__.values():
-        given = {name: getattr(field, name, dataclasses.MISSING) for name in names}
-        given = {name: value for name, value in given.items() if value is not dataclasses.MISSING}
+        field_options = {name: getattr(field, name, dataclasses.MISSING) for name in names}
+        field_options = {
+            name: value for name, value in field_options.items() if value is not dataclasses.MISSING
+        }
         role = field._field_type.name
         if role != "_FIELD_CLASSVAR":
             annotation = _portable(field.type, is_own)
-            fields.append((field.name, annotation, role == "_FIELD_INITVAR", given))
+            fields.append((field.name, annotation, role == "_FIELD_INITVAR", field_options))
     return Step("dataclass", cls, options, fields, hasattr(cls, "__post_init__"))
 
 

@@ -265,8 +265,8 @@ def _changed_by(node: ast.AST) -> Iterator[tuple[ast.expr, str]]:
         yield node.func, "change"
     elif isinstance(node, ast.Expr) and isinstance(call := node.value, ast.Call):
         if _SETTER.fullmatch(name := callee_of(call)) or name in LIBRARY_MUTATORS:
-            given = [*call.args, *(one.value for one in call.keywords if one.arg == "target")]
-            yield given[0] if name == "setattr" and given else call.func, "change"
+            operands = [*call.args, *(one.value for one in call.keywords if one.arg == "target")]
+            yield operands[0] if name == "setattr" and operands else call.func, "change"
     elif isinstance(node, ast.withitem) and isinstance(call := node.context_expr, ast.Call):
         name = callee_of(call)
         if _SETTING_CONTEXT.fullmatch(name):

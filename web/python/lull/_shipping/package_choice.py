@@ -57,9 +57,9 @@ class _Selection:
     """All that `modules` need. `overruled` says why a package must be the site's."""
 
     def __init__(
-        self, modules: list[str], given: set[str], site: SiteIndex, overruled: dict[str, str]
+        self, modules: list[str], requested: set[str], site: SiteIndex, overruled: dict[str, str]
     ) -> None:
-        self._given, self._site, self._overruled = given, site, overruled
+        self._requested, self._site, self._overruled = requested, site, overruled
         self.own: dict[str, LocalPackage] = {}
         self.from_site: dict[str, str] = {}
         """Their versions."""
@@ -80,7 +80,7 @@ class _Selection:
         release = self._site.release(name)
         required: list[Requirement] = []
         implied = [*release.depends] if release else []
-        if name in self._given:
+        if name in self._requested:
             # Its wheel may be of another version, with other requirements.
             implied += [one.name for one in local.requirements()] if local else []
         elif name == "tzdata" and has_time_zones():
@@ -206,12 +206,12 @@ def _compiled_names(modules: tuple[str, ...]) -> list[str]:
 
 
 def local_wheels(
-    modules: Iterable[str], given: Iterable[str], site: SiteIndex, uses: Set[str] = frozenset()
+    modules: Iterable[str], requested: Iterable[str], site: SiteIndex, uses: Set[str] = frozenset()
 ) -> dict[str, bytes]:
-    """By file name. `given` are the names of the job's other wheels, `uses` its `compiled_uses`."""
+    """By file name. `requested` names the job's other wheels, `uses` its `compiled_uses`."""
     # Donors have their own part of Lull.
     libraries = sorted(one for one in set(modules) - {"lull"} if not is_standard_module(one))
-    names, overruled = _packages_in(given), dict[str, str]()
+    names, overruled = _packages_in(requested), dict[str, str]()
     while conflict := (chosen := _Selection(libraries, names, site, overruled)).conflict(uses):
         overruled.update([conflict])
 

@@ -148,11 +148,11 @@ def _charge_density(budget: Budget, points: Any, weights: Any, _factor: Any) -> 
 
 
 def _charge_distribution(budget: Budget, _name: str, arguments: Any, keywords: Any, _: Any) -> None:
-    given = [part for part in (*arguments, *keywords.values()) if hasattr(part, "dtype")]
+    array_parts = [part for part in (*arguments, *keywords.values()) if hasattr(part, "dtype")]
     budget.spend(_DISTRIBUTION_COST)
-    _charge_numbers(budget, *given)
-    if given:
-        shape = sys.modules["numpy"].broadcast_shapes(*(part.shape for part in given))
+    _charge_numbers(budget, *array_parts)
+    if array_parts:
+        shape = sys.modules["numpy"].broadcast_shapes(*(part.shape for part in array_parts))
         budget.spend(_NUMBER_COST * math.prod(side or 1 for side in shape))
 
 

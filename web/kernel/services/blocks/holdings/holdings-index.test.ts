@@ -24,7 +24,7 @@ const slotBy = (number: number, k = 1, index = 0): Slot => ({
   k,
   index,
 });
-const speaker = (number: number, identity = number): StoreLeader => {
+const leader = (number: number, identity = number): StoreLeader => {
   const id = identityId(identity.toString(16).padStart(2, '0').repeat(32));
   return {
     peer: makePeerId(id, new Uint8Array(8).fill(number)),
@@ -106,7 +106,7 @@ describe('the indexed slots of a member', () => {
         fc.integer({ min: 10, max: 40 }),
         (changes, slotsMax) => {
           const book = new HoldingsIndex(limits);
-          const member = speaker(1);
+          const member = leader(1);
           book.setMembers([member]);
           const theirs = new SlotSet();
           for (const { add, slot, lost } of changes) {
@@ -124,7 +124,7 @@ describe('the indexed slots of a member', () => {
 
   it('cost one bucket to repair after one lost update', () => {
     const book = new HoldingsIndex({ ...limits, identityMax: 50_000, allMax: 50_000 });
-    const member = speaker(1);
+    const member = leader(1);
     book.setMembers([member]);
     const theirs = new SlotSet();
     const random = seededRandom('many objects');
@@ -138,7 +138,7 @@ describe('the indexed slots of a member', () => {
 
   it('are dropped when it leaves, and queried again when its store returns', () => {
     const book = new HoldingsIndex(limits);
-    const [one, two] = [speaker(1), speaker(2)];
+    const [one, two] = [leader(1), leader(2)];
     book.setMembers([one, two]);
     book.update(one.peer, [slotBy(1), slotBy(2)], []);
     book.update(two.peer, [slotBy(2)], []);
@@ -151,7 +151,7 @@ describe('the indexed slots of a member', () => {
 
   it('are ignored for a while once found missing, unless announced again', () => {
     const book = new HoldingsIndex(limits);
-    const member = speaker(1);
+    const member = leader(1);
     book.setMembers([member]);
     book.update(member.peer, [slotBy(1)], []);
     const { object } = slotBy(1);
@@ -170,13 +170,13 @@ describe('the indexed slots of a member', () => {
 describe('the holdings index', () => {
   it('bounds the slots of one identity, without using the share of another', () => {
     const book = new HoldingsIndex({ ...limits, identityMax: 400, allMax: 500, identityShare: 50 });
-    const [greedy, twin, honest] = [speaker(1), speaker(2, 1), speaker(3)];
+    const [greedy, twin, honest] = [leader(1), leader(2, 1), leader(3)];
     book.setMembers([greedy, twin, honest]);
     const many = Array.from({ length: 2_000 }, (_, i) => slotBy(i));
     book.update(greedy.peer, many, []);
     book.update(twin.peer, many, []);
     expect(book.size).toBe(400);
-    const others = Array.from({ length: 10 }, (_, i) => speaker(10 + i));
+    const others = Array.from({ length: 10 }, (_, i) => leader(10 + i));
     book.setMembers([greedy, twin, honest, ...others]);
     for (const other of others) book.update(other.peer, many, []);
     expect(book.size).toBeLessThanOrEqual(500 + 11 * 50);
@@ -188,8 +188,8 @@ describe('the holdings index', () => {
 
   it('ignores updates from non-members', () => {
     const book = new HoldingsIndex(limits);
-    expect(book.update(speaker(1).peer, [slotBy(1)], []).gained.size).toBe(0);
-    expect(book.replace(speaker(1).peer, [0], [slotBy(1)]).gained.size).toBe(0);
+    expect(book.update(leader(1).peer, [slotBy(1)], []).gained.size).toBe(0);
+    expect(book.replace(leader(1).peer, [0], [slotBy(1)]).gained.size).toBe(0);
     expect(book.size).toBe(0);
   });
 

@@ -63,7 +63,7 @@ describe('a reloaded holder', () => {
   it('keeps its records while its ledger loads, and drops them soon if the job is unknown', async () => {
     const { cluster, holder, claim } = await claimed();
     await cluster.kill(holder);
-    const back = await cluster.add(holder.name, holder.storage, 'speaker', false);
+    const back = await cluster.add(holder.name, holder.storage, 'leader', false);
     await cluster.publishMembers();
     const kept = async () => unwrap(await back.storage.keys('records', ''));
     await cluster.clock.advance(180_000);
