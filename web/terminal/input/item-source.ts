@@ -1,12 +1,11 @@
 // Reads a job's items: all together, or in batches from a pipe.
 import { createReadStream } from 'node:fs';
-import { buffer } from 'node:stream/consumers';
 import { LineReader } from '../../data/text/split-lines.ts';
 import type { TableOptions } from '../../data/text/table/options.ts';
 import type { ArgumentList, InputSpec } from '../commands/input-flags.ts';
 import { statOf, throwReadError, type InputFiles } from './input-files.ts';
 import { LineBatcher } from './line-batcher.ts';
-import { formatTableSummary, parseTableInput } from './table-input.ts';
+import { formatTableSummary, parseTableInput, readTableBytes } from './table-input.ts';
 
 /** A string or a file. */
 type Argument = string | File;
@@ -53,11 +52,8 @@ export async function openItemSource(
 ): Promise<ItemSource> {
   if ('range' in input) return singleBatch({ range: input.range });
   if ('table' in input) {
-    const isPiped = input.table === '-';
-    const bytes = await buffer(isPiped ? stdin : createReadStream(input.table)).catch(
-      (error: unknown) => throwReadError(error, input.table),
-    );
-    const name = isPiped ? 'The table' : input.table;
+    const name = input.table === '-' ? 'The table' : input.table;
+    const bytes = await readTableBytes(name, input.table, stdin);
     const table = await parseTableInput(name, bytes, input.options);
     report(formatTableSummary(name, table));
     for (const note of table.notes) warn(note);

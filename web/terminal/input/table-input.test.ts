@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { rowsIn } from '../../data/text/testing/read-text.ts';
 import { parseArguments } from '../parse-arguments.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
-import { parseTableInput, formatTableSummary } from './table-input.ts';
+import { parseTableInput, formatTableSummary, readTableBytes } from './table-input.ts';
 
 const read = (text: string, ...argv: string[]) => {
   const { input } = parseArguments(
@@ -21,6 +21,22 @@ test('summarises in one line how a table was parsed', async () => {
   expect(formatTableSummary('sweep.csv', await read(german))).toBe(
     'sweep.csv has 2 rows; header in row 3; semicolon-separated; decimal commas; numbers: beta, gamma; text: Stadt',
   );
+});
+
+test('an endless pipe is refused at the limit, which is higher for a workbook', async () => {
+  const refusalOf = async (head: string) => {
+    let mebibytes = 0;
+    async function* endless() {
+      for (const chunk = Buffer.alloc(2 ** 20, head); ++mebibytes;) yield chunk;
+    }
+    const error = await readTableBytes('The table', '-', endless()).catch(String);
+    return [mebibytes, error];
+  };
+  expect(await refusalOf('a,b\n')).toEqual([65, expect.stringContaining('at most 64 MiB')]);
+  expect(await refusalOf('PK\u0003\u0004')).toEqual([
+    257,
+    expect.stringContaining('at most 256 MiB'),
+  ]);
 });
 
 test('an ambiguous table fails with the deciding flag, and parses with that flag', async () => {

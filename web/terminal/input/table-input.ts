@@ -1,11 +1,32 @@
 // Parses --table: summarises how the table was read, and turns each ambiguity into an error that
 // names the deciding flag.
+import { createReadStream } from 'node:fs';
 import { separatorNames, type Separator } from '../../data/text/table/separators.ts';
 import type { ColumnType, TableOptions } from '../../data/text/table/options.ts';
 import { TableError } from '../../data/text/table/parse-grid.ts';
 import { readUnambiguousTable, type Table } from '../../data/text/table/read-table.ts';
+import { tableSizeError } from '../../data/text/table/size-limit.ts';
 import type { TableQuestion } from '../../data/text/table/table-question.ts';
 import { UsageError } from '../commands/definition.ts';
+import { statOf, throwReadError } from './input-files.ts';
+
+/** Gives up on a file after its first chunk, and on a pipe at the limit. @throws UsageError */
+export async function readTableBytes(name: string, path: string, stdin: AsyncIterable<Uint8Array>) {
+  const fileSize = path === '-' ? 0 : ((await statOf(path))?.size ?? 0);
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  try {
+    for await (const chunk of path === '-' ? stdin : createReadStream(path)) {
+      chunks.push(chunk as Uint8Array);
+      size += chunks.at(-1)!.length;
+      const tooLarge = tableSizeError(Math.max(size, fileSize), chunks[0]!);
+      if (tooLarge !== undefined) throw new UsageError(`${name}: ${tooLarge}`);
+    }
+  } catch (error) {
+    throwReadError(error, path);
+  }
+  return Buffer.concat(chunks);
+}
 
 /** @throws UsageError */
 export async function parseTableInput(

@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
 import { tableOptionsEntries } from '../../../data/text/table/options-schema.ts';
 import type { TableOptions } from '../../../data/text/table/options.ts';
+import { tableFileError } from '../../../data/text/table/size-limit.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from './list-shared-files.ts';
 import { objectIdOf } from '../storage/put-get-objects.ts';
@@ -23,11 +24,9 @@ export async function readTableInput(
   if (!checked.success) throw badInput(checked.issues[0].message);
   if (typeof table !== 'string' && !isFile(table) && !isObjectRef(table))
     throw badInput('A table must be a File, a Blob, a string, or the result of put().');
-  const source =
-    typeof table === 'string'
-      ? table
-      : new Uint8Array(
-          await (isObjectRef(table) ? await get(objectIdOf(table)) : table).arrayBuffer(),
-        );
-  return { source, options: checked.output };
+  if (typeof table === 'string') return { source: table, options: checked.output };
+  const file = isObjectRef(table) ? await get(objectIdOf(table)) : table;
+  const tooLarge = await tableFileError(file);
+  if (tooLarge !== undefined) throw badInput(tooLarge);
+  return { source: new Uint8Array(await file.arrayBuffer()), options: checked.output };
 }

@@ -26,6 +26,7 @@ import {
 import type { JobInput, Rerun } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { LineReader, NotTextError } from '../../../data/text/split-lines.ts';
 import type { TableOptions } from '../../../data/text/table/options.ts';
+import { tableBytesMax, tableSizeError } from '../../../data/text/table/size-limit.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import { checkFileSizes, filesAsItems } from './files-input.ts';
 import { adoptObject, type Adopter } from '../storage/adopt-object.ts';
@@ -177,9 +178,14 @@ async function uploadTable(
   upload: InputUploadContext,
   inputs: Extract<Inputs, { table: unknown }>,
 ): Promise<UploadedInput> {
-  const { source, options } = await readTableInput(inputs, (ref) =>
-    getObject(upload.bus, ref, { ...(upload.signal && { signal: upload.signal }) }),
-  );
+  const { bus, signal } = upload;
+  const { source, options } = await readTableInput(inputs, async (object) => {
+    const { size } = await fetchObjectManifest(bus, object);
+    const tooLarge =
+      size > tableBytesMax && tableSizeError(size, await fetchSegment(bus, object, 0));
+    if (tooLarge) throw badInput(tooLarge);
+    return getObject(bus, object, { ...(signal && { signal }) });
+  });
   const pageBytes = tablePageBytes(source.length);
   const packed = await upload.codec.packTable(source, options, pageBytes, itemBytesMaxOf(upload));
   if ('message' in packed) throw badInput(packed.message);

@@ -4,7 +4,7 @@ import { useEffect } from 'react';
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { TableOptions } from '../../../data/text/table/options.ts';
-import { isWorkbook } from '../../../data/text/table/open-table.ts';
+import { isWorkbook } from '../../../data/text/table/size-limit.ts';
 import {
   summarizeText,
   type TableSummary,

@@ -4,16 +4,9 @@ import type { TableOptions } from './options.ts';
 import { parseGrid, TableError, tableText, type OpenedTable } from './parse-grid.ts';
 import { detectSeparator } from './detect/separator.ts';
 import type { TableQuestion } from './table-question.ts';
+import { isWorkbook, tableSizeError } from './size-limit.ts';
 
-/** A larger table would exhaust a page's memory and take minutes. */
-const bytesMax = 64 * 1024 * 1024;
-const zipSignature = [0x50, 0x4b, 3, 4];
 const compoundFileSignature = [0xd0, 0xcf, 0x11, 0xe0];
-const startsWith = (bytes: Uint8Array, signature: readonly number[]) =>
-  signature.every((byte, i) => bytes[i] === byte);
-
-export const isWorkbook = (source: Uint8Array | string): source is Uint8Array =>
-  typeof source !== 'string' && startsWith(source, zipSignature);
 
 /** Delimited text, or an .xlsx workbook, whose reader is loaded on demand. @throws TableError */
 export async function openTable(
@@ -27,16 +20,14 @@ export async function openTable(
 
 /** @throws TableError */
 export function openText(source: Uint8Array | string, options: TableOptions): OpenedTable {
-  if (typeof source !== 'string' && startsWith(source, compoundFileSignature))
+  if (typeof source !== 'string' && compoundFileSignature.every((byte, i) => source[i] === byte))
     throw new TableError(
       new TextDecoder('utf-16le').decode(source).includes('EncryptedPackage')
         ? 'The workbook is encrypted. Save a copy without a password.'
         : 'The old .xls format is not supported. Save the workbook as .xlsx or CSV.',
     );
-  if (source.length > bytesMax)
-    throw new TableError(
-      'A table must be at most 64 MiB. For a larger file, use its lines as items and split each line in your code.',
-    );
+  const tooLarge = tableSizeError(source.length, source);
+  if (tooLarge !== undefined) throw new TableError(tooLarge);
   if (options.sheet !== undefined)
     throw new TableError(
       'The table is not an .xlsx workbook, so it has no sheets. Remove the sheet option.',
