@@ -1,7 +1,8 @@
-// The pages of the manual that are generated from definitions. Their test compares and writes them.
+// The files that are generated from definitions. Their test compares and writes them.
 import { settingHelp } from '../../signaling/setting-names.ts';
 import { routes } from './gateway/routes.ts';
 import { definitions } from './parse-arguments.ts';
+import { pythonTables } from './python-tables.ts';
 
 /** Markdown would take `<path>` for a tag. */
 const entry = (term: string, help: string) => `- \`${term}\`: ${help.replaceAll('<', '\\<')}`;
@@ -32,6 +33,7 @@ function flagSections(): string[] {
 }
 
 export const generatedPages: Readonly<Record<string, () => string>> = {
+  'web/python/lull/_options/generated.py': pythonTables,
   'docs/reference/flags.md': () =>
     page(
       'Commands and flags',

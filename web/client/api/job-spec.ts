@@ -1,4 +1,4 @@
-// Every option of a job: its type, its bounds, its description and its flag.
+// Every option of a job: its type, its bounds, its description, its flag and its field.
 import * as v from 'valibot';
 import { purposeLinkCharsMax, purposeLinkForm } from '../../kernel/lib/jobs/validate-purpose.ts';
 import { closeMax, closeMin } from '../../kernel/lib/verification/rounded-values.ts';
@@ -26,6 +26,7 @@ import {
   parseNumber,
   secondsFlag,
   text,
+  type Options,
   type OptionsOf,
 } from './option.ts';
 import {
@@ -135,6 +136,14 @@ export interface JobSpec {
 
 const checkedBy = ['adaptive', 'intervals', 'audited'] as const;
 
+const dayMs = 86_400_000;
+const lifeDaysMax = limits.jobLifeMsMax / dayMs;
+const minutes = (msMax: number) => ({
+  unit: 'min',
+  scale: 60_000,
+  expected: `a positive number of minutes, up to ${msMax / 60_000}`,
+});
+
 export const jobOptions = {
   name: {
     schema: v.pipe(v.string(), v.trim(), v.minLength(1), v.maxLength(limits.jobNameCharsMax)),
@@ -142,17 +151,42 @@ export const jobOptions = {
     required: true,
     description: 'The display name.',
     flag: { usage: '--name <name>' },
+    affectsResults: false,
   },
-  code: { ...code, required: true, description: 'A module, or a command line for "wasi".' },
-  runtime: { ...oneOf(runtimes), description: 'The runtime that runs the code. Default: js.' },
-  inputs: { ...inputs, required: true, description: 'The items. The code runs once for each.' },
-  open: { ...boolean, description: 'More input may be appended until the job is closed.' },
-  transient: { ...boolean, description: 'Acknowledge work before it is on disk.' },
-  args: { ...anything, description: 'task.args for every item.' },
+  code: {
+    ...code,
+    required: true,
+    description: 'A module, or a command line for "wasi".',
+    inPools: false,
+  },
+  runtime: {
+    ...oneOf(runtimes),
+    description: 'The runtime that runs the code. Default: js.',
+    inPools: false,
+  },
+  inputs: {
+    ...inputs,
+    required: true,
+    description: 'The items. The code runs once for each.',
+    inPools: false,
+  },
+  open: {
+    ...boolean,
+    description: 'More input may be appended until the job is closed.',
+    inPools: false,
+  },
+  transient: {
+    ...boolean,
+    description: 'Acknowledge work before it is on disk.',
+    affectsResults: false,
+    inPools: false,
+  },
+  args: { ...anything, description: 'task.args for every item.', inPools: false },
   reduce: {
     schema: v.string(),
     expected: 'the source of a module',
     description: 'A module that combines all results into one value.',
+    inPools: false,
   },
   shared: { ...filesByName, description: 'Files that every item may read, by path.' },
   packages: {
@@ -163,6 +197,7 @@ export const jobOptions = {
   programs: {
     ...filesByName,
     description: 'The WebAssembly programs that a command line calls, by name.',
+    inPools: false,
   },
   seed: {
     schema: v.union([
@@ -172,16 +207,38 @@ export const jobOptions = {
     expected: `a safe integer or ${text(limits.seedCharsMax).expected}`,
     description: 'With the same seed, each item draws the same random numbers in every run.',
     flag: { usage: '--seed <seed>' },
+    field: {
+      key: 'seed',
+      label: 'Seed',
+      placeholder: 'none',
+      hint: 'An integer or text. The same seed gives the same random numbers in every run.',
+    },
   },
   priority: {
     ...integer(-limits.priorityMax, limits.priorityMax),
     description: 'The priority among your own jobs. Default: 0.',
     flag: { usage: '--priority <n>', parse: parseNumber },
+    affectsResults: false,
+    field: {
+      key: 'priority',
+      label: 'Priority',
+      placeholder: '0',
+      hint: 'From -100 to 100. Among your own jobs, higher runs first.',
+    },
   },
   failuresMax: {
     ...integer(0, limits.jobItemsMax),
     description: 'The job fails when more items than this have failed.',
     flag: { usage: '--failures-max <n>', parse: parseNumber },
+    affectsResults: false,
+    inPools: false,
+    field: {
+      key: 'failuresMax',
+      label: 'Failure limit',
+      unit: 'items',
+      placeholder: 'none',
+      hint: 'The job stops when more items than this have failed.',
+    },
   },
   limits: {
     description: 'Resource limits.',
@@ -194,6 +251,13 @@ export const jobOptions = {
           limits.itemMsMax,
           'The time limit of one item. Default: 60.',
         ),
+        field: {
+          key: 'itemMinutes',
+          label: 'Item timeout',
+          ...minutes(limits.itemMsMax),
+          placeholder: '1',
+          hint: 'An item that takes longer fails and is retried elsewhere.',
+        },
       },
       totalMs: {
         ...integer(1, limits.jobTotalMsMax),
@@ -203,13 +267,28 @@ export const jobOptions = {
           limits.jobTotalMsMax,
           'The processor time of all items together.',
         ),
+        field: {
+          key: 'totalMinutes',
+          label: 'Time limit',
+          ...minutes(limits.jobTotalMsMax),
+          placeholder: 'none',
+          hint: 'CPU time for the whole job. At the limit, the job ends with its results so far.',
+        },
       },
       memoryMiB: {
         ...integer(1, limits.memoryMiBMax),
         description: `How large a WebAssembly memory may grow. An item or result may be a quarter of it. Default: ${limits.wasmMiBDefault}.`,
         flag: { usage: '--memory <MiB>', parse: parseNumber },
+        field: {
+          key: 'memoryMiB',
+          label: 'Memory',
+          unit: 'MiB',
+          placeholder: String(limits.wasmMiBDefault),
+          hint: 'The WebAssembly memory limit. Donors who allow less do not run the job.',
+        },
       },
     },
+    affectsResults: false,
   },
   redundancy: {
     schema: v.union([integer(1, limits.redundancyMax).schema, v.picklist(checkedBy)]),
@@ -255,6 +334,7 @@ export const jobOptions = {
     description:
       'Whether items save their state. Default: if the code calls task.checkpoint, or a program may run for over a minute.',
     flag: { usage: '--checkpoints' },
+    inPools: false,
   },
   layers: {
     schema: layerSpecsSchema,
@@ -262,6 +342,7 @@ export const jobOptions = {
     expected: `a list of at most ${layersMax} layers, such as { "kind": "deny", "path": "/data" }`,
     description: 'Layers that intercept the file access of compiled programs, outermost first.',
     flag: { usage: '--layers <json>', parse: JSON.parse },
+    inPools: false,
   },
   purpose: {
     description: 'What the job is for. Donors see it.',
@@ -279,10 +360,13 @@ export const jobOptions = {
         flag: { usage: '--purpose-link <url>' },
       },
     },
+    affectsResults: false,
   },
   autoRelease: {
     ...boolean,
     description: 'Received results may be removed early. Default: true, unless expiresAt is set.',
+    affectsResults: false,
+    inPools: false,
   },
   expiresAt: {
     ...date,
@@ -292,8 +376,24 @@ export const jobOptions = {
       parse: (raw) => (/^\d{4}-/.test(raw) && Date.parse(raw) ? new Date(raw) : raw),
       expected: 'a date such as 2030-01-31',
     },
+    affectsResults: false,
+    field: {
+      key: 'keepDays',
+      label: 'Retention',
+      unit: 'days',
+      scale: dayMs,
+      schema: integer(1, limits.jobLifeMsMax).schema,
+      expected: `a positive number of days, up to ${lifeDaysMax}`,
+      placeholder: String(limits.jobLifeMsDefault / dayMs),
+      hint: `The job and its results are then deleted everywhere. ${lifeDaysMax} days at most.`,
+    },
   },
 } as const satisfies OptionsOf<Omit<JobSpec, 'signal'>>;
+
+/** Jobs that differ only in these are the same job, and may share their results. */
+export const schedulingOptions = Object.entries<Options[string]>(jobOptions)
+  .filter(([, { affectsResults }]) => affectsResults === false)
+  .map(([name]) => name);
 
 /**
  * Returns the first error in a job's options, or undefined. The argument may come from untyped

@@ -1,5 +1,5 @@
-// Option descriptors and their validation. The OpenAPI description and the command-line flags are
-// also derived from tables of these.
+// Option descriptors and their validation. The OpenAPI description, the command-line flags, the
+// form's fields and Python's lists are also derived from tables of these.
 import * as v from 'valibot';
 import { unknownNameMessage } from '../../kernel/lib/unknown-names.ts';
 
@@ -22,15 +22,34 @@ export interface OptionDomain {
   readonly explain?: (value: unknown) => string | undefined;
 }
 
-export interface Option extends OptionDomain {
+/** A line of the New job form. Without `scale`, its text is read like the flag's. */
+export interface Field extends Partial<OptionDomain> {
+  /** Its name in saved drafts. */
+  readonly key: string;
+  readonly label: string;
+  readonly unit?: string;
+  /** How many of the option's units make one of the field's. */
+  readonly scale?: number;
+  readonly placeholder: string;
+  readonly hint: string;
+}
+
+interface Described {
   readonly description: string;
+  /** False if it decides whether and when there is a result, but not its value. */
+  readonly affectsResults?: false;
+  /** False if Python's pools refuse it. */
+  readonly inPools?: false;
+}
+
+export interface Option extends OptionDomain, Described {
+  readonly field?: Field;
   readonly required?: true;
   readonly flag?: Flag;
 }
 
 /** An option whose value is an object of further options. */
-export interface OptionGroup {
-  readonly description: string;
+export interface OptionGroup extends Described {
   readonly fields: Readonly<Record<string, Option>>;
 }
 

@@ -5,6 +5,7 @@ import pathlib
 import pytest
 
 import lull
+from lull._options.inputs import Inputs
 from lull._transport import tables
 from lull._transport.command import LullCommand
 
@@ -38,6 +39,13 @@ def test_an_error_is_the_same(table, open_gateway):
     with pytest.raises(lull.LullError) as here:
         tables.read_table(description)
     assert (str(here.value), here.value.code) == (str(there.value), there.value.code)
+
+
+def test_a_large_table_is_refused_before_anything_starts(tmp_path):
+    with open(tmp_path / "large.csv", "wb") as file:
+        file.truncate(2**26 + 1)
+    with pytest.raises(lull.LullError, match="at most 64 MiB"):
+        Inputs(None, {"table": file.name})
 
 
 @pytest.mark.parametrize("command", [None, LullCommand(["node", "absent.mjs"])])

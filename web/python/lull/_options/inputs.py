@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sized
 from typing import Any
 
 from lull._base.errors import LullError
+from lull._options.generated import TABLE_LIMIT, WORKBOOK_LIMIT
 from lull._values.encoder import Encoder
 from lull._values.registry import UnsupportedValue
 
@@ -22,7 +23,7 @@ class Inputs:
         if "table" in table:
             if rows is not None:
                 raise LullError("Pass either rows or table=, not both.")
-            self.description = {**table, "table": pathlib.Path(table["table"])}
+            self.description = {**table, "table": _table_file(table["table"])}
         elif rows is None:
             raise LullError(
                 'Missing input: call lull.map(fn, rows) or lull.map(fn, table="a.csv").'
@@ -39,6 +40,17 @@ class Inputs:
             self.items = rows.to_dict("records")
         else:
             self.items = _collect(rows)
+
+
+def _table_file(name: Any) -> pathlib.Path:
+    """Refuses a table by its size, before anything reads or sends it."""
+    path = pathlib.Path(name)
+    if path.is_file():
+        with path.open("rb") as file:
+            bytes_max, message = WORKBOOK_LIMIT if file.read(4) == b"PK\3\4" else TABLE_LIMIT
+        if path.stat().st_size > bytes_max:
+            raise LullError(message)
+    return path
 
 
 class _Fingerprints(Encoder):

@@ -11,23 +11,20 @@ from lull._base.errors import LullError
 from lull._base.unknown_names import notice_near_misses, unknown_name_message
 from lull._options.file_rules import FILE_OPTIONS, FileRules
 from lull._options.front_ends import LOCAL_MAP, FrontEnd
+from lull._options.generated import POOL_JOB_OPTIONS, SCHEDULING_OPTIONS, TABLE_OPTIONS
 
-POOL_OPTIONS = (
-    *("compare", "cross_check", "expiresAt", "limits", "mirror", "name", "outputs", "packages"),
-    *("priority", "progress", "purpose", "redundancy", "resume", "seed", "shared", "strict"),
-    *("local", "processes", "unpickle", "wrongMax"),
+_RUN_OPTIONS = (
+    *FILE_OPTIONS,
+    "cross_check",
+    "local",
+    "processes",
+    "progress",
+    "resume",
+    "unpickle",
 )
-_TABLE_OPTIONS = ("table", "separator", "decimal", "header", "skip", "types", "encoding", "sheet")
+POOL_OPTIONS = (*POOL_JOB_OPTIONS, *_RUN_OPTIONS)
 # The gateway refuses all unknown options, but cannot suggest these, which it never sees.
-_CLIENT_OPTIONS = (
-    *(*_TABLE_OPTIONS, *FILE_OPTIONS),
-    *("cross_check", "local", "processes", "progress", "resume", "return_exceptions", "unpickle"),
-)
-# These decide whether and when there is a result, but not its value.
-_SCHEDULING_OPTIONS = (
-    *("autoRelease", "expiresAt", "failuresMax", "limits", "name", "priority", "purpose"),
-    "transient",
-)
+_CLIENT_OPTIONS = (*TABLE_OPTIONS, *_RUN_OPTIONS, "return_exceptions")
 # Local workers have no time limit. This is the most that a job allows.
 _CALL_MS_DEFAULT = 24 * 3_600_000
 
@@ -43,7 +40,7 @@ class Options:
         files = {"outputs": (), **raw} if front_end.implies_outputs or self.is_local else raw
         # A call that would see other files on a donor can run here instead.
         self.files = FileRules({**files, "strict": True} if self.is_local else files)
-        self.table = {name: raw[name] for name in _TABLE_OPTIONS if name in raw}
+        self.table = {name: raw[name] for name in TABLE_OPTIONS if name in raw}
         self.args: object = raw.get("args")
         self.packages: object = raw.get("packages", ())
         self.resume: str | os.PathLike[str] | None = raw.get("resume")
@@ -64,9 +61,7 @@ class Options:
             self.forwarded["limits"] = {"itemMs": _CALL_MS_DEFAULT, **self.limits}
             # A job's seed goes by an item's index, which depends on how calls are batched.
             self.forwarded.pop("seed", None)
-        self.semantics = sorted(
-            p for p in self.forwarded.items() if p[0] not in _SCHEDULING_OPTIONS
-        )
+        self.semantics = sorted(p for p in self.forwarded.items() if p[0] not in SCHEDULING_OPTIONS)
         """Those of them that may change a result."""
         self._validate()
 
@@ -99,7 +94,7 @@ class Options:
 def _refuse_unknown_names(front_end: FrontEnd, raw: dict[str, Any], owner: type | None) -> None:
     if not front_end.is_pool:
         return notice_near_misses(raw, _CLIENT_OPTIONS, "option", _CLIENT_OPTIONS)
-    of_map = ("args", *_TABLE_OPTIONS) if front_end is LOCAL_MAP else ()
+    of_map = ("args", *TABLE_OPTIONS) if front_end is LOCAL_MAP else ()
     for name in raw.keys() - {*POOL_OPTIONS, *of_map}:
         parameters = inspect.signature(owner).parameters.values() if owner else ()
         own = [each.name for each in parameters if each.kind != each.VAR_KEYWORD]
