@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from '../../harness/cluster.ts';
 import { donate } from '../../harness/profile.ts';
 
-test('the editor completes and checks the task API, a generator creates the items, and a clone keeps its limits', async ({
+test('the editor completes and checks the task API, a generator creates the items, a clone keeps its limits, and a rerun its arguments', async ({
   cluster,
 }) => {
   const { page } = await cluster.join('/jobs/new');
@@ -72,6 +72,35 @@ test('the editor completes and checks the task API, a generator creates the item
   await expect(page.getByText('Cloned from Pairs: change what you like.')).toBeVisible();
   for (const [at, value] of ['2', '512', '5', '30', '42'].entries())
     await expect(limits[at]!).toHaveValue(value);
+
+  // The failed item is rerun with one argument edited. JSON can express none of the others.
+  const id = await page.evaluate(async () => {
+    const source = `export default (n, { args: { fails, cap, zero, big, by, when, data } }) => {
+      if (n === fails) throw new Error('no');
+      return [Math.min(10 * n, cap), 1 / zero, big + 1n, by.get(1), when.getTime(), data[0]].join();
+    }`;
+    const [by, when, data] = [new Map([[1, 'a']]), new Date(5), Float64Array.of(Number.NaN)];
+    const args = { cap: Infinity, zero: -0, big: 2n ** 64n, by, when, data, fails: 2 };
+    const job = globalThis.lull.map(source, [1, 2, 3], { args, failuresMax: 2 });
+    await job.done;
+    return job.id;
+  });
+  await page.goto(`${cluster.server.url}/jobs/${id}`);
+  await page.getByRole('button', { name: 'Edit and rerun the failed items' }).click();
+  await expect(page.getByLabel('Failure limit')).toHaveValue('2');
+  await page.waitForFunction(() => sessionStorage.getItem('lull-draft')?.includes('Infinity'));
+  await page.reload();
+  const args = page.getByLabel('Arguments', { exact: true });
+  await expect(args).toHaveAttribute('contenteditable', 'true');
+  await args.click();
+  for (const key of ['ControlOrMeta+End', 'ArrowLeft', '0']) await page.keyboard.press(key);
+  await page.getByRole('button', { name: 'Submit job' }).click();
+  await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
+  expect(
+    await page.evaluate(async () =>
+      (await globalThis.lull.find(location.pathname.slice(6))).values(),
+    ),
+  ).toEqual([10, 20, 30].map((n) => `${n},-Infinity,18446744073709551617,a,5,NaN`));
 });
 
 test('a draft outlives its tab, and is submitted once despite navigation', async ({ cluster }) => {

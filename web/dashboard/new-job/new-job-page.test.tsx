@@ -68,6 +68,14 @@ test.each([
   expect(lull.jobs()).toEqual([]);
 });
 
+test('a table past the limit is refused by its size', async () => {
+  const { page } = await openForm('Large table');
+  const file = Object.defineProperty(new File(['a,b'], 'large.csv'), 'size', { value: 2 ** 30 });
+  await page.fill('Input type', 'table');
+  await page.chooseFiles('Table file', file);
+  await page.shows('large.csv: A table must be at most 64 MiB.');
+});
+
 test('an upload shows its progress, and can be cancelled', async () => {
   const { lull, page } = await openForm('Cancelled');
   vi.spyOn(lull, 'map').mockImplementation(
@@ -153,9 +161,9 @@ test('every option reaches the job, and a clone of the job shows it again', asyn
   await page.toggle('Check the results');
   await page.fillAll({ ...fields, Priority: '101' });
   await page.click('Submit job');
-  await page.shows('The priority must be a whole number');
+  await page.shows('The priority must be an integer');
   await page.fill('Priority', '7');
-  await page.stopsShowing('The priority must be a whole number');
+  await page.stopsShowing('The priority must be an integer');
   await page.write('Arguments', '{"legs":4}');
   await page.write('Reduce step', reduce);
   await page.chooseFiles('Shared files', new File(['baa'], 'a.txt'), new File(['moo'], 'b.txt'));

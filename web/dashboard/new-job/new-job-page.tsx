@@ -7,7 +7,7 @@ import { useDeps } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { CodeCard } from './form/code-card.tsx';
-import { validateDraft, codeOf, forTrial, type DraftField } from './draft/draft.ts';
+import { validateDraft, forTrial, specOf } from './draft/draft.ts';
 import { draftStore, isPristine, useDraft, type DraftState } from './draft/draft-store.ts';
 import { resolveDraftFiles } from './submit/resolve-files.ts';
 import { InputField } from './input/input-field.tsx';
@@ -53,25 +53,13 @@ export function NewJobPage() {
     // Request persistent storage: a returning submitter is recognised by the identity stored in
     // this browser.
     void durable.ask();
-    const reduce = draft.reduce.trim();
     const job = await submissions.start(
       lull,
       {
         lookUp: (object) => objects.reference(object),
         generate: (body) => trials.generate(body, checked.args),
       },
-      {
-        name: draft.name.trim(),
-        runtime: draft.runtime,
-        code: codeOf(draft),
-        args: checked.args,
-        open: draft.open,
-        ...(reduce === '' ? {} : { reduce }),
-        ...checked.options,
-        ...(checked.keepMs !== null && {
-          expiresAt: new Date(Date.now() - snapshots.getState().clockAheadMs + checked.keepMs),
-        }),
-      },
+      specOf(draft, checked, Date.now() - snapshots.getState().clockAheadMs),
       checked.inputs,
       () => resolveDraftFiles(draft, deps),
       draft,
@@ -81,7 +69,7 @@ export function NewJobPage() {
     // Do not navigate if the user has left the page or started another draft.
     if (isDone && location.pathname === newJobPath) navigate(`/jobs/${job.id}`);
   };
-  const wrong = (field: DraftField) => errors.find((error) => error.field === field)?.message;
+  const wrong = (field: string) => errors.find((error) => error.field === field)?.message;
 
   return (
     <>

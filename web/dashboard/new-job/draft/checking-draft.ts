@@ -1,9 +1,11 @@
 // The form's checking settings, and their conversion to and from job options.
 import * as v from 'valibot';
 import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
-import { closeMax, closeMin } from '../../../kernel/lib/verification/rounded-values.ts';
-import { comparatorCharsMax, wrongMaxDefault } from '../../../kernel/limits.ts';
-import type { Checking, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { jobOptions } from '../../../client/api/job-spec.ts';
+import { valueError } from '../../../client/api/option.ts';
+import type { StoredOptions } from '../../../client/api/from-manifest.ts';
+import { wrongMaxDefault } from '../../../kernel/limits.ts';
+import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { JobSpec } from '../../../client/api/types.ts';
 import { moduleError } from './code-validation.ts';
 
@@ -57,11 +59,11 @@ export function checkingOptions(
 ): Pick<JobSpec, 'redundancy' | 'wrongMax' | 'compare'> {
   if (!draft.checked) return {};
   const redundancy = redundancyOf(draft);
-  const { close, module } = draft.checking;
+  const { close, module, wrongMax } = draft.checking;
   const compare = comparisonOf(draft.checking);
   const method = {
     redundancy,
-    ...(redundancy === 'audited' && { wrongMax: wrongMaxOf(draft.checking) }),
+    ...(redundancy === 'audited' && wrongMax && { wrongMax: Number(wrongMax) }),
   };
   if (redundancy === 'intervals' || compare === 'exact') return method;
   const ways = {
@@ -72,32 +74,23 @@ export function checkingOptions(
   return { ...method, compare: ways[compare] };
 }
 
-export function comparisonError(draft: CheckingFields): string | null {
+export function comparisonError(draft: CheckingFields): string | undefined {
   const { close, module } = checkingOptions(draft).compare ?? {};
-  if (close !== undefined && !(close >= closeMin && close <= closeMax))
-    return `The tolerance must be a number from ${closeMin} to ${closeMax}, such as 1e-9.`;
-  if (module === undefined) return null;
-  return module.length > comparatorCharsMax
-    ? `The comparison function must have at most ${comparatorCharsMax} characters.`
-    : moduleError(module, '(a, b) => true');
+  const { fields } = jobOptions.compare;
+  if (close !== undefined) return valueError('The tolerance', fields.close, close);
+  if (module === undefined) return undefined;
+  return moduleError(module, '(a, b) => true') ?? valueError('The function', fields.module, module);
 }
 
-export function checkingOfJob({
-  redundancy = 1,
-  close,
-  comparator,
-  math,
+export const checkingOf = ({
+  redundancy,
   wrongMax,
-}: Checking &
-  Partial<Pick<JobManifest, 'redundancy'>> & {
-    readonly wrongMax?: number | undefined;
-  }): CheckingDraft {
-  return {
-    ...defaultChecking,
-    ...(redundancy !== 1 && { method: String(redundancy) as CheckingDraft['method'] }),
-    ...(close !== undefined && { compare: 'close', close: String(close) }),
-    ...(comparator !== undefined && { compare: 'module', module: comparator }),
-    ...(wrongMax !== undefined && { wrongMax: String(wrongMax) }),
-    ...(math !== undefined && { compare: 'sameEngine' }),
-  };
-}
+  compare: { close, module, sameEngine } = {},
+}: Pick<StoredOptions, 'redundancy' | 'wrongMax' | 'compare'>): CheckingDraft => ({
+  ...defaultChecking,
+  ...(redundancy && { method: String(redundancy) as CheckingDraft['method'] }),
+  ...(wrongMax && { wrongMax: String(wrongMax) }),
+  ...(close && { compare: 'close', close: String(close) }),
+  ...(module && { compare: 'module', module }),
+  ...(sameEngine && { compare: 'sameEngine' }),
+});

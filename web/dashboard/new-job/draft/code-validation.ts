@@ -1,14 +1,15 @@
 // Static checks of a job's code. Each returns a message, or null if the code passes.
 import { namesBoundBy, parsePython } from '../../../data/text/code/python-statements.ts';
+import { codeBytesMax } from '../../../kernel/limits.ts';
 
-const codeCharactersMax = 4 * 1024 * 1024;
-const tooLong = 'The code exceeds 4 MiB. Move large data into a shared file.';
+const tooLong = `The code exceeds ${codeBytesMax / 2 ** 20} MiB. Move large data into a shared file.`;
 
 export function moduleError(code: string, shape: string): string | null {
   if (code.trim() === '') return `There is no code. Write an ES module: export default ${shape}`;
-  if (code.length > codeCharactersMax) return tooLong;
+  if (code.length > codeBytesMax) return tooLong;
   const bare = code.replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
-  if (!hasDefaultExport(bare))
+  // In a bundle, "/*" within a string can seem to comment out the export.
+  if (!hasDefaultExport(bare) && !/^export \{[^}]* as default\b/m.test(code))
     return `The code exports no default function. Write: export default ${shape}`;
   if (/^\s*import\b(?!\s*[.(])/m.test(bare) && /\bfrom\s*['"]|^\s*import\s*['"]/m.test(bare))
     return 'The code imports other modules, but the sandbox has no network. Open all your files here together, or use npx lull map job.mjs in a terminal to bundle npm packages.';
@@ -22,7 +23,7 @@ export const hasDefaultExport = (code: string): boolean =>
 export function pythonError(code: string, name: 'run' | 'reduce' = 'run'): string | null {
   const shape = name === 'run' ? 'def run(item, task):' : 'def reduce(values, task):';
   if (code.trim() === '') return `There is no code. Write: ${shape}`;
-  if (code.length > codeCharactersMax) return tooLong;
+  if (code.length > codeBytesMax) return tooLong;
   // Whether it is callable and global only shows at run time.
   const names = parsePython(code)
     .filter(

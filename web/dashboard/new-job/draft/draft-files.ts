@@ -1,6 +1,7 @@
 // The files attached to a draft: programs, Python packages and shared files.
 import { takesOption, type Runtime } from '../../../client/api/runtimes.ts';
 import { isSharedPath } from '../../../kernel/lib/jobs/validate-shared-path.ts';
+import { isSharedData } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { programError } from '../../../data/values/wasi/program-check.ts';
 import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import type { TrialFile } from '../../sources/trial-source.ts';
@@ -12,8 +13,7 @@ export interface DraftFile extends TrialFile {
 
 /** Programs and packages only apply to their own runtime. */
 export const isUsedByRuntime = ({ role }: DraftFile, runtime: Runtime): boolean =>
-  role === 'data' ||
-  role === 'listing' ||
+  isSharedData({ role }) ||
   (role === 'program' && takesOption(runtime, 'programs')) ||
   (role === 'package' && takesOption(runtime, 'packages'));
 
@@ -59,8 +59,6 @@ export const withFiles = (
 
 /** null if all files can be uploaded. */
 export function filesError(files: readonly DraftFile[]): string | null {
-  if (files.some(({ role }) => role === 'listing'))
-    return 'The shared files of this job were packed, and cannot be copied. Remove their listing and choose them again.';
   const missing = files.filter(({ from }) => from === null).map(({ path }) => path);
   if (missing.length > 0)
     return `Choose ${missing.length > 5 ? `the ${missing.length} files` : missing.join(', ')} again: a saved job holds the names of files, not their contents.`;

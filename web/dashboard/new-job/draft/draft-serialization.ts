@@ -1,17 +1,20 @@
 // Saves a draft as a JSON file or a link, and reads it back. The contents of local files are not
 // included.
 import * as v from 'valibot';
+import { layerSpecsSchema } from '../../../client/api/layer-spec.ts';
 import { base64Of } from '../../../data/text/json/plain-json.ts';
 import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { defaultRuntime, runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
+import { codeBytesMax } from '../../../kernel/limits.ts';
 import { sharedFileSchema } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { byRuntime, codeOf, emptyDraft, activeFilesOf, type Draft } from './draft.ts';
 import type { DraftFile } from './draft-files.ts';
 import { inputFromSaved, savedInput, savedInputSchema } from './input-serialization.ts';
+import { optionFields } from './option-draft.ts';
 import { checkingSchema, defaultChecking } from './checking-draft.ts';
 
 const text = (max: number) => v.pipe(v.string(), v.maxLength(max));
-const code = text(4_000_000);
+const code = text(codeBytesMax);
 /** A file without `object` must be chosen again. */
 const { role, path, bytes, object } = sharedFileSchema.entries;
 const fileSchema = v.strictObject({ role, path, bytes, object: v.optional(object) });
@@ -29,45 +32,37 @@ const draftSchema = v.strictObject({
     {},
   ),
   files: v.optional(v.array(fileSchema), []),
-  reduce: v.optional(text(4_000_000), ''),
+  reduce: v.optional(code, ''),
   args: v.optional(text(1_000_000), ''),
+  storedArgs: v.optional(v.record(v.string(), v.pipe(v.string(), v.hexadecimal())), {}),
   open: v.optional(v.boolean(), false),
   logsFileUse: v.optional(v.boolean(), false),
   checked: v.optional(v.boolean(), false),
   checking: v.optional(checkingSchema, defaultChecking),
-  totalMinutes: v.optional(text(20), ''),
-  itemMinutes: v.optional(text(20), ''),
-  memoryMiB: v.optional(text(20), ''),
-  priority: v.optional(text(20), ''),
-  keepDays: v.optional(text(20), ''),
-  seed: v.optional(text(1_000), ''),
+  ...Object.fromEntries(optionFields.map(({ key }) => [key, v.optional(text(1_000), '')])),
+  /** The form shows them, and the SDK validates them. */
+  kept: v.optional(v.looseObject({ layers: v.exactOptional(layerSpecsSchema) }), {}),
   input: savedInputSchema,
 });
-
-/** Saved only if they differ from an empty draft's. */
-const optionalKeys = [
-  'purpose',
-  'purposeLink',
-  'runtime',
-  'reduce',
-  'args',
-  'open',
-  'totalMinutes',
-  'itemMinutes',
-  'memoryMiB',
-  'priority',
-  'keepDays',
-  'seed',
-  'logsFileUse',
-] as const;
 
 /** Some apps truncate longer links. */
 export const linkCharactersMax = 30_000;
 
 /** Readable, editable JSON. `whole` includes the code and files of the other runtimes. */
 export function draftToText(draft: Draft, whole = false): string {
-  const { name, runtime, checked } = draft;
-  const edited = optionalKeys.filter((key) => draft[key] !== emptyDraft[key]);
+  const { name, runtime, args, checked } = draft;
+  // A value that the user has removed must not travel in a link.
+  const storedArgs = Object.fromEntries(
+    Object.entries(draft.storedArgs).filter(([key]) =>
+      key === '' ? args === '' : args.includes(key),
+    ),
+  );
+  const edited = Object.entries({ ...draft, storedArgs }).filter(
+    ([key, value]) =>
+      Object.hasOwn(draftSchema.entries, key) &&
+      !['code', 'files', 'checking'].includes(key) &&
+      JSON.stringify(value) !== JSON.stringify(emptyDraft[key as keyof Draft]),
+  );
   const files = (whole ? draft.files : activeFilesOf(draft)).map(({ from, ...file }) => ({
     ...file,
     ...(typeof from === 'string' && { object: from }),
@@ -76,11 +71,11 @@ export function draftToText(draft: Draft, whole = false): string {
     lull: 'job',
     v: 1,
     name,
-    ...Object.fromEntries(edited.map((key) => [key, draft[key]])),
+    ...Object.fromEntries(edited),
     code: codeOf(draft),
     ...(whole && { otherCode: { ...draft.code, [runtime]: undefined } }),
     ...(files.length > 0 && { files }),
-    ...(checked && { checked, checking: draft.checking }),
+    ...(checked && { checking: draft.checking }),
     input: savedInput(draft),
   };
   return `${JSON.stringify(json, null, 2)}\n`;

@@ -80,7 +80,7 @@ describe('draft validation', () => {
       [{ priority: 'high' }, 'Priority'],
       [{ keepDays: '91' }, 'Retention'],
       [{ keepDays: '0' }, 'Retention'],
-      [{ keepDays: '1.5' }, 'Retention'],
+      [{ failuresMax: '-1' }, 'Failure limit'],
     ] as const)
       expect(validateDraft(draft(wrong))).toMatchObject({ ok: false, errors: [{ field }] });
   });
@@ -115,6 +115,7 @@ describe('draft validation', () => {
     'export default (x) => x',
     'const f = (x) => x;\nexport { f as default };',
     'export default async function* run() {}',
+    'var f = () => "text/*";\nexport {\n  f as default\n};\n/*! Licence */',
     'const important = 1; export default () => important',
   ])('accepts the code %j', (code) => expect(message({ code: js(code) })).toEqual([]));
 
@@ -174,7 +175,7 @@ describe('draft validation', () => {
       return checked.ok ? checked.options.purpose : checked.errors.map(({ field }) => field);
     };
     expect(purposeOf({})).toBeUndefined();
-    expect(purposeOf({ purpose: ' Counts birds. ' })).toEqual({ text: 'Counts birds.' });
+    expect(purposeOf({ purpose: 'Counts birds.' })).toEqual({ text: 'Counts birds.' });
     expect(purposeOf({ purpose: 'Birds', purposeLink: 'birds.example/why' })).toEqual({
       text: 'Birds',
       link: 'https://birds.example/why',

@@ -3,17 +3,9 @@
 import { takesOption, takesSource } from '../../../client/api/runtimes.ts';
 import { defaultRuntime, runtimes, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
 import type { JobSpec } from '../../../client/api/types.ts';
-import {
-  itemMsMax,
-  jobLifeMsDefault,
-  jobLifeMsMax,
-  jobTotalMsMax,
-  memoryMiBMax,
-  priorityMax,
-  purposeCharsMax,
-  seedCharsMax,
-} from '../../../kernel/limits.ts';
-import { isPurpose } from '../../../kernel/lib/jobs/validate-purpose.ts';
+import { jobOptions } from '../../../client/api/job-spec.ts';
+import { valueError } from '../../../client/api/option.ts';
+import type { StoredValues } from '../../../data/text/json/editable-json.ts';
 import { commandError } from '../../../data/values/wasi/command-line-check.ts';
 import {
   checkingOptions,
@@ -30,11 +22,12 @@ import {
   type ValidatedInputs,
   type InvalidInput,
 } from './input-draft.ts';
+import { parseOptions, splitOptions, type OptionDraft } from './option-draft.ts';
 import { parsedTableOf } from './parse-table.ts';
 import { parseJsonField } from './parse-json-field.ts';
 import { editors, reduceEditorOf, runtimeForms } from './runtime-forms.ts';
 
-export interface Draft extends InputDraft {
+export interface Draft extends InputDraft, OptionDraft {
   readonly name: string;
   /** The description and link shown to donors; '' if omitted. */
   readonly purpose: string;
@@ -45,26 +38,18 @@ export interface Draft extends InputDraft {
   /** Includes the files of the other runtimes. */
   readonly files: readonly DraftFile[];
   readonly args: string;
+  /** What the arguments of a cloned job, and the placeholders in them, stand for. */
+  readonly storedArgs: StoredValues;
   readonly reduce: string;
   /** Input can be appended later, so it may be empty at first. */
   readonly open: boolean;
   /** Others check the results. */
   readonly checked: boolean;
   readonly checking: CheckingDraft;
-  /** As typed: CPU minutes for the whole job; '' for no limit. */
-  readonly totalMinutes: string;
-  /** As typed: minutes per item; '' for the default. */
-  readonly itemMinutes: string;
-  /** As typed: the WebAssembly memory limit; '' for what every donor allows. */
-  readonly memoryMiB: string;
-  /** As typed: the priority among the submitter's own jobs; '' for 0. */
-  readonly priority: string;
-  /** As typed: days from submission; '' for the default. */
-  readonly keepDays: string;
-  /** '' for different random numbers in every run. */
-  readonly seed: string;
   /** Appends the files that a compiled program used to its log. */
   readonly logsFileUse: boolean;
+  /** The options of a cloned job that have no field. */
+  readonly kept: Partial<JobSpec>;
 }
 
 export const byRuntime = <T>(valueOf: (runtime: Runtime) => T): Record<Runtime, T> =>
@@ -72,6 +57,7 @@ export const byRuntime = <T>(valueOf: (runtime: Runtime) => T): Record<Runtime, 
 
 export const emptyDraft: Draft = {
   ...emptyInput,
+  ...splitOptions({}).typed,
   name: '',
   purpose: '',
   purposeLink: '',
@@ -79,41 +65,18 @@ export const emptyDraft: Draft = {
   code: byRuntime((runtime) => runtimeForms[runtime].template),
   files: [],
   args: '',
+  storedArgs: {},
   reduce: '',
   open: false,
   checked: false,
   checking: defaultChecking,
-  totalMinutes: '',
-  itemMinutes: '',
-  memoryMiB: '',
-  priority: '',
-  keepDays: '',
-  seed: '',
   logsFileUse: false,
+  kept: {},
 };
 
-export const dayMs = 86_400_000;
-
-export type DraftField =
-  | 'Name'
-  | 'Purpose'
-  | 'Link'
-  | 'Code'
-  | 'Files'
-  | 'Input'
-  | 'Arguments'
-  | 'Reduce'
-  | 'Comparison'
-  | OptionField;
-export type OptionField =
-  | 'Time limit'
-  | 'Item timeout'
-  | 'Memory'
-  | 'Priority'
-  | 'Retention'
-  | 'Seed';
 export interface FieldError {
-  readonly field: DraftField;
+  /** Its label. */
+  readonly field: string;
   readonly message: string;
 }
 
@@ -122,17 +85,7 @@ export type DraftValidation =
       readonly ok: true;
       readonly inputs: ValidatedInputs;
       readonly args: unknown;
-      readonly options: Pick<
-        JobSpec,
-        | 'layers'
-        | 'limits'
-        | 'priority'
-        | 'purpose'
-        | 'redundancy'
-        | 'wrongMax'
-        | 'compare'
-        | 'seed'
-      >;
+      readonly options: Partial<JobSpec>;
       /** Counted from submission; null for the default. */
       readonly keepMs: number | null;
     }
@@ -148,112 +101,83 @@ export const forTrial = (draft: Draft): Draft => ({ ...draft, name: 'trial' });
 
 export function validateDraft(draft: Draft): DraftValidation {
   const errors: FieldError[] = [];
-  const report = (field: DraftField, message: string | null) => {
-    if (message !== null) errors.push({ field, message });
+  const report = (field: string, message: string | null | undefined) => {
+    if (message) errors.push({ field, message });
   };
   report(
     'Name',
     draft.name.trim() === ''
       ? 'Give the job a name: it is how you and the donors recognise it.'
-      : draft.name.trim().length > 200
-        ? 'The name must have at most 200 characters.'
-        : null,
+      : valueError('The name', jobOptions.name, draft.name),
   );
   const purpose = purposeOf(draft);
-  if (purpose !== undefined && 'message' in purpose) errors.push(purpose);
+  const { text, link } = jobOptions.purpose.fields;
+  if (purpose?.text.trim() === '')
+    report('Purpose', 'A link needs a purpose: describe the job in one sentence.');
+  else if (purpose) report('Purpose', valueError('The purpose', text, purpose.text));
+  if (purpose?.link) report('Link', valueError('This', link, purpose.link));
   const files = activeFilesOf(draft);
   report('Code', codeError(draft));
   report('Files', filesError(files.filter(({ role }) => role !== 'program')));
   const inputs: ValidatedInputs | InvalidInput =
     draft.open && isBlank(draft) ? { items: [] } : validateInput(draft, draft.runtime);
   if ('message' in inputs) report('Input', inputs.message);
-  const args = parseJsonField(draft.args, draft.runtime);
+  const args = parseJsonField(draft.args, draft.runtime, draft.storedArgs);
   if ('message' in args) report('Arguments', `The arguments are not valid JSON: ${args.message}`);
   if (draft.reduce.trim() !== '')
     report('Reduce', reduceEditorOf(draft.runtime).check(draft.reduce));
   report('Comparison', comparisonError(draft));
-  const totalMs = msOf(draft.totalMinutes, jobTotalMsMax);
-  if (totalMs === undefined)
-    report(
-      'Time limit',
-      'The time limit must be a positive number of minutes, such as 90. Leave it blank for no limit.',
-    );
-  const itemMs = msOf(draft.itemMinutes, itemMsMax);
-  if (itemMs === undefined)
-    report(
-      'Item timeout',
-      'The item timeout must be a positive number of minutes, such as 10, and at most a day. Leave it blank for one minute.',
-    );
-  const memoryMiB = parseInteger(draft.memoryMiB, 1, memoryMiBMax);
-  if (memoryMiB === undefined)
-    report(
-      'Memory',
-      `Memory must be a whole number of MiB from 1 to ${memoryMiBMax}. Leave it blank for what every donor allows.`,
-    );
-  const priority = parseInteger(draft.priority, -priorityMax, priorityMax);
-  if (priority === undefined)
-    report(
-      'Priority',
-      `The priority must be a whole number from -${priorityMax} to ${priorityMax}. Leave it blank for 0.`,
-    );
-  const keepDays = parseInteger(draft.keepDays, 1, jobLifeMsMax / dayMs);
-  if (keepDays === undefined)
-    report(
-      'Retention',
-      `Retention must be a whole number of days from 1 to ${jobLifeMsMax / dayMs}. Leave it blank for ${jobLifeMsDefault / dayMs}.`,
-    );
-  const { seed } = draft;
-  if (seed.length > seedCharsMax)
-    report('Seed', `The seed must have at most ${seedCharsMax} characters.`);
-  if (
-    errors.length > 0 ||
-    keepDays === undefined ||
-    (purpose !== undefined && 'message' in purpose) ||
-    'message' in inputs ||
-    'message' in args
-  )
-    return { ok: false, errors };
-  const limits = {
-    ...(itemMs && { itemMs }),
-    ...(totalMs && { totalMs }),
-    ...(memoryMiB && { memoryMiB }),
-  };
+  const typed = parseOptions(draft);
+  errors.push(...typed.errors);
+  if (errors.length > 0 || 'message' in inputs || 'message' in args) return { ok: false, errors };
+  const { expiresAt: keepMs = null, ...values } = typed.values;
+  const { layers: _, ...kept } = draft.kept;
+  const layers = layersOf(draft);
   return {
     ok: true,
     inputs,
     args: args.value,
     options: {
-      limits,
-      ...(takesOption(draft.runtime, 'layers') &&
-        draft.logsFileUse && { layers: [{ kind: 'meter' as const }] }),
-      ...(priority && { priority }),
-      ...(seed !== '' && { seed }),
+      ...kept,
+      ...values,
+      ...(layers && { layers }),
       ...(purpose && { purpose }),
       ...checkingOptions(draft),
     },
-    keepMs: keepDays && keepDays * dayMs,
+    keepMs: keepMs as number | null,
   };
 }
 
+/** Without the input and the files, which have to be read first. */
+export const specOf = (
+  draft: Draft,
+  { options, args, keepMs }: Extract<DraftValidation, { ok: true }>,
+  now: number,
+): Omit<JobSpec, 'inputs'> => ({
+  ...options,
+  name: draft.name.trim(),
+  runtime: draft.runtime,
+  code: codeOf(draft),
+  args,
+  open: draft.open,
+  reduce: draft.reduce,
+  ...(keepMs !== null && { expiresAt: new Date(now + keepMs) }),
+});
+
+/** A meter that the job had keeps its place. */
+function layersOf({ runtime, kept: { layers }, logsFileUse }: Draft): JobSpec['layers'] {
+  if (!takesOption(runtime, 'layers')) return undefined;
+  if (!logsFileUse) return layers?.filter(({ kind }) => kind !== 'meter');
+  return layers?.some(({ kind }) => kind === 'meter')
+    ? layers
+    : [{ kind: 'meter' }, ...(layers ?? [])];
+}
+
 /** undefined if both fields are blank. */
-function purposeOf(draft: Draft): NonNullable<JobSpec['purpose']> | FieldError | undefined {
-  const [text, link] = [draft.purpose.trim(), draft.purposeLink.trim()];
-  if (text === '' && link === '') return undefined;
-  if (text === '')
-    return {
-      field: 'Purpose',
-      message: 'A link needs a purpose: describe the job in one sentence.',
-    };
-  if (text.length > purposeCharsMax)
-    return {
-      field: 'Purpose',
-      message: `The purpose must have at most ${purposeCharsMax} characters.`,
-    };
-  const purpose =
-    link === '' ? { text } : { text, link: /^[a-z]+:/i.test(link) ? link : `https://${link}` };
-  return isPurpose(purpose)
-    ? purpose
-    : { field: 'Link', message: 'The link must start with https:// and contain no spaces.' };
+function purposeOf({ purpose: text, purposeLink }: Draft): JobSpec['purpose'] {
+  const link = purposeLink.trim();
+  if (link === '') return text.trim() === '' ? undefined : { text };
+  return { text, link: /^[a-z]+:/i.test(link) ? link : `https://${link}` };
 }
 
 function codeError(draft: Draft): string | null {
@@ -271,21 +195,4 @@ function codeError(draft: Draft): string | null {
     commandError(code, Object.fromEntries(programs.map(({ path }) => [path, null])), columns) ??
     null
   );
-}
-
-/** null if blank; undefined unless the time is between 1 ms and `msMax`. */
-export function msOf(minutes: string, msMax: number): number | null | undefined {
-  if (minutes.trim() === '') return null;
-  const ms = Math.round(Number(minutes) * 60_000);
-  return ms >= 1 && ms <= msMax ? ms : undefined;
-}
-
-/** The inverse of `msOf`. */
-export const minutesOf = (ms: number): string => String(Number((ms / 60_000).toPrecision(12)));
-
-/** null if blank; undefined unless it is an integer in range. */
-function parseInteger(text: string, min: number, max: number): number | null | undefined {
-  if (text.trim() === '') return null;
-  const number = Number(text);
-  return Number.isInteger(number) && number >= min && number <= max ? number : undefined;
 }

@@ -64,6 +64,12 @@ export const emptyInput: InputDraft = {
   chunkKiB: '64',
 };
 
+export const textInput = (kind: TextKind, text: string): InputDraft => ({
+  ...emptyInput,
+  kind,
+  text: { ...emptyInput.text, [kind]: text },
+});
+
 const fileBytesMax = 1024 * 1024 * 1024;
 const itemsMax = 10_000_000;
 const chunkKiBMax = 1024;

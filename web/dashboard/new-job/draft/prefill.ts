@@ -1,22 +1,22 @@
 // Builds a draft from a sample, or from an earlier job.
-import { cellsOf } from '../../../data/values/table-row-codec.ts';
-import { unknownInput } from '../../../data/text/csv/missing-result.ts';
-import { defaultRuntime } from '../../../kernel/lib/jobs/runtimes.ts';
-import { itemMsDefault, jobLifeMsDefault } from '../../../kernel/limits.ts';
-import type {
-  Checking,
-  JobManifest,
-  Purpose,
-  SharedFile,
-} from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Sample } from '../../samples/sample.ts';
 import type { Job } from '../../../client/api/types.ts';
-import { dayMs, emptyDraft, minutesOf, type Draft } from './draft.ts';
+import { fromManifest } from '../../../client/api/from-manifest.ts';
+import { unknownInput } from '../../../data/text/csv/missing-result.ts';
+import { hasPlaceholders, toEditable } from '../../../data/text/json/editable-json.ts';
+import { linesOf } from '../../../data/text/split-lines.ts';
+import { decodeForPython } from '../../../data/values/decode-value.ts';
+import { cellsOf } from '../../../data/values/table-row-codec.ts';
+import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import { defaultRuntime } from '../../../kernel/lib/jobs/runtimes.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { Sample } from '../../samples/sample.ts';
+import { checkingOf } from './checking-draft.ts';
+import { emptyDraft, type Draft } from './draft.ts';
 import type { DraftFile } from './draft-files.ts';
-import { emptyInput, type InputDraft } from './input-draft.ts';
+import { emptyInput, textInput, validateInput, type InputDraft } from './input-draft.ts';
+import { splitOptions } from './option-draft.ts';
 import { tableDraft } from './table-from-rows.ts';
-import { checkingOfJob } from './checking-draft.ts';
-import type { RetentionRecord } from '../../../kernel/protocol/objects/retention-record.ts';
 
 async function fetchSampleFile(path: string): Promise<Blob> {
   const response = await fetch(path).catch(() => null);
@@ -59,13 +59,9 @@ export async function draftOfSample(sample: Sample): Promise<Draft> {
   };
   switch (input.kind) {
     case 'range':
-      return {
-        ...draft,
-        kind: 'range',
-        text: { ...draft.text, range: `${input.range[0]}..${input.range[1]}` },
-      };
+      return { ...draft, ...textInput('range', input.range.join('..')) };
     case 'lines':
-      return { ...draft, kind: 'lines', text: { ...draft.text, lines: input.text } };
+      return { ...draft, ...textInput('lines', input.text) };
     case 'file': {
       const file = new File([await fetchSampleFile(input.path)], input.fileName, {
         type: 'text/plain',
@@ -87,23 +83,7 @@ export async function draftOfSample(sample: Sample): Promise<Draft> {
 
 /** The longest list that is fetched for editing. A longer one is copied as it is. */
 export const clonedItemsMax = 2_000;
-
-/** The parts of a job's summary that cloning needs. */
-export interface CloneSource {
-  readonly release?: RetentionRecord | undefined;
-  readonly manifest: Pick<
-    JobManifest,
-    'runtime' | 'input' | 'totalMs' | 'itemMs' | 'memoryMiB' | 'createdAt' | 'expires'
-  > &
-    Checking & {
-      readonly shared?: readonly SharedFile[] | undefined;
-      readonly layers?: readonly { readonly kind: string }[] | undefined;
-      readonly seed?: string | undefined;
-      readonly purpose?: Purpose | undefined;
-      readonly redundancy?: JobManifest['redundancy'];
-    };
-  readonly priority: number;
-}
+const dayMs = 86_400_000;
 
 /**
  * Clones a job into a draft, with all items or only the `failed` ones. `message` reports what could
@@ -112,121 +92,86 @@ export interface CloneSource {
  */
 export async function draftOfJob(
   job: Job,
-  summary: CloneSource | undefined,
+  summary: JobSummary,
   failed = false,
 ): Promise<{ draft: Draft; message: string }> {
   const { code, reduce } = await job.source();
-  const { args } = job;
-  const manifest = summary?.manifest;
-  const runtime = manifest?.runtime ?? defaultRuntime;
-  const isDiscarded = summary?.release?.state === 'discarded';
-  const shared = manifest?.shared ?? [];
-  const files = isDiscarded
-    ? []
-    : shared.filter(({ role }) => role !== 'pack' && role !== 'listing');
+  const { input, shared = [], runtime } = summary.manifest;
+  const { name, purpose, redundancy, wrongMax, compare, lifeMs, layers, ...others } =
+    await fromManifest(summary, code);
+  // The form's retention counts from the click, the stored one from the upload.
+  const expiresAt = lifeMs && Number((lifeMs / dayMs).toPrecision(4)) * dayMs;
+  const { typed, rest } = splitOptions({
+    ...others,
+    expiresAt,
+    runtime: undefined,
+    open: undefined,
+  });
+  const logsFileUse = layers?.some(({ kind }) => kind === 'meter') ?? false;
+  const kept = { ...rest, ...(!(logsFileUse && layers?.length === 1) && { layers }) };
+  const { json, stored } = toEditable(decodeForPython(summary.manifest.args) ?? null);
+  const args = json === 'null' ? '' : json;
   const draft: Draft = {
     ...emptyDraft,
-    name: job.name,
-    purpose: manifest?.purpose?.text ?? '',
-    purposeLink: manifest?.purpose?.link ?? '',
+    ...typed,
+    kept: Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined)),
+    name,
+    purpose: purpose?.text ?? '',
+    purposeLink: purpose?.link ?? '',
     runtime,
     code: { ...emptyDraft.code, [runtime]: code },
-    files: files.map(({ object, ...file }) => ({ ...file, from: object })),
     reduce: reduce ?? '',
-    args: args === undefined || args === null ? '' : (JSON.stringify(args) ?? ''),
+    args,
+    storedArgs: { ...stored, [args]: hexOf(summary.manifest.args) },
     open: job.open && !failed,
-    logsFileUse: (manifest?.layers ?? []).some(({ kind }) => kind === 'meter'),
-    checked: (manifest?.redundancy ?? 1) !== 1,
-    checking: checkingOfJob(manifest ?? {}),
-    totalMinutes: manifest?.totalMs === undefined ? '' : minutesOf(manifest.totalMs),
-    itemMinutes:
-      manifest === undefined || manifest.itemMs === itemMsDefault ? '' : minutesOf(manifest.itemMs),
-    memoryMiB: manifest?.memoryMiB === undefined ? '' : String(manifest.memoryMiB),
-    priority: summary === undefined || summary.priority === 0 ? '' : String(summary.priority),
-    seed: manifest?.seed ?? '',
-    keepDays: manifest === undefined ? '' : daysOf(manifest.expires - manifest.createdAt),
+    logsFileUse,
+    checked: redundancy !== undefined,
+    checking: checkingOf({ redundancy, wrongMax, compare }),
   };
-  if (isDiscarded && (shared.length > 0 || manifest?.input.kind !== 'range'))
+  if (summary.release?.state === 'discarded' && (shared.length > 0 || input.kind !== 'range'))
     return {
       draft,
       message:
         'The code and arguments were copied. The input and files were deleted when the job was cancelled, so choose them again.',
     };
-  const input = failed
-    ? earlierInput('failed', job)
-    : { ...earlierInput('job', job), ...(manifest && (await editableInput(job, manifest))) };
-  return {
-    draft: { ...draft, ...input },
-    message:
-      files.length < shared.length ? 'The shared folder is too large to copy. Add it again.' : '',
-  };
+  const files = shared.map(({ object, role, ...file }): DraftFile => ({
+    ...file,
+    role: role === 'stoppable' ? 'program' : role,
+    from: object,
+  }));
+  const earlier = textInput(failed ? 'failed' : 'job', job.id);
+  const editable = failed ? undefined : await editableInput(job, input);
+  const text = { ...(editable ?? earlier).text, [earlier.kind]: job.id };
+  return { draft: { ...draft, ...(editable ?? earlier), text, files }, message: '' };
 }
 
-const earlierInput = (kind: 'job' | 'failed', { id }: Job): InputDraft => ({
-  ...emptyInput,
-  kind,
-  text: { ...emptyInput.text, [kind]: id },
-});
-
-/** '' for the default retention; otherwise at least one day. */
-function daysOf(retentionMs: number): string {
-  const days = Math.max(1, Math.round(retentionMs / dayMs));
-  return days * dayMs === jobLifeMsDefault ? '' : String(days);
-}
-
-/** null if the input is too large or complex for the form. */
-async function editableInput(
-  job: Job,
-  { input }: CloneSource['manifest'],
-): Promise<InputDraft | null> {
+/** Undefined unless the form can hold the input exactly. */
+async function editableInput(job: Job, input: JobInput): Promise<InputDraft | undefined> {
   // The manifest lacks appended items, and those that a rerun has not computed itself.
-  if (input.items < job.progress.items) return null;
+  if (input.items < job.progress.items) return undefined;
+  if (input.items === 0) return emptyInput;
   switch (input.kind) {
     case 'range':
-      return {
-        ...emptyInput,
-        kind: 'range',
-        text: { ...emptyInput.text, range: `${input.offset}..${input.offset + input.items}` },
-      };
+      return textInput('range', `${input.offset}..${input.offset + input.items}`);
     case 'lines':
+      return textInput('object', input.object);
     case 'chunks': {
-      const from = {
-        ...emptyInput,
-        kind: 'object' as const,
-        text: { ...emptyInput.text, object: input.object },
-      };
-      return input.kind === 'lines'
-        ? from
-        : { ...from, split: 'chunks', chunkKiB: String(input.bytes / 1024) };
+      const chunkKiB = String(input.bytes / 1024);
+      const draft = { ...textInput('object', input.object), split: 'chunks', chunkKiB } as const;
+      return 'message' in validateInput(draft) ? undefined : draft;
     }
     case 'items': {
-      if (input.items > clonedItemsMax) return null;
+      if (input.items > clonedItemsMax) return undefined;
       const values = await job.inputs(0, input.items);
-      if (values.includes(unknownInput)) return null;
+      if (values.includes(unknownInput)) return undefined;
       const rows = values.map(cellsOf);
-      if (rows.length > 0 && rows.every((row) => row !== undefined)) return tableDraft(rows);
-      if (values.every((value) => typeof value === 'string' && !/[\r\n]/.test(value)))
-        return {
-          ...emptyInput,
-          kind: 'lines',
-          text: { ...emptyInput.text, lines: values.join('\n') },
-        };
-      const json = JSON.stringify(values);
-      // Values without a JSON form would not survive the round trip.
-      return json === undefined || values.some((value) => !isPlain(value))
-        ? null
-        : { ...emptyInput, kind: 'json', text: { ...emptyInput.text, json } };
+      if (rows.some(Boolean)) return rows.every((row) => !!row) ? tableDraft(rows) : undefined;
+      const items = await job.encodedInputs(0, input.items);
+      const json = `[${items.map((item) => toEditable(item).json).join()}]`;
+      if (hasPlaceholders(json)) return undefined;
+      const lines = values.every((value) => typeof value === 'string') ? values.join('\n') : '';
+      const areLines = lines.trim() !== '' && JSON.stringify(linesOf(lines)) === json;
+      return areLines ? textInput('lines', lines) : textInput('json', json);
     }
   }
-}
-
-function isPlain(value: unknown, depth = 0): boolean {
-  if (value === null || typeof value === 'string' || typeof value === 'boolean') return true;
-  if (typeof value === 'number') return Number.isFinite(value);
-  if (typeof value !== 'object' || depth > 20) return false;
-  if (Array.isArray(value)) return value.every((each) => isPlain(each, depth + 1));
-  return (
-    Object.getPrototypeOf(value) === Object.prototype &&
-    Object.values(value).every((each) => isPlain(each, depth + 1))
-  );
 }

@@ -10,8 +10,8 @@ it.each([
   'a;b\n0,50;x,y',
   'a,b\n"1,234","0,5"',
   'a\n1\n""',
-])('a clone of the table %j has the same cells', (source) => {
+])('a clone of the table %j has the same cells', async (source) => {
   const rows = cellsIn(readText(source, { types: { ok: 'boolean' } }));
-  const { text, tableOptions } = tableDraft(rows);
+  const { text, tableOptions } = (await tableDraft(rows))!;
   expect(cellsIn(readText(text.table, tableOptions))).toEqual(rows);
 });

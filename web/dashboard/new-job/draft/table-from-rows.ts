@@ -3,12 +3,23 @@
 import type { TableCell } from '../../../data/values/table-cell.ts';
 import { parseCellNumber } from '../../../data/text/table/parse-number.ts';
 import type { ColumnType } from '../../../data/text/table/options.ts';
-import { emptyInput, type InputDraft } from './input-draft.ts';
+import { readUnambiguousTable } from '../../../data/text/table/read-table.ts';
+import { encodeRow } from '../../../data/values/table-row-codec.ts';
+import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import { textInput, type InputDraft } from './input-draft.ts';
 
-export function tableDraft(rows: readonly (readonly TableCell[])[]): InputDraft {
+/** Undefined if the text would be read as other cells. */
+export async function tableDraft(rows: readonly (readonly TableCell[])[]) {
+  const draft = pastedTable(rows);
+  const table = await readUnambiguousTable(draft.text.table, draft.tableOptions).catch(() => null);
+  const encoded = (all: typeof rows) => all.map((row) => hexOf(encodeRow(row))).join();
+  return table && encoded(table.lines.map(table.cellsAt)) === encoded(rows) ? draft : undefined;
+}
+
+function pastedTable(rows: readonly (readonly TableCell[])[]): InputDraft {
   const names = rows[0]!.map(({ column }) => column);
   const types = Object.fromEntries(
-    names.map((name, at) => [name, typeOf(rows.map((row) => row[at]!))]),
+    names.map((name, at) => [name, typeOf(rows.flatMap((row) => row[at] ?? []))]),
   );
   const hasDecimalCommas = rows
     .flat()
@@ -23,9 +34,7 @@ export function tableDraft(rows: readonly (readonly TableCell[])[]): InputDraft 
     ...rows.map((row) => row.map(field)),
   ];
   return {
-    ...emptyInput,
-    kind: 'table',
-    text: { ...emptyInput.text, table: lines.map((line) => line.join(',') || '""').join('\n') },
+    ...textInput('table', lines.map((line) => line.join(',') || '""').join('\n')),
     tableOptions: {
       separator: ',',
       decimal: hasDecimalCommas ? ',' : '.',

@@ -4,22 +4,19 @@ import type { SnapshotStore } from '../../snapshot-store.ts';
 /** A job that was just found may reach the snapshot slightly later. */
 const waitMs = 3_000;
 
-/**
- * The job's summary and manifest from this tab's ledger; undefined if it does not arrive in time.
- */
-export function waitForJobSummary(
-  snapshots: SnapshotStore,
-  id: string,
-): Promise<JobSummary | undefined> {
+/** The job's summary and manifest from this tab's ledger. Rejects if it does not arrive in time. */
+export function waitForJobSummary(snapshots: SnapshotStore, id: string): Promise<JobSummary> {
   const find = () => snapshots.getState().jobs?.find((job) => job.id === id);
-  return new Promise((resolve) => {
-    const end = (job: JobSummary | undefined) => {
+  return new Promise((resolve, reject) => {
+    const end = () => {
       clearTimeout(timer);
       cancel();
-      resolve(job);
+      const job = find();
+      if (job) resolve(job);
+      else reject(new Error('The job’s options have not reached this tab. Try again.'));
     };
-    const timer = setTimeout(() => end(undefined), waitMs);
-    const cancel = snapshots.subscribe(() => find() !== undefined && end(find()));
-    if (find() !== undefined) end(find());
+    const timer = setTimeout(end, waitMs);
+    const cancel = snapshots.subscribe(() => find() && end());
+    if (find()) end();
   });
 }

@@ -68,7 +68,11 @@ export function SharedFilesField({
         <FileList
           files={files}
           about={({ role, path }) =>
-            role === 'package' ? null : <ReadSnippet code={readsFile(path)} />
+            role === 'data' ? (
+              <ReadSnippet code={readsFile(path)} />
+            ) : role === 'package' ? null : (
+              'Part of the earlier job’s packed folder.'
+            )
           }
           onRemove={onRemove}
         />

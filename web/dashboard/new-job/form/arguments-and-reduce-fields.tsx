@@ -1,9 +1,12 @@
 import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
+import { hasPlaceholders } from '../../../data/text/json/editable-json.ts';
 import { CodeField } from '../editor/code-field.tsx';
-import type { Draft, DraftField } from '../draft/draft.ts';
+import type { Draft } from '../draft/draft.ts';
 import { reduceEditorOf } from '../draft/runtime-forms.ts';
 
 const argsHint = 'JSON that every call sees as task.args.';
+const placeholderHint =
+  'Each "<stored …>" is a value that JSON cannot express, and stays as it is.';
 const reduceHint = (runtime: Runtime) =>
   `${reduceEditorOf(runtime).hint} Runs in your tab over all results, once the job is done.`;
 
@@ -13,7 +16,7 @@ export function ArgumentsAndReduceFields({
   onChange,
 }: {
   draft: Draft;
-  wrong: (field: DraftField) => string | undefined;
+  wrong: (field: string) => string | undefined;
   onChange: (change: Partial<Draft>) => void;
 }) {
   return (
@@ -33,7 +36,7 @@ export function ArgumentsAndReduceFields({
         value={draft.args}
         error={wrong('Arguments')}
         language="json"
-        hint={argsHint}
+        hint={hasPlaceholders(draft.args) ? `${argsHint} ${placeholderHint}` : argsHint}
         onChange={(args) => onChange({ args })}
       />
       <CodeField

@@ -3,7 +3,7 @@ import { takesSource } from '../../../client/api/runtimes.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
 import { useDeps } from '../../shell/deps.ts';
 import { CodeField } from '../editor/code-field.tsx';
-import { codeOf, activeFilesOf, type Draft, type DraftField } from '../draft/draft.ts';
+import { codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
 import { withFiles, type DraftFile } from '../draft/draft-files.ts';
 import { draftStore } from '../draft/draft-store.ts';
 import { droppedFiles } from '../files/dropped-files.ts';
@@ -22,7 +22,7 @@ export function CodeCard({
   children,
 }: {
   draft: Draft;
-  wrong: (field: DraftField) => string | undefined;
+  wrong: (field: string) => string | undefined;
   onChange: (part: Partial<Draft>) => void;
   onFiles: (files: Promise<readonly PickedFile[]>) => void;
   /** Further code fields, shown at the bottom. */

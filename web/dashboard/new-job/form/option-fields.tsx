@@ -1,59 +1,6 @@
-// The optional fields of a job: limits, priority, retention and seed.
-import { jobLifeMsDefault, jobLifeMsMax } from '../../../kernel/limits.ts';
-import { dayMs, type Draft, type OptionField } from '../draft/draft.ts';
-
-interface Option {
-  readonly field: OptionField;
-  readonly key: 'totalMinutes' | 'itemMinutes' | 'memoryMiB' | 'priority' | 'keepDays' | 'seed';
-  readonly unit: string;
-  readonly usual: string;
-  readonly hint: string;
-}
-
-const options: readonly Option[] = [
-  {
-    field: 'Item timeout',
-    key: 'itemMinutes',
-    unit: 'min',
-    usual: '1',
-    hint: 'An item that takes longer fails and is retried elsewhere.',
-  },
-  {
-    field: 'Time limit',
-    key: 'totalMinutes',
-    unit: 'min',
-    usual: 'none',
-    hint: 'CPU time for the whole job. At the limit, the job ends with its results so far.',
-  },
-  {
-    field: 'Memory',
-    key: 'memoryMiB',
-    unit: 'MiB',
-    usual: '1024',
-    hint: 'The WebAssembly memory limit. Donors who allow less do not run the job.',
-  },
-  {
-    field: 'Priority',
-    key: 'priority',
-    unit: '',
-    usual: '0',
-    hint: 'From -100 to 100. Among your own jobs, higher runs first.',
-  },
-  {
-    field: 'Retention',
-    key: 'keepDays',
-    unit: 'days',
-    usual: String(jobLifeMsDefault / dayMs),
-    hint: `The job and its results are then deleted everywhere. ${jobLifeMsMax / dayMs} days at most.`,
-  },
-  {
-    field: 'Seed',
-    key: 'seed',
-    unit: '',
-    usual: 'none',
-    hint: 'An integer or text. The same seed gives the same random numbers in every run.',
-  },
-];
+// The optional fields of a job, and the options of a cloned job that have no field.
+import type { Draft } from '../draft/draft.ts';
+import { optionFields } from '../draft/option-draft.ts';
 
 export function OptionFields({
   draft,
@@ -61,27 +8,28 @@ export function OptionFields({
   onChange,
 }: {
   draft: Draft;
-  wrong: (field: OptionField) => string | undefined;
+  wrong: (field: string) => string | undefined;
   onChange: (part: Partial<Draft>) => void;
 }) {
-  const isOpen = options.some(({ field, key }) => draft[key] !== '' || wrong(field) !== undefined);
+  const kept = Object.entries(draft.kept);
+  const isOpen = kept.length > 0 || optionFields.some(({ key }) => draft[key] !== '');
   return (
     <details className="field" open={isOpen}>
       <summary>Limits, priority, retention and seed (optional)</summary>
       <div className="option-fields">
-        {options.map(({ field, key, unit, usual, hint }) => {
-          const error = wrong(field);
+        {optionFields.map(({ label, key, unit, placeholder, hint }) => {
+          const error = wrong(label);
           const id = `job-${key}`;
           return (
             <div key={key} className="field">
-              <label htmlFor={id}>{field}</label>
+              <label htmlFor={id}>{label}</label>
               <span className="with-unit">
                 <input
                   id={id}
                   type="text"
-                  inputMode={key === 'priority' || key === 'seed' ? 'text' : 'decimal'}
+                  inputMode={unit ? 'decimal' : 'text'}
                   autoComplete="off"
-                  placeholder={usual}
+                  placeholder={placeholder}
                   value={draft[key]}
                   aria-invalid={error !== undefined}
                   aria-describedby={`${id}-hint`}
@@ -96,6 +44,19 @@ export function OptionFields({
           );
         })}
       </div>
+      {kept.map(([name, value]) => (
+        <p key={name} className="hint kept-option">
+          As in the earlier job: <code>{`${name}: ${JSON.stringify(value)}`}</code>{' '}
+          <button
+            type="button"
+            className="link"
+            aria-label={`Remove ${name}`}
+            onClick={() => onChange({ kept: Object.fromEntries(kept.filter(([n]) => n !== name)) })}
+          >
+            Remove
+          </button>
+        </p>
+      ))}
     </details>
   );
 }

@@ -1,5 +1,5 @@
 import { purposeCharsMax } from '../../../kernel/limits.ts';
-import type { Draft, DraftField } from '../draft/draft.ts';
+import type { Draft } from '../draft/draft.ts';
 
 /** The sentence and link that tell donors what the job is for. */
 export function PurposeField({
@@ -8,7 +8,7 @@ export function PurposeField({
   onChange,
 }: {
   draft: Draft;
-  wrong: (field: DraftField) => string | undefined;
+  wrong: (field: string) => string | undefined;
   onChange: (part: Partial<Draft>) => void;
 }) {
   const error = wrong('Purpose') ?? wrong('Link');

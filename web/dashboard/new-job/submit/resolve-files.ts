@@ -1,42 +1,82 @@
 // Resolves the files to submit with a draft, including the Python packages that the site provides.
 import { useEffect, useState } from 'react';
 import { takesOption } from '../../../client/api/runtimes.ts';
-import type { ObjectRef } from '../../../client/api/types.ts';
+import type { JobSpec, Lull, ObjectRef } from '../../../client/api/types.ts';
+import { parseListing } from '../../../data/values/pack-listing.ts';
+import { objectId } from '../../../kernel/lib/ids.ts';
 import type { DashboardDeps } from '../../shell/deps.ts';
 import { codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
-import type { DraftFile } from '../draft/draft-files.ts';
+import { withFiles, type DraftFile } from '../draft/draft-files.ts';
 
 /** @throws Error that names the missing packages and the remedy */
 export async function resolveDraftFiles(
   draft: Draft,
   { lull, packages: find }: Pick<DashboardDeps, 'lull' | 'packages'>,
 ): Promise<readonly DraftFile[]> {
-  const files = activeFilesOf(draft);
+  const files = await unpacked(activeFilesOf(draft), lull);
   if (!takesOption(draft.runtime, 'packages')) return files;
-  const others = files.filter(({ role }) => role !== 'package');
-  // A wheel is identified by its contents, so a stored one is fetched again.
-  const ownWheels: File[] = [];
-  for (const { role, path, from } of files)
-    if (role === 'package' && from !== null)
-      ownWheels.push(from instanceof File ? from : new File([await lull.get(from)], path));
   // The user's own modules may import packages too.
-  const shared: Record<string, Blob | string> = {};
-  for (const { path, from } of others)
-    shared[path] =
-      typeof from === 'string' && path.endsWith('.py') ? await lull.get(from) : (from ?? '');
+  const { shared = {}, packages: own = [] } = fileOptionsOf(files);
   const read = async (ref: ObjectRef) => new Uint8Array(await (await lull.get(ref)).arrayBuffer());
-  const { packages, errors } = await find(pythonOf(draft), ownWheels, shared, { read });
+  const { packages, errors } = await find(pythonOf(draft), own, shared, { read });
   if (errors.length > 0) throw new Error(errors.join(' '));
-  const wheels = packages.filter((wheel) => wheel instanceof File);
   return [
-    ...others,
-    ...wheels.map((wheel): DraftFile => ({
+    ...files.filter(({ role }) => role !== 'package'),
+    ...packages.map((wheel): DraftFile => ({
       role: 'package',
       path: wheel.name,
       bytes: wheel.size,
-      from: wheel,
+      from: wheel instanceof File ? wheel : wheel.object,
     })),
   ];
+}
+
+/** Packages are resolved whenever typing pauses. */
+const downloads = new WeakMap<DraftFile, Blob>();
+
+/** Replaces the packs of a cloned job by the files in them. */
+async function unpacked(files: readonly DraftFile[], lull: Lull): Promise<readonly DraftFile[]> {
+  const listing = files.find(({ role }) => role === 'listing');
+  const packs = files.filter(({ role }) => role === 'pack');
+  if (listing === undefined && packs.length === 0) return files;
+  if (listing === undefined || packs.length === 0)
+    throw new Error('Part of the packed folder is missing. Remove the rest, and share it again.');
+  for (const file of [listing, ...packs])
+    if (!downloads.has(file)) downloads.set(file, await lull.get(file.from as string));
+  const json = new Uint8Array(await downloads.get(listing)!.arrayBuffer());
+  const inside = parseListing(
+    json,
+    packs.map(({ bytes }) => bytes),
+  ).flatMap((entries, at) => {
+    let end = 0;
+    return entries.map(([path, bytes]): DraftFile => {
+      const from = new File([downloads.get(packs[at]!)!.slice(end, (end += bytes))], path);
+      return { role: 'data', path, bytes, from };
+    });
+  });
+  return withFiles(
+    inside,
+    files.filter((file) => file !== listing && file.role !== 'pack'),
+  );
+}
+
+/** The files as options of the SDK, which stores them as part of the job. */
+export function fileOptionsOf(
+  files: readonly DraftFile[],
+): Pick<JobSpec, 'shared' | 'packages' | 'programs'> {
+  const entriesOf = (wanted: DraftFile['role']) =>
+    files.flatMap(({ role, path: name, bytes: size, from }): [string, File | ObjectRef][] => {
+      if (role !== wanted || from === null) return [];
+      return [
+        [name, from instanceof File ? from : { object: objectId(from), name, size, type: '' }],
+      ];
+    });
+  const [programs, packages] = [entriesOf('program'), entriesOf('package')];
+  return {
+    shared: Object.fromEntries(entriesOf('data')),
+    ...(programs.length > 0 && { programs: Object.fromEntries(programs) }),
+    ...(packages.length > 0 && { packages: packages.map(([, wheel]) => wheel) }),
+  };
 }
 
 /** The reduce step may need packages too. */

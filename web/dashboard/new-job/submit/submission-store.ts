@@ -5,7 +5,7 @@ import type { Job, JobSpec, Lull } from '../../../client/api/types.ts';
 import { userMessageOf } from '../../shell/deps.ts';
 import type { DraftFile } from '../draft/draft-files.ts';
 import type { ValidatedInputs } from '../draft/input-draft.ts';
-import { fileOptionsOf } from './file-options.ts';
+import { fileOptionsOf } from './resolve-files.ts';
 import { resolveInputs, type InputResolvers } from './resolve-inputs.ts';
 
 export type SubmissionStep =
@@ -73,7 +73,7 @@ export const submissions = {
         if (!signal.aborted) setStep(key, step);
       };
       // Report missing files before uploading anything.
-      const shared = await fileOptionsOf(await files(), resolvers.lookUp);
+      const shared = fileOptionsOf(await files());
       const ready = await resolveInputs(resolvers, inputs);
       report({ kind: 'handing-over' });
       const job = lull.map(spec.code, ready, { ...spec, ...shared, signal });

@@ -1,9 +1,9 @@
 // After a trial with long items, recommends checkpoints so that work survives a donor leaving.
 import { useEffect, useState } from 'react';
 import { descriptorOf } from '../../../client/api/runtimes.ts';
-import { itemMsDefault, itemMsMax } from '../../../kernel/limits.ts';
+import { itemMsDefault } from '../../../kernel/limits.ts';
 import { usesCheckpoints } from '../../../data/text/code/uses-checkpoints.ts';
-import { codeOf, msOf, type Draft } from '../draft/draft.ts';
+import { codeOf, type Draft } from '../draft/draft.ts';
 import { runtimeForms } from '../draft/runtime-forms.ts';
 import type { TrialResult } from '../../sources/trial-source.ts';
 
@@ -20,7 +20,7 @@ export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: TrialRes
   }, [hasLongItems, runtime, code]);
   const isTransparent = descriptorOf(runtime).checkpoints === 'transparent';
   const isSaved = isTransparent
-    ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault
+    ? (draft.kept.checkpoints ?? Number(draft.itemMinutes) * 60_000 > itemMsDefault)
     : savesState;
   if (isSaved || !hasLongItems) return null;
   return (

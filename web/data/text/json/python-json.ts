@@ -2,6 +2,7 @@
 // JSON.parse returns.
 import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { parseJson } from '../../../kernel/lib/encoding/exact-json.ts';
+import { FrugalDecoder } from '../../../kernel/lib/encoding/frugal-decoder.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../values/decode-value.ts';
 import {
@@ -14,31 +15,42 @@ import {
  * move to the front.
  */
 const inexact = /\.0+(?!\d)|\de|[\d.]{16}|"\d+"\s*:/i;
-const [fixarray, bin32, str32] = [0x90, 0xc6, 0xdb];
+const [fixarray, array32, bin32, str32] = [0x90, 0xdd, 0xc6, 0xdb];
 
 /** @throws SyntaxError if `text` is not JSON */
 export function parseJsonForPython(text: string): unknown {
   const value = parseJson(text);
   if (typeof value === 'string' || !inexact.test(text)) return value;
-  return encodedPythonValue(
-    node(
-      'json',
-      sized(str32, new TextEncoder().encode(text)),
-      node('javascript', sized(bin32, encodeValue(value))),
-    ),
-  );
+  return encodedPythonValue(jsonNode(text, value));
 }
+
+export const jsonNode = (text: string, value = parseJson(text)): Uint8Array =>
+  node('json', [
+    sized(str32, new TextEncoder().encode(text)),
+    node('javascript', [sized(bin32, encodeValue(value))]),
+  ]);
 
 /** What a page shows of a value that may have been parsed for Python. */
 export const shownValue = (value: unknown): unknown =>
   pythonBytesOf(value) === undefined ? value : decodeValue(encodeValue(value));
 
-const node = (tag: string, ...parts: Uint8Array[]) =>
-  concatBytes([Uint8Array.of(fixarray + 1 + parts.length), encodeValue(tag), ...parts]);
+export function node(tag: string | number, parts: readonly Uint8Array[]): Uint8Array {
+  const [length, body] = [1 + parts.length, concatBytes([encodeValue(tag), ...parts])];
+  return length < 16
+    ? concatBytes([Uint8Array.of(fixarray + length), body])
+    : sized(array32, body, length);
+}
+
+/** A node's tag and parts, still encoded; undefined for a scalar. */
+export function partsOf(tree: Uint8Array): Uint8Array[] | undefined {
+  if (tree[0] !== array32 && (tree[0]! & 0xf0) !== fixarray) return undefined;
+  const [body, decoder] = [tree.subarray(tree[0] === array32 ? 5 : 1), new FrugalDecoder({})];
+  const ends = Array.from(decoder.decodeMulti(body), () => decoder.pos);
+  return ends.map((end, at) => body.subarray(ends[at - 1] ?? 0, end));
+}
 
 /** Python's MessagePack subset has only 32-bit lengths. */
-function sized(type: number, data: Uint8Array): Uint8Array {
-  const { length } = data;
+function sized(type: number, data: Uint8Array, length = data.length): Uint8Array {
   return concatBytes([
     Uint8Array.of(type, length >>> 24, length >>> 16, length >>> 8, length),
     data,

@@ -11,6 +11,7 @@ interface DecoderInternals {
   readonly maxArrayLength: number;
   readonly stack: { top(): { size: number } };
   decode(bytes: Uint8Array): unknown;
+  decodeMulti(bytes: Uint8Array): Iterable<unknown>;
   decodeUtf8String(byteLength: number, headerOffset: number): string;
   pushArrayState(size: number): void;
 }

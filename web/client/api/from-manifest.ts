@@ -1,0 +1,55 @@
+// The inverse of sdk/submit/to-manifest.ts: the options that would submit a stored job again.
+import { usesCheckpoints } from '../../data/text/code/uses-checkpoints.ts';
+import { itemMsDefault, jobItemsMax, jobLifeMsDefault } from '../../kernel/limits.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { hasCheckpoints } from '../../kernel/protocol/jobs/job-manifest.ts';
+import { descriptorOf } from './runtimes.ts';
+import type { JobSpec } from './types.ts';
+
+type Content = 'code' | 'reduce' | 'args' | 'inputs' | 'shared' | 'packages' | 'programs';
+
+/** Undefined stands for the default. The compiler asks for each new option. */
+export type StoredOptions = {
+  readonly [Name in keyof Required<Omit<JobSpec, Content | 'signal' | 'expiresAt'>>]: JobSpec[Name];
+} & { readonly lifeMs: number | undefined };
+
+const unless = <T>(value: T, usual: T) => (value === usual ? undefined : value);
+
+/** Priority and layers are as they were last set. */
+export async function fromManifest(
+  { manifest, priority, layers }: Pick<JobSummary, 'manifest' | 'priority' | 'layers'>,
+  code: string,
+): Promise<StoredOptions> {
+  const { runtime, open, redundancy, itemMs, totalMs, memoryMiB, close, comparator } = manifest;
+  const lifeMs = unless(manifest.expires - manifest.createdAt, jobLifeMsDefault);
+  const savesByDefault =
+    descriptorOf(runtime).checkpoints === 'transparent'
+      ? itemMs > itemMsDefault
+      : await usesCheckpoints(runtime, code);
+  return {
+    name: manifest.name,
+    runtime,
+    open,
+    transient: manifest.transient,
+    lifeMs,
+    autoRelease: unless(manifest.autoRelease === true, lifeMs === undefined),
+    priority: unless(priority, 0),
+    failuresMax: unless(manifest.failuresMax, open ? jobItemsMax : manifest.input.items),
+    limits: {
+      ...(itemMs !== itemMsDefault && { itemMs }),
+      ...(totalMs !== undefined && { totalMs }),
+      ...(memoryMiB !== undefined && { memoryMiB }),
+    },
+    redundancy: unless(redundancy, 1),
+    wrongMax: manifest.wrongMax,
+    compare: {
+      ...(close !== undefined && { close }),
+      ...(comparator !== undefined && { module: comparator }),
+      ...(manifest.math !== undefined && { sameEngine: true }),
+    },
+    checkpoints: hasCheckpoints(manifest) || (savesByDefault ? false : undefined),
+    layers,
+    purpose: manifest.purpose as JobSpec['purpose'],
+    seed: manifest.seed,
+  };
+}
