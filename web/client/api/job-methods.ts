@@ -110,6 +110,8 @@ export interface JobMethods<Value = unknown> {
     readonly reduce: string | null;
     /** The file names of its Python wheels, if it has any. */ readonly packages?: readonly string[];
     /** Of a job with a seed: what its reduce step draws from. */ readonly reduceSeed?: string;
+    /** Of a rerun: the ids of the job before it, and of the first in the series. */
+    readonly rerun?: { readonly of: string; readonly origin: string };
   }>;
 }
 

@@ -183,19 +183,29 @@ class JobRunner {
       const records =
         resumeFolder === undefined
           ? undefined
-          : await RecordedJobs.open(resumeFolder, this.net, wheels);
+          : await RecordedJobs.open(resumeFolder, this.net, wheels, spec);
       const earlier = await records?.find((message) => this.#report(message));
       this.context.signal.throwIfAborted();
       this.#isFeeding = !first.last && earlier === undefined;
+      const continued = earlier?.needsRerun === false ? earlier.job : undefined;
+      if (earlier && !command.quiet) {
+        const { committed, items } = earlier.job.progress;
+        this.#report(`Resuming: ${committed} of ${items} items are done.`);
+      }
       const job = (this.#job =
-        earlier ??
-        this.net.map(spec.code, inputsOf(first.inputs, parse), {
-          ...spec,
-          ...(wheels.length > 0 && { packages: [...program.packages, ...wheels] }),
-          ...(command.argsJson !== undefined && { args: parse(command.argsJson) }),
-          ...(!first.last && { open: true }),
-        }));
-      if (earlier !== undefined) await this.#continue(earlier);
+        continued ??
+        this.net.map(
+          spec.code,
+          earlier ? { job: earlier.job.id, failed: true } : inputsOf(first.inputs, parse),
+          {
+            ...spec,
+            ...(wheels.length > 0 && { packages: [...program.packages, ...wheels] }),
+            ...(command.argsJson !== undefined && { args: parse(command.argsJson) }),
+            ...(this.#isFeeding && { open: true }),
+          },
+        ));
+      this.#isRecorded = earlier !== undefined;
+      if (continued) await this.#continue(continued, spec);
       const reportNotice = () => {
         if (command.kind === 'run' && !command.quiet && job.reason !== '') this.#report(job.reason);
       };
@@ -205,7 +215,8 @@ class JobRunner {
       this.context.signal.throwIfAborted();
       if (!command.quiet && !this.net.embedded) this.#announce(job, command);
       const fed = this.#isFeeding ? this.#feed(job, submission, parse) : Promise.resolve();
-      const feeding = records && !earlier ? fed.then(() => this.#record(job, records)) : fed;
+      const feeding =
+        records && !continued ? fed.then(() => this.#record(job, records, earlier?.job)) : fed;
       try {
         if (command.detach) {
           await this.#waitUntilDetached(job, feeding);
@@ -293,20 +304,19 @@ class JobRunner {
     this.#report(`watch the job at ${this.net.site}/jobs/${id} or control it with "lull open"`);
   }
 
-  async #record(job: Job, records: RecordedJobs): Promise<void> {
+  async #record(job: Job, records: RecordedJobs, replaced: Job | undefined): Promise<void> {
     await job.ready;
     await untilClosable(job, this.net.closed);
     // After a signal, the job may have only part of its input.
     if (this.context.signal.aborted) return;
-    await records.add(job);
+    await records.add(job, replaced);
     this.#isRecorded = true;
   }
 
-  async #continue(job: Job): Promise<void> {
-    this.#isRecorded = true;
-    const { committed, failed, items } = job.progress;
-    if (!this.command.quiet) this.#report(`Resuming: ${committed} of ${items} items are done.`);
-    if (failed > 0) await job.retry();
+  async #continue(job: Job, { priority, expiresAt }: PreparedSubmission['spec']): Promise<void> {
+    if (expiresAt && Number(expiresAt) > job.expiresAt) await job.extend(expiresAt);
+    if (job.progress.failed > 0) await job.retry();
+    if (priority !== undefined && !hasEnded(job)) await job.setPriority(priority);
     if (job.state === 'paused') await job.resume();
   }
 
@@ -425,9 +435,11 @@ class JobRunner {
     const written = out === undefined ? undefined : new OutputFileWriter(out, names);
     const inputs = submission?.first.inputs;
     const columns = inputs && 'table' in inputs ? inputs.columns : undefined;
+    // A rerun repeats the earlier results, whose appends must not be repeated.
+    const series = this.outputs && (await job.source()).rerun?.origin;
     const results = new FormattedResultStream(job, form, {
       withFiles: out !== undefined,
-      saveOutputs: this.outputs?.save.bind(this.outputs, job.id),
+      saveOutputs: this.outputs?.save.bind(this.outputs, series ?? job.id),
       formulaGuard,
       columns,
       stopWaiting: this.#stopWaiting.signal,

@@ -1,6 +1,7 @@
 // Identifies a submission by everything that its results can depend on.
 import { createHash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
+import { schedulingOptions } from '../../client/api/job-spec.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import { throwReadError, type InputFiles } from '../input/input-files.ts';
 import type { ItemBatch } from '../input/item-source.ts';
@@ -8,18 +9,25 @@ import type { PreparedSubmission } from '../submission/prepare-submission.ts';
 import { withoutOutputFolders } from '../submission/python-outputs.ts';
 
 /**
- * Reads the input to its end, and returns a submission that replays it.
+ * Reads the input to its end, and returns a submission that replays it. `formerDigest` covers every
+ * option, as that of 0.4.0 did.
  * @throws UsageError
  */
 export async function fingerprint(
   { argsJson, kind }: SubmitCommand,
   submission: PreparedSubmission,
   files: InputFiles,
-): Promise<{ digest: string; submission: PreparedSubmission }> {
+): Promise<{ digest: string; formerDigest: string; submission: PreparedSubmission }> {
   const { spec, source } = submission;
-  const hash = createHash('sha256');
+  const [own, former] = [createHash('sha256'), createHash('sha256')];
   const shared = await withoutOutputFolders(submission.program.shared);
-  await update(hash, [process.cwd(), { ...spec, shared }, argsJson]);
+  // The name tells independent repeats apart.
+  const decisive = Object.entries({ ...spec, shared }).filter(
+    ([option]) => option === 'name' || !schedulingOptions.includes(option),
+  );
+  await update([own], [process.cwd(), Object.fromEntries(decisive), argsJson]);
+  await update([former], [process.cwd(), { ...spec, shared }, argsJson]);
+  const hashes = [own, former];
 
   const batches: (ItemBatch | Blob)[] = [];
   // Without a deadline, each batch is full or the last.
@@ -27,11 +35,11 @@ export async function fingerprint(
     // Item by item, because the size of a batch depends on timing.
     const { inputs } = batch;
     if ('lines' in inputs)
-      hash.update(inputs.lines.map((line) => `${inputs.are} ${line}\n`).join(''));
+      add(hashes, inputs.lines.map((line) => `${inputs.are} ${line}\n`).join(''));
     else
       for (const item of 'items' in inputs ? inputs.items : [inputs])
         // A function gets the File itself, with its date.
-        await update(hash, [item, kind === 'map' && item instanceof File && item.lastModified]);
+        await update(hashes, [item, kind === 'map' && item instanceof File && item.lastModified]);
     if (batch !== submission.first) batches.push(await setAside(batch, files));
     if (batch.last) break;
   }
@@ -39,17 +47,25 @@ export async function fingerprint(
     take: () => restore(batches.shift()!),
     nameOf: (index: number) => source.nameOf(index),
   };
-  return { digest: hash.digest('hex'), submission: { ...submission, source: replay } };
+  return {
+    digest: own.digest('hex'),
+    formerDigest: former.digest('hex'),
+    submission: { ...submission, source: replay },
+  };
 }
 
 export async function digestOf(value: unknown): Promise<string> {
   const hash = createHash('sha256');
-  await update(hash, value);
+  await update([hash], value);
   return hash.digest('hex');
 }
 
+function add(hashes: readonly Hash[], data: string | Uint8Array): void {
+  for (const hash of hashes) hash.update(data);
+}
+
 /** Adds the value as JSON, followed by the content of its files. */
-async function update(hash: Hash, value: unknown): Promise<void> {
+async function update(hashes: readonly Hash[], value: unknown): Promise<void> {
   const blobs: Blob[] = [];
   const json = JSON.stringify(value, (_, part: unknown) => {
     const blob = part instanceof Uint8Array ? new Blob([part as BlobPart]) : part;
@@ -57,9 +73,9 @@ async function update(hash: Hash, value: unknown): Promise<void> {
     blobs.push(blob);
     return { size: blob.size, name: blob instanceof File ? blob.name : null };
   });
-  hash.update(json);
+  add(hashes, json);
   try {
-    for (const blob of blobs) for await (const chunk of blob.stream()) hash.update(chunk);
+    for (const blob of blobs) for await (const chunk of blob.stream()) add(hashes, chunk);
   } catch (error) {
     throwReadError(error);
   }

@@ -194,7 +194,7 @@ export abstract class JobView extends JobResults {
 
   async source(): ReturnType<Job['source']> {
     const { id, manifest } = await this.lifecycle.loaded();
-    const { runtime, code, reduce } = manifest;
+    const { runtime, code, reduce, rerun } = manifest;
     const { seeded, seed } = reduceSemanticsOf(id, manifest);
     const packages = sharedFilesOf(manifest).filter(({ role }) => role === 'package');
     return {
@@ -203,6 +203,7 @@ export abstract class JobView extends JobResults {
       code: await fetchObjectText(this.host.bus(), code),
       reduce: reduce === null ? null : await fetchObjectText(this.host.bus(), reduce),
       ...(seeded && { reduceSeed: seed }),
+      ...(rerun && { rerun: { of: rerun.of, origin: rerun.origin.job } }),
     };
   }
 
