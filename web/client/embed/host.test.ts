@@ -1,4 +1,5 @@
 // Tests the host with the SDK's client over an in-memory port, on real kernels.
+import { getEventListeners } from 'node:events';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { failure, unwrap } from '../../kernel/lib/outcome.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
@@ -287,6 +288,16 @@ describe('an embedding page', () => {
       code: 'bad-input',
       message: expect.stringContaining('Say so with decimal'),
     });
+  });
+
+  it("stops listening to a job's signal when the job ends", async () => {
+    const { group, net } = await served('embed late abort', 2);
+    const abort = new AbortController();
+    const job = net.map('export default (n) => n', { range: [0, 3] }, { signal: abort.signal });
+    await group.clock.finish(job.done);
+    abort.abort();
+    await group.clock.advance(5_000);
+    expect([job.state, getEventListeners(abort.signal, 'abort')]).toEqual(['done', []]);
   });
 
   it('cancels a job by its signal, before and after submission', async () => {

@@ -1,4 +1,5 @@
 // The public API on full kernels.
+import { getEventListeners } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { success } from '../../kernel/lib/outcome.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
@@ -127,6 +128,19 @@ describe('the public API', () => {
     abort.abort();
     await expect(group.clock.finish(job.ready)).rejects.toMatchObject({ code: 'aborted' });
     expect((await group.summary(submitter, job.id as never))?.state).toBe('cancelled');
+  });
+
+  it('leaves a finished job alone when it is cancelled, or its signal fires', async () => {
+    const { group, submitter, lull } = await groupOf('late abort', 2);
+    const abort = new AbortController();
+    const job = lull.map(((n: number) => n) as never, { range: [0, 3] }, { signal: abort.signal });
+    const values = await group.clock.finish(job.values());
+    await group.clock.finish(job.cancel());
+    expect(getEventListeners(abort.signal, 'abort')).toEqual([]);
+    abort.abort();
+    await group.clock.advance(5_000);
+    expect((await group.summary(submitter, job.id as never))?.state).toBe('done');
+    expect(await group.clock.finish(job.values())).toEqual(values);
   });
 
   it('cancels a job that was announced but could not be queued', async () => {

@@ -271,8 +271,12 @@ class JobRunner {
           if (!hasEnded(job)) await job.pause();
           break;
         case 'resume':
+          await job.resume();
+          break;
         case 'cancel':
-          await job[command.kind]();
+          await job.cancel();
+          if (job.state !== 'cancelled')
+            this.#report(`The job had already ended, and stays ${job.state}.`);
           break;
         case 'extend':
           await job.extend(command.expiresAt);
@@ -514,7 +518,9 @@ class JobRunner {
     const isAlone =
       countOtherPeers(this.net) === 0 &&
       !this.net.groups().some(({ self, reachable }) => !self && reachable);
-    if (!isCancelled || (isAlone && this.#wasClosable))
+    if (hasEnded(job) && job.state !== 'cancelled')
+      this.#report(`The job had already ended. ${this.#resultsCommand(job)} prints its results.`);
+    else if (!isCancelled || (isAlone && this.#wasClosable))
       this.#report(
         `The cancellation reached no donor, so the job may still run. Try again later with "lull cancel ${job.id}".`,
       );

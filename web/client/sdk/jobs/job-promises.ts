@@ -19,4 +19,16 @@ export class JobPromises {
     this.#endedAs = hasEnded({ state }) ? state : undefined;
     if (this.#endedAs !== undefined) this.done.resolve(state);
   }
+
+  /** Aborts with `signal` until the job has ended. From then on, `signal` has no listener. */
+  untilEnded(signal: AbortSignal): AbortSignal {
+    const follower = new AbortController();
+    const abort = () => {
+      if (this.#endedAs === undefined) follower.abort(signal.reason);
+    };
+    if (signal.aborted) abort();
+    signal.addEventListener('abort', abort);
+    void this.done.promise.then(() => signal.removeEventListener('abort', abort));
+    return follower.signal;
+  }
 }

@@ -121,6 +121,10 @@ export class RemoteJob extends JobResults implements Job {
     this.#listeners.notify();
   }
 
+  untilEnded(signal: AbortSignal): AbortSignal {
+    return this.#promises.untilEnded(signal);
+  }
+
   markSubmitted(): void {
     this.#promises.ready.resolve();
   }

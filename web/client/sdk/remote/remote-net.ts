@@ -157,7 +157,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   }
 
   function begin(spec: JobSpec, fn?: object): RemoteJob {
-    const { signal, inputs, ...plain } = spec;
+    const { signal: callerSignal, inputs, ...plain } = spec;
     const key = nextKey++;
     const job = new RemoteJob(host, {
       key,
@@ -182,6 +182,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     if (spec.transient !== true) soleCopies.addJob(job);
     const start = async () => {
       checkOptions(spec);
+      const signal = callerSignal && job.untilEnded(callerSignal);
       if ((spec.runtime ?? 'js') === 'js') {
         preflight.checkJob(spec);
         job.checkItems = (items) => preflight.checkValues(items);

@@ -69,6 +69,7 @@ export class JobSubmitter {
   start(spec: JobSpec, fn?: object): JobHandle {
     const isRerun = isEarlierInput(spec.inputs) && spec.inputs.failed === true;
     const handle = this.jobs.createHandle(spec.name, isRerun);
+    if (spec.signal) spec = { ...spec, signal: handle.lifecycle.promises.untilEnded(spec.signal) };
     const submitting = this.#submit(handle, spec, fn);
     void unlessAborted(submitting, spec.signal)
       .catch(async (error: unknown) => {

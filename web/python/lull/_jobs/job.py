@@ -151,7 +151,7 @@ class Job:
         self._gateway.request("POST", f"/jobs/{self.id}/resume")
 
     def cancel(self) -> None:
-        """Stops the work. `results(partial=True)` returns what has finished."""
+        """Stops the work, unless it has ended. `results(partial=True)` returns what has finished."""
         self._gateway.request("POST", f"/jobs/{self.id}/cancel")
         unwatch_copies(self.id)
 
@@ -170,10 +170,12 @@ class Job:
         except KeyboardInterrupt:
             try:
                 self.cancel()
+                is_cancelled = self.status()["state"] == "cancelled"
             except LullError as error:
                 notify(f"job {self.id} could not be cancelled: {error}")
             else:
-                notify(f"the job is cancelled. {self._recovery_advice()}")
+                outcome = "is cancelled" if is_cancelled else "had already ended"
+                notify(f"the job {outcome}. {self._recovery_advice()}")
             resume_suggestion.on_interruption()
             raise
 
