@@ -25,6 +25,7 @@ import { membershipClient } from '../kernel/clients/membership.ts';
 import { GroupObserver } from './sources/group-observer.ts';
 import { withConcurrency, withRepair, type NetworkHistory } from './sources/network-history.ts';
 import { countBusyCores, BusyCores } from './sources/busy-cores.ts';
+import { bridgeGaps, donorWorkOf } from './sources/donor-work.ts';
 import {
   activitySample,
   activitySampleMs,
@@ -170,7 +171,12 @@ export function connectSnapshots(
     self: { peer: bus.self.peer, identity: bus.self.identity, name: nameOf(bus.self.identity) },
   });
   const busy = new BusyCores(performance.now());
+  const runs = bridgeGaps(
+    (running) => soon({ running: timed(running) }),
+    () => store.getState().resources?.value.workersAllowed !== 0,
+  );
   const cancels = [
+    runs.stop,
     ...recordNetworkHistory(bus, store),
     bus.watch(membershipContract, 'view', (group) => soon({ group, phase: phaseOf(group) })),
     bus.watch(dormancyContract, 'state', soon),
@@ -179,7 +185,7 @@ export function connectSnapshots(
     bus.watch(resourcesContract, 'state', (state) => immediately({ resources: timed(state) })),
     bus.watch(executorContract, 'running', ({ running }) => {
       busy.update(countBusyCores(running), performance.now());
-      soon({ running: timed(running) });
+      runs.update(running);
     }),
     bus.watch(executorContract, 'memory', ({ usedMiB }) => soon({ usedMemoryMiB: usedMiB })),
     bus.watch(appsContract, 'apps', ({ apps }) => {
@@ -200,8 +206,9 @@ export function connectSnapshots(
     bus.watch(networkContract, 'links', ({ links }) => soon({ links })),
   ];
   const timer = setInterval(() => {
-    const { lastHour, resources } = store.getState();
-    const sample = activitySample(busy.mean(performance.now()), resources?.value);
+    const { lastHour, resources, running } = store.getState();
+    const work = donorWorkOf(running.value);
+    const sample = activitySample(busy.mean(performance.now()), resources?.value, work);
     set({ lastHour: withActivitySample(lastHour, sample) });
   }, activitySampleMs);
   return {

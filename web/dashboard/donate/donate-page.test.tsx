@@ -50,7 +50,8 @@ test('a donor sees how much of the runtime it has loaded', async () => {
   const donor = await net.join('donor', true, { sandbox: withSlowEngine(sandbox, net.clock, 20) });
   await net.map(1);
   const page = openPage(net, donor, '/');
-  await page.shows('It is loading the runtime: 5 MB of 20 MB at 1 MB/s');
+  await page.shows('This tab is loading the runtime: 5 MB of 20 MB at 1 MB/s');
+  expect(page.part('region', 'Now').text).toMatch(/^loading25.0.% of the runtime/);
   await page.shows('loading runtime');
 });
 

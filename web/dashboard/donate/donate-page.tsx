@@ -342,12 +342,13 @@ function RunningTable() {
 
 /** @param ageMs how long ago `run` was published */
 function RunState({
-  run: { phase, paused, loading, startedAgoMs },
+  run: { phase, paused, throttled, loading, startedAgoMs },
   ageMs,
 }: {
   run: Running;
   ageMs: number;
 }) {
+  if (throttled) return <>waiting for the processor</>;
   if (phase === 'running') return <>started {duration(startedAgoMs + ageMs)} ago</>;
   if (loading !== undefined)
     return (

@@ -9,7 +9,7 @@ const state = (changes: ResourceChanges) => fakeResourceState({ quietMs: 252_000
 const run = { phase: 'running' } as Running;
 
 describe('the Donate page', () => {
-  it('shows the busy cores and the idle time while donating', () => {
+  it('shows the busy cores while donating', () => {
     const status = donationStatusOf(state({}), [run, run, run], 0, '');
     expect(status.heading).toBe('This tab is donating its idle time');
     expect(status.message).toBe(
@@ -17,7 +17,7 @@ describe('the Donate page', () => {
     );
     expect(status.now).toEqual({
       text: '3 cores',
-      below: 'computing · idle 4 min 12 s',
+      below: 'computing',
     });
     // A script has allowed computing while in use.
     const always = state({ limits: { ...state({}).limits, whenBusy: 'ignore' } });
@@ -40,6 +40,12 @@ describe('the Donate page', () => {
     expect(donationStatusOf(limited, [{ ...run, phase: 'waiting' }], 0, '').message).toMatch(
       /to stay within your share of time\.$/,
     );
+  });
+
+  it('counts no throttled core as computing, and is not ready while it holds a part', () => {
+    const throttled = { ...run, throttled: true } as const;
+    const nowOf = (...running: Running[]) => donationStatusOf(state({}), running, 0, '').now.text;
+    expect([nowOf(run, throttled), nowOf(throttled), nowOf({ ...run, phase: 'fetching' })]).toEqual(['1 core', 'waiting', 'preparing']);
   });
 
   it('counts down to resuming', () => {

@@ -2,8 +2,10 @@
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { describeLoading } from '../../data/text/describe-activity.ts';
-import { plural, formatWholeSeconds } from '../../data/text/format.ts';
+import { percent, plural, formatWholeSeconds } from '../../data/text/format.ts';
+import { localReasonMessage } from '../../kernel/protocol/donors/idle-reasons.ts';
 import { countBusyCores } from '../sources/busy-cores.ts';
+import { donorWorkOf } from '../sources/donor-work.ts';
 
 export interface DonationStatus {
   readonly heading: string;
@@ -16,8 +18,6 @@ export interface DonationStatus {
 }
 
 export const secondTabHeading = 'Lull is already open in another tab';
-
-const pausingMessage = 'It pauses between parts, to stay within your share of time.';
 
 /** In whole minutes, so that a page with nothing to do is not painted every second. */
 function idleFor(ms: number): string {
@@ -34,16 +34,55 @@ export function donationStatusOf(
 ): DonationStatus {
   // Nothing limits the user's own job while it is computed anyway.
   const others = resources.anyway?.alone === true ? [] : resources.reasons.slice(1);
-  const isPausing =
-    resources.limits.shareOfTime < 100 && running.some(({ phase }) => phase === 'waiting');
   // The scheduler gives no reason while it holds a part.
   const wait = waitingFor || 'Its next work is about to start.';
-  const loading = running.find((run) => run.loading)?.loading;
-  const doing = loading ? `It is loading ${describeLoading(loading)}.` : wait;
-  const status = mainStatus(resources, running, ageMs, isPausing ? pausingMessage : doing);
   const otherReasons = others.map(({ sentence }) => sentence);
-  return { otherReasons, ...status };
+  const mayWork = resources.workersAllowed > 0 && resources.donating && !resources.finishing;
+  return {
+    otherReasons,
+    ...mainStatus(resources, running, ageMs, wait),
+    ...(mayWork && statusWithHeldParts(resources, running)),
+  };
 }
+
+/** What differs if the tab holds parts, but computes none of them. */
+function statusWithHeldParts(
+  { limits }: ResourceState,
+  running: readonly Running[],
+): Partial<DonationStatus> {
+  switch (donorWorkOf(running)) {
+    case 'throttled':
+      return {
+        heading: 'Lull is waiting',
+        message: localReasonMessage('yielding'),
+        tone: 'dusk',
+        now: { text: 'waiting', below: 'until the processor is free' },
+      };
+    case 'loading': {
+      const loading = running.find((run) => run.loading)!.loading!;
+      return {
+        message: `This tab is loading ${describeLoading(loading)}.`,
+        now: { text: 'loading', below: `${percent(loading.doneBytes / (loading.totalBytes || 1))} of the ${loading.what}` },
+      };
+    }
+    case 'preparing':
+      return limits.shareOfTime < 100 && running.some(({ phase }) => phase === 'waiting')
+        ? {
+            message: 'Lull pauses between parts, to stay within your share of time.',
+            now: { text: 'pausing', below: 'between parts' },
+          }
+        : {
+            message: 'This tab is preparing its next part.',
+            now: { text: 'preparing', below: 'the next part' },
+          };
+    case 'computing':
+    case 'none':
+      return {};
+  }
+}
+
+const computingCaption = ({ limits: { shareOfTime } }: ResourceState) =>
+  shareOfTime < 100 ? `computing ${shareOfTime} % of the time` : 'computing';
 
 function mainStatus(
   resources: ResourceState,
@@ -56,16 +95,18 @@ function mainStatus(
   const max = Math.min(limits.cores, resources.coresOfMachine);
   const left = resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
   switch (state) {
-    case 'stopped':
+    case 'stopped': {
+      const parts = running.filter(({ phase }) => phase === 'running').length;
       return {
         heading: resources.finishing ? 'Lull is about to stop' : 'Lull is asleep',
         message: reason.sentence,
         tone: 'dusk',
         now: {
           text: resources.finishing ? 'finishing' : 'asleep',
-          below: busy > 0 ? `${plural(busy, 'part')} to go` : 'until this tab wakes up',
+          below: parts > 0 ? `${plural(parts, 'part')} to go` : 'until this tab wakes up',
         },
       };
+    }
     case 'constrained':
       return {
         heading: 'Lull is waiting',
@@ -124,7 +165,7 @@ function mainStatus(
         tone: 'tide',
         now: {
           text: busy > 0 ? plural(busy, 'core') : 'ready',
-          below: busy > 0 ? `computing · idle ${formatWholeSeconds(quietMs)}` : idleFor(quietMs),
+          below: busy > 0 ? computingCaption(resources) : idleFor(quietMs),
         },
       };
     }
@@ -154,7 +195,7 @@ function statusWhileInUse(
     tone: 'tide',
     now: {
       text: busy > 0 ? plural(busy, 'core') : 'ready',
-      below: busy > 0 ? 'computing' : 'while you are here',
+      below: busy > 0 ? computingCaption(resources) : 'while you are here',
     },
   };
 }

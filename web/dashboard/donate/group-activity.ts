@@ -1,6 +1,7 @@
 // Live figures about the group, for the welcome page.
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import { isWorking } from '../network/peer-status.ts';
 
 export interface GroupActivity {
   readonly machines: number;
@@ -33,7 +34,7 @@ export function groupActivityOf(
     machines: members.length,
     donors: donors.length,
     cores: sum((offer) => offer.sandbox.workersAllowed),
-    busy: members.filter(({ offer }) => offer !== null && offer.sandbox.workersRunning > 0).length,
+    busy: members.filter(isWorking).length,
     perSecond: sum((offer) => offer.sandbox.itemsPerSecond),
     underWay: jobs.filter(({ state }) => state === 'running' || state === 'queued').length,
   };

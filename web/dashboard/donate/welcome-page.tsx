@@ -10,6 +10,7 @@ import { bytes, duration, plural, rate } from '../../data/text/format.ts';
 import { AboutSite } from '../settings/about-site.tsx';
 import { KeepAwakeField } from './limits/keep-awake-field.tsx';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
+import { isWorking } from '../network/peer-status.ts';
 import { groupActivityOf, onePerMachine } from './group-activity.ts';
 import { otherProgramsNotice, useIdleDetection } from '../shell/idle-detection.ts';
 import { startDonating } from '../shell/start-donating.ts';
@@ -146,7 +147,7 @@ function LiveActivity() {
             return (
               <g
                 key={member.peer}
-                className={`live-dot ${isComputing(member) ? 'computes' : isDonating(member) ? 'gives' : 'looks'}`}
+                className={`live-dot ${isWorking(member) ? 'computes' : isDonating(member) ? 'gives' : 'looks'}`}
                 transform={`translate(${x} ${y.toFixed(1)})`}
               >
                 <title>{i === 0 ? 'you' : nameOf(member.identity)}</title>
@@ -180,4 +181,3 @@ function LiveActivity() {
 }
 
 const isDonating = ({ offer }: Member) => offer !== null && offer.state !== 'off';
-const isComputing = ({ offer }: Member) => offer !== null && offer.sandbox.workersRunning > 0;

@@ -251,7 +251,7 @@ function RunningParts({ claimed }: { claimed: PeerActivity['running'] }) {
             {running.slice(0, runsShown).map((run) => (
               <li key={run.record}>
                 <JobLink job={run.job} />, {formatItemRange(run.range)}
-                {run.phase === 'paused' ? ' (paused)' : ''}
+                {run.phase === 'paused' ? ' (paused)' : run.throttled ? ' (throttled)' : ''}
               </li>
             ))}
             {running.length > runsShown ? (

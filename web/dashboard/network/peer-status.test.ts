@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { Offer } from '../../kernel/protocol/donors/offer.ts';
+import { fakeOffer } from '../../kernel/testing/fake-resources.ts';
 import {
   activeParts,
   peerStatusOf,
@@ -18,6 +19,12 @@ it('a computing tab is not labelled idle', () => {
   expect(peerStatusOf(offering('idle', 1)).word).toBe('computing');
   expect(peerStatusOf(offering('idle', 0)).word).toBe('idle');
   expect(peerStatusOf(offering('in use', 0)).word).toBe('in use');
+});
+
+it('a donor that holds a part, or has just finished one, is not idle', () => {
+  const wordOf = (sandbox: Partial<Offer['sandbox']>) =>
+    peerStatusOf({ status: 'alive', offer: fakeOffer(sandbox) }).word;
+  expect([{ claimed: 1 }, { itemsPerSecond: 0.2 }, {}].map(wordOf)).toEqual(['preparing', 'between parts', 'idle']);
 });
 
 it('members of an unreachable group are shown as not responding', () => {

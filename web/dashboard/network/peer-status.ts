@@ -3,7 +3,7 @@ import { groupStatsOf } from '../../kernel/protocol/contracts/census.ts';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { MemberState, Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { isStoreNode } from '../../kernel/protocol/donors/offer.ts';
+import { isStoreNode, type Offer } from '../../kernel/protocol/donors/offer.ts';
 import { remoteReasonMessage } from '../../kernel/protocol/donors/idle-reasons.ts';
 import type { Tone } from '../components/widgets.tsx';
 
@@ -33,7 +33,7 @@ const statuses: Readonly<Record<MemberState, PeerStatus>> = {
 /** The legend's entries. */
 export const legendEntries: readonly (readonly [shape: StatusShape, tone: Tone, word: string])[] = [
   ['full', 'tide', 'computing or ready'],
-  ['half', 'dusk', 'in use'],
+  ['half', 'dusk', 'in use or busy'],
   ['hollow', 'mute', 'not computing'],
   ['doubt', 'coral', 'not responding'],
 ];
@@ -66,9 +66,32 @@ export function peerStatusOf({ status, offer }: Pick<Member, 'status' | 'offer'>
   if (offer.state === 'stopped' && offer.sandbox.workersRunning > 0)
     return { word: 'finishing', tone: 'dusk', shape: 'half' };
   // A machine that does not donate may compute its user's own job.
-  return (offer.state === 'idle' || offer.state === 'off') && offer.sandbox.workersRunning > 0
-    ? { ...statuses.idle, word: 'computing' }
-    : statuses[offer.state];
+  const work = offer.state === 'idle' || offer.state === 'off' ? workOf(offer) : undefined;
+  if (work === 'throttled') return { ...statuses.constrained, word: work };
+  return work === undefined ? statuses[offer.state] : { ...statuses.idle, word: work };
+}
+
+const workMessages = {
+  computing: 'That tab is left alone, so it is computing.',
+  throttled: remoteReasonMessage('yielding'),
+  'between parts': 'That tab has just finished a part.',
+  preparing: 'That tab is preparing to compute.',
+};
+
+/** An offer is a sample, which may fall between two parts. Its rate covers the last seconds. */
+function workOf({ reason, sandbox }: Offer): keyof typeof workMessages | undefined {
+  const { workersAllowed, workersRunning, claimed, itemsPerSecond } = sandbox;
+  if (workersRunning > 0) return 'computing';
+  if (workersAllowed === 0) return undefined;
+  if (claimed > 0 && reason === 'yielding') return 'throttled';
+  if (itemsPerSecond > 0) return 'between parts';
+  return claimed > 0 ? 'preparing' : undefined;
+}
+
+/** Whether the member computes, apart from the breaks between its parts. */
+export function isWorking({ offer }: Pick<Member, 'offer'>): boolean {
+  const work = offer && workOf(offer);
+  return work === 'computing' || work === 'between parts';
 }
 
 export function describePeerStatus({ status, offer }: Pick<Member, 'status' | 'offer'>): string {
@@ -76,9 +99,8 @@ export function describePeerStatus({ status, offer }: Pick<Member, 'status' | 'o
     return 'This peer is not responding. Its work is reassigned if it stays silent.';
   if (offer === null) return 'This peer has just joined and has not yet reported what it offers.';
   if (offer.reason !== '') return remoteReasonMessage(offer.reason);
-  return offer.sandbox.workersRunning > 0
-    ? 'That tab is left alone, so it is computing.'
-    : 'That tab is left alone, and ready for work.';
+  const work = workOf(offer);
+  return work === undefined ? 'That tab is left alone, and ready for work.' : workMessages[work];
 }
 
 /** The claimed parts that occupy a core, as opposed to those queued behind them. */
@@ -98,7 +120,7 @@ export function withLiveWork(member: Member, claimed: readonly Running[] | null)
       ...offer,
       sandbox: {
         ...offer.sandbox,
-        workersRunning: activeParts(claimed).length,
+        workersRunning: activeParts(claimed).filter(({ throttled }) => !throttled).length,
         claimed: claimed.filter(({ phase }) => phase !== 'paused').length,
       },
     },

@@ -1,6 +1,14 @@
 // The tab's title: what the machine is doing, then the page's name. The state comes first
 // because a narrow tab shows little else.
 import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
+import { donorWorkOf, type DonorWork } from '../sources/donor-work.ts';
+
+const labels: Readonly<Record<Exclude<DonorWork, 'none'>, string>> = {
+  computing: 'Computing',
+  throttled: 'Waiting',
+  loading: 'Loading',
+  preparing: 'Between parts',
+};
 
 const title = { state: '', page: '' };
 
@@ -16,7 +24,8 @@ function stateOf({ resources, running, runsApp }: DashboardSnapshot): string {
   if (reason.code === 'paused') return 'Paused';
   if (reason.code === 'frozen') return 'Asleep';
   if (workersAllowed === 0) return 'Waiting';
-  if (running.value.some(({ phase }) => phase !== 'paused')) return 'Computing';
+  const work = donorWorkOf(running.value);
+  if (work !== 'none') return labels[work];
   return runsApp ? 'Running an app' : 'Ready';
 }
 

@@ -1,8 +1,8 @@
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 
-/** The cores computing in this tab. Parts that wait for a core or for their input do not count. */
-export const countBusyCores = (running: readonly Pick<Running, 'phase'>[]): number =>
-  running.filter(({ phase }) => phase === 'running').length;
+/** The cores computing in this tab. Parts that wait, or are throttled, do not count. */
+export const countBusyCores = (running: readonly Pick<Running, 'phase' | 'throttled'>[]): number =>
+  running.filter(({ phase, throttled }) => phase === 'running' && !throttled).length;
 
 /** The time-weighted mean number of busy cores. */
 export class BusyCores {

@@ -1,6 +1,7 @@
 // The last hour as evenly spaced samples: how many cores were busy, or why none was.
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { reasonLabel } from '../../kernel/protocol/donors/idle-reasons.ts';
+import type { DonorWork } from './donor-work.ts';
 
 export const activitySampleMs = 15_000;
 const samplesMax = 3_600_000 / activitySampleMs;
@@ -10,18 +11,20 @@ const coresMin = 0.02;
 export interface ActivitySample {
   /** Mean busy cores; 0 if nothing computed. */
   readonly cores: number;
-  /** Why nothing computed: a reason code, 'ready' if there was no work, 'off' if not donating. */
+  /** Why nothing computed: a reason code, 'preparing', 'ready' without work, or 'off'. */
   readonly reason: string;
 }
 
 export function activitySample(
   cores: number,
   resources: Pick<ResourceState, 'donating' | 'reason'> | undefined,
+  work: DonorWork = 'none',
 ): ActivitySample {
   if (cores >= coresMin) return { cores, reason: '' };
+  const reason = work === 'none' ? 'ready' : work === 'throttled' ? 'yielding' : 'preparing';
   return {
     cores: 0,
-    reason: resources?.donating !== true ? 'off' : resources.reason.code || 'ready',
+    reason: resources?.donating !== true ? 'off' : resources.reason.code || reason,
   };
 }
 
@@ -38,6 +41,7 @@ export const activityToneOf = ({ reason }: ActivitySample): ActivityTone =>
 function labelOf(reason: string): string {
   if (reason === '') return 'computing';
   if (reason === 'ready') return 'no work';
+  if (reason === 'preparing') return 'preparing work';
   if (reason === 'off') return 'not donating';
   return reasonLabel(reason).replace('their owner', 'you').replace('their', 'your');
 }

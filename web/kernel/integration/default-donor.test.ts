@@ -1,6 +1,8 @@
 // A donor with default settings, beside its own compiler threads and other programs.
 import { expect, test } from 'vitest';
 import { unwrap } from '../lib/outcome.ts';
+import { membershipClient } from '../clients/membership.ts';
+import { schedulerClient } from '../clients/scheduler.ts';
 import { executorContract } from '../protocol/contracts/executor.ts';
 import { resourcesContract, type ResourceState } from '../protocol/contracts/resources.ts';
 import { serviceCatalogue, type ServiceCatalogue } from '../service-catalogue.ts';
@@ -53,7 +55,7 @@ async function start({ cores = 2, items, itemMs, loadMs = 20, isPausable, servic
   const committed = async () => (await group.summary(donor, job))!.committed;
   const runs = async () =>
     unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running;
-  return { donor, sandbox, started, reasons, beside, withBursts, committed, runs };
+  return { donor, job, sandbox, started, reasons, beside, withBursts, committed, runs };
 }
 
 const mostlyIdle = [
@@ -112,6 +114,20 @@ test('an item that can pause outlasts any load', async () => {
   expect(await donor.runs()).toMatchObject([{ phase: 'paused' }]);
   await donor.beside(0, 15_000);
   expect([donor.started, await donor.committed()]).toEqual([[0], 1]);
+});
+
+test('a throttled donor tells its page and its peers that it does not compute', async () => {
+  const { donor, job, beside, runs } = await start({ items: 1, itemMs: 20_000, isPausable: true });
+  const { bus } = donor.kernel;
+  await beside(0, 10_000);
+  await beside(2, 2_500);
+  expect(await runs()).toMatchObject([{ phase: 'running', throttled: true }]);
+  const [self] = unwrap(await membershipClient.getView(bus)).body.members;
+  expect(self!.offer).toMatchObject({ reason: 'yielding', sandbox: { workersRunning: 0 } });
+  const { body } = unwrap(await schedulerClient.getMemberStatus(bus, { job }));
+  expect(body.runs).toMatchObject([{ phase: 'throttled' }]);
+  await beside(0, 3_000);
+  expect((await runs())[0]).not.toHaveProperty('throttled');
 });
 
 test('load that lasts ends the least work first, and all within 10 s', async () => {

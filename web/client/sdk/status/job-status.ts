@@ -14,6 +14,7 @@ import {
   exclusionMessage,
   type ExclusionCode,
 } from '../../../kernel/protocol/donors/job-exclusions.ts';
+import type { ReasonCode } from '../../../kernel/protocol/donors/idle-reasons.ts';
 import { describeDecision } from '../../../kernel/protocol/jobs/scheduling-decisions.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -33,6 +34,7 @@ export type MemberReply = ReplyOf<
   'query'
 >['members'][number];
 const silent: ExclusionCode = 'silent';
+const yielding: ReasonCode = 'yielding';
 const decisionsMax = 100;
 
 export type Renumber = (range: Range) => Range;
@@ -53,7 +55,7 @@ export async function queryJobStatus(bus: Bus, job: JobId, renumber: Renumber): 
     itemHistoriesOf(saved.ok ? saved.value.body.checkpoints : []),
     members,
   );
-  const constraints = constraintsOf(members.map(({ standing }) => standing?.excludedBy ?? silent));
+  const constraints = constraintsOf(members.map(exclusionOf));
   const decisions = decisionsOf(members, renumber);
   return {
     members: members.map((member) => toMemberStatus(member, bus.self.peer)),
@@ -123,8 +125,16 @@ function codeOf({ status, offer }: Member): string {
   return offer === null || offer.reason === '' ? starting : offer.reason;
 }
 
-function toMemberStatus({ peer, identity, standing }: MemberReply, self: string): MemberStatus {
-  const reasonCode = standing?.excludedBy ?? silent;
+/** Why the member computes nothing of the job; '' if it does, or is about to. */
+export function exclusionOf({ standing }: MemberReply): string {
+  if (standing === null) return silent;
+  const phases = new Set(standing.runs.map(({ phase }) => phase));
+  return phases.has('throttled') && !phases.has('running') ? yielding : standing.excludedBy;
+}
+
+function toMemberStatus(member: MemberReply, self: string): MemberStatus {
+  const { peer, identity, standing } = member;
+  const reasonCode = exclusionOf(member);
   return {
     peer,
     identity,

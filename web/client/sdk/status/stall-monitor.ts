@@ -9,10 +9,9 @@ import type { Obstacle } from '../../../kernel/protocol/contracts/network.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
 import { trackerClient } from '../../../kernel/clients/tracker.ts';
-import type { ExclusionCode } from '../../../kernel/protocol/donors/job-exclusions.ts';
 import { quorumOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
-import type { MemberReply } from './job-status.ts';
+import { exclusionOf, type MemberReply } from './job-status.ts';
 import { stallCause } from './stall-cause.ts';
 import {
   isWaitingFor,
@@ -32,7 +31,6 @@ const probeTimeoutMs = 12_000;
 const sampledGroupsMax = 3;
 const recentEventsMax = 100;
 const running: JobActivity = { kind: 'running' };
-const silent: ExclusionCode = 'silent';
 
 const decidedOf = ({ committed, failed }: JobSummary) => committed + failed;
 const hasWork = (job: JobSummary) =>
@@ -151,9 +149,9 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
       schedulerClient.collectJobStatus(bus, { job: job.id }, { peer, timeoutMs: probeTimeoutMs }),
     );
     if (reply.ok)
-      for (const { standing } of reply.value.body.members) {
-        facts.exclusions.push(standing?.excludedBy ?? silent);
-        if (standing?.memory) facts.shortfalls.push(standing.memory);
+      for (const member of reply.value.body.members) {
+        facts.exclusions.push(exclusionOf(member));
+        if (member.standing?.memory) facts.shortfalls.push(member.standing.memory);
       }
     else if (group === home && job.away) facts.silentHome = home;
     else if (current.includes(group)) facts.silentLeaseholder ??= group;

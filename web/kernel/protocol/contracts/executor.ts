@@ -43,6 +43,8 @@ const runningSchema = v.strictObject({
   phase: v.picklist(['waiting', 'fetching', 'running', 'paused', 'stopping']),
   /** Of a paused run: the memory that it holds, and the time until it is dropped. */
   paused: v.optional(v.strictObject({ memoryMiB: amount, dropsInMs: amount })),
+  /** Of a running run: it keeps its core, but stands still while other programs need that. */
+  throttled: v.optional(v.literal(true)),
   /** Of a fetching run: the download that it waits for. */
   loading: v.optional(loadingSchema),
   startedAgoMs: amount,

@@ -90,6 +90,7 @@ const memberStatusSchema = v.strictObject({
    */
   allocated: v.nullable(v.boolean()),
   claimed: natural,
+  /** `phase` is the executor's, or 'throttled'. */
   runs: listOf(
     v.strictObject({ range: rangeSchema, items: natural, finished: natural, phase: text(20) }),
     statusRunsMax,

@@ -347,6 +347,7 @@ export class Run {
       ),
       phase: this.#slot.phase,
       ...(paused && { paused }),
+      ...(this.activity === 'suspended' && { throttled: true }),
       ...(this.#loading && { loading: this.#loading }),
       startedAgoMs: Math.max(0, this.deps.clock.now() - this.#startedAt),
       progress: this.#progress,

@@ -1,5 +1,6 @@
 // Builds the offer that this tab advertises to its group.
 import type { ResourceState, WorkerCounts } from '../../protocol/contracts/resources.ts';
+import type { ReasonCode } from '../../protocol/donors/idle-reasons.ts';
 import { storeNodeReason, type Offer } from '../../protocol/donors/offer.ts';
 
 export interface OfferInputs {
@@ -40,13 +41,15 @@ export function offerOf({
     quotaBytes === 0 ? resources.limits.storageMiB : Math.floor(quotaBytes / mebibyte);
   const allowedMiB = durable ? Math.min(resources.limits.storageMiB, quotaMiB) : 0;
   const consents = isStoreNode || (resources.donating && mayTransfer(resources));
+  const { running, stopping, suspended = 0 } = workers;
+  const throttle: ReasonCode | '' = suspended > 0 ? 'yielding' : '';
   return {
     state: resources.state,
-    reason: isStoreNode ? storeNodeReason : resources.reason.code,
+    reason: isStoreNode ? storeNodeReason : resources.reason.code || throttle,
     machine: { cores: resources.coresOfMachine, memoryMiB },
     sandbox: {
       workersAllowed: resources.workersAllowed,
-      workersRunning: workers.running + workers.stopping,
+      workersRunning: running - suspended + stopping,
       claimed: workers.claimed,
       // Rounded, so that a fluctuating rate does not cause a new offer every second.
       itemsPerSecond:
