@@ -54,7 +54,7 @@ export interface Wrapped<Args extends readonly unknown[], Value> {
 
 /**
  * What your data occupies in the stores within reach. All `bytes` include the copies. Data that
- * several jobs share is stored once, but counts for each.
+ * several jobs or files share is stored once, and divided equally among them.
  */
 export interface StorageUse {
   readonly bytes: number;

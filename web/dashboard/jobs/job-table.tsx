@@ -158,7 +158,7 @@ function Toolbar({
     <div className="table-tools">
       <span className="mute sm">
         {stored &&
-          `These jobs occupy ${bytes(total)} with all copies, or less if they share files.`}
+          `These jobs occupy ${bytes(total)}, with all copies.`}
       </span>
       <button
         type="button"

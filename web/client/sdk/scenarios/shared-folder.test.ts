@@ -58,6 +58,18 @@ test.each([
   },
 );
 
+test('storage counts a file that several jobs share once', async () => {
+  const net = await TestNetwork.open('counted once', { groups: 1 });
+  const totalAfterJob = async () => {
+    await net.map(1, { shared: folderOf(1, 100_000) });
+    await net.clock.advance(30_000);
+    return (await net.settle(net.tabs[0]!.lull.storage())).bytes;
+  };
+  const first = await totalAfterJob();
+  expect(first).toBeGreaterThan(100_000);
+  expect(await totalAfterJob()).toBeLessThan(1.1 * first);
+});
+
 test('too many files and conflicting paths are refused', async () => {
   const net = await TestNetwork.open('refused', { groups: 1 });
   await expect(net.map(1, { shared: folderOf(sharedFilesMax + 1, 0) })).rejects.toThrow(

@@ -50,7 +50,7 @@ export class InventoryTaker {
     this.#groups = new GroupCaller(bus);
   }
 
-  /** A slice that several jobs share counts for each. Cached copies do not count. */
+  /** Jobs and files that share a slice have equal parts of it. Cached copies do not count. */
   ofStore(owner: IdentityId): Inventory {
     const { store } = this;
     const bytesOf = new Map<string, number>();
@@ -60,9 +60,12 @@ export class InventoryTaker {
       if (isFile(facts)) return facts.by === owner ? id : undefined;
       return untaggedJobExpiry(facts, owner)?.toString();
     };
-    for (const { size, referrers } of store.retainedSlices())
-      for (const key of new Set(Array.from(referrers, keyOf)))
-        if (key !== undefined) bytesOf.set(key, (bytesOf.get(key) ?? 0) + size);
+    for (const { size, referrers } of store.retainedSlices()) {
+      const keys = [...new Set(Array.from(referrers, keyOf))].filter((key) => key !== undefined);
+      // These whole numbers add up to `size`.
+      for (const [at, key] of keys.entries())
+        bytesOf.set(key, (bytesOf.get(key) ?? 0) + Math.floor((size + at) / keys.length));
+    }
     const files = [...store.objects()]
       .filter((id) => keyOf(id) === id)
       .map((id) => {
