@@ -1,4 +1,5 @@
 // The dashboard's dependencies that only need a kernel.
+import { callCodeReader } from '../client/sdk/inputs/call-code-reader.ts';
 import { catchUpJob } from '../client/sdk/jobs/catch-up.ts';
 import { readNumbering } from '../client/sdk/jobs/read-numbering.ts';
 import { objectSource } from '../dashboard/sources/object-source.ts';
@@ -14,7 +15,7 @@ import type { Bus } from '../kernel/service.ts';
 /** `bus` returns that of the current kernel, which changes with a restart. */
 export const kernelSources = (bus: () => Bus) => ({
   objects: objectSource(bus),
-  donor: donorSource(bus, catchUpJob),
+  donor: donorSource(bus, catchUpJob, callCodeReader),
   keeping: resultHealthSource(bus),
   timelines: timelineSource(bus, readNumbering),
   network: networkSource(bus),

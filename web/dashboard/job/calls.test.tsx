@@ -1,4 +1,6 @@
+import { encode } from '@msgpack/msgpack';
 import { expect, test } from 'vitest';
+import { encodedPythonValue } from '../../kernel/lib/encoding/encoded-python-value.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { openPage } from '../testing/test-page.ts';
 
@@ -72,3 +74,23 @@ test("a job's page and the list count what the submitter has computed", async ()
   await page.shows('the speed-up is unknown');
   await openPage(net, net.tabs[0]!, '/jobs').shows('2 by donors');
 });
+
+test("a donor's View shows the functions that later calls bring, as they arrive", async () => {
+  const net = await TestNetwork.open('view', { groups: 1, size: 2, script: () => 'hang' });
+  const job = await net.map(1, { runtime: 'python', open: true, inputs: { items: [callWith()] } });
+  const page = openPage(net, net.tabs[1]!, '/');
+  await page.click('View');
+  await page.shows('later callsNone.');
+  await net.settle(job.append([callWith('def second(): pass')]));
+  await page.shows('def second(): pass');
+  await net.settle(job.append([callWith('def third(): pass')]));
+  await page.shows(/import numpy\s+def second\(\): pass\s+def third\(\): pass/);
+});
+
+/** As lull/_protocol/increments.py writes it. */
+function callWith(...sources: string[]) {
+  const increments = [null, ...sources.map((one) => ['import numpy', [one], new Uint8Array(), []])];
+  const context = encode([encode(increments), [], [], null]);
+  const head = [0x93, ...encode('with-code'), 0xc6, 0, 0, 0, context.length];
+  return encodedPythonValue(Uint8Array.of(...head, ...context, ...encode(null)));
+}

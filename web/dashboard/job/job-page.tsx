@@ -255,7 +255,7 @@ function FoundJob({ job }: { job: Job }) {
         <MembersCard status={status} own={own} paused={job.state === 'paused'} />
       )}
       {job.state === 'uploading' ? null : <StatementCard of={job.id} />}
-      <SourceCard job={job} manifest={manifest} />
+      <SourceCard job={job} summary={summary} />
       <StorageCard job={job} mine={mine} />
     </>
   );

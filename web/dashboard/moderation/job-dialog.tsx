@@ -1,20 +1,19 @@
 // A dialog that shows a job's submitter and code, and lets the donor follow, block or report.
-import { useState, useCallback } from 'react';
+import { useState } from 'react';
 import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { followMax, neverMax, type Limits } from '../../kernel/protocol/contracts/resources.ts';
 import { Dialog } from '../components/dialog.tsx';
-import { Skeleton } from '../components/widgets.tsx';
+import { JobCode } from '../components/job-code.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { useLoaded } from '../shell/use-loaded.ts';
 import { withId, withoutId } from './id-lists.ts';
 import { ReportForm } from './report-form.tsx';
 
 export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => void }) {
-  const { donor, lull } = useDeps();
+  const { donor } = useDeps();
   const { run, busy, error } = useCommand();
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const limits = useSnapshot((snapshot) => snapshot.resources?.value.limits);
@@ -24,8 +23,6 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
   );
   const ownGroup = useSnapshot((snapshot) => snapshot.group?.group);
   const [reporting, setReporting] = useState(false);
-  const { code: object } = job.manifest;
-  const code = useLoaded(useCallback(async () => (await lull.get(object)).text(), [lull, object]));
   const { submitter } = job.manifest;
   const change = (limit: Partial<Limits>, then: () => void = () => undefined) =>
     run(async () => {
@@ -54,13 +51,9 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
       ) : (
         <>
           <h2>Code</h2>
-          {code.error !== '' ? (
-            <p className="mute sm">Could not load the code: {code.error}</p>
-          ) : code.value === null ? (
-            <Skeleton lines={5} />
-          ) : (
-            <pre className="code-read">{code.value.slice(0, 100_000)}</pre>
-          )}
+          <div className="code-review stack">
+            <JobCode job={job} />
+          </div>
           {error === '' ? null : <Notice tone="coral">{error}</Notice>}
           {takesReports === false && submitter !== own ? (
             <p className="mute sm">

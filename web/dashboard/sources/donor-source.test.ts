@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { testBus } from '../../client/sdk/testing/test-bus.ts';
 import type { Bus } from '../../kernel/service.ts';
+import { callCodeReader } from '../../client/sdk/inputs/call-code-reader.ts';
 import { donorSource } from './donor-source.ts';
 
-const sourceOn = (bus: () => Bus) => donorSource(bus, async () => 'none');
+const sourceOn = (bus: () => Bus) => donorSource(bus, async () => 'none', callCodeReader);
 
 test('changing a limit does not change whether the tab donates', async () => {
   const asked: unknown[] = [];

@@ -1,4 +1,5 @@
 // The Donate page's kernel requests beyond the public API: limits, pausing, receipts and reports.
+import type { CallCode, callCodeReader } from '../../client/sdk/inputs/call-code-reader.ts';
 import type { catchUpJob } from '../../client/sdk/jobs/catch-up.ts';
 import { abuseClient } from '../../kernel/clients/abuse.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
@@ -39,6 +40,8 @@ export interface DonorSource {
   recentJobs(max: number): Promise<readonly RecentJob[]>;
   /** Fetches the events that this tab lacks. Unlike `lull.find`, it starts no polling. */
   catchUp(job: JobSummary): Promise<void>;
+  /** Returns a function that resolves with the code that the job's calls have brought so far. */
+  codeOfCalls(job: JobId): () => Promise<CallCode>;
   /**
    * Blocks the job here and reports it to the operator. Resolves with '' once the report is
    * delivered, or with why it is pending.
@@ -69,12 +72,17 @@ const shareOf = ({ items, failed, cpuMs }: Receipt, job: JobSummary | undefined)
 });
 
 /** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
-export function donorSource(bus: () => Bus, fetchEvents: typeof catchUpJob): DonorSource {
+export function donorSource(bus: () => Bus, fetchEvents: typeof catchUpJob, createCodeReader: typeof callCodeReader): DonorSource {
   const receipts = async () => unwrap(await schedulerClient.listReceipts(bus())).body.receipts;
   const jobIds = async (selection: JobSelection) =>
     unwrap(await ledgerClient.listJobIds(bus(), selection)).body.jobs;
   const summaryOf = async (job: JobId) =>
     unwrap(await ledgerClient.listJobs(bus(), { job })).body.jobs.find(({ id }) => id === job);
+  const requireSummary = async (job: JobId) => {
+    const summary = await summaryOf(job);
+    if (summary === undefined) throw new Error('This job is no longer available in this tab.');
+    return summary;
+  };
   return {
     async limit(change) {
       unwrap(await resourcesClient.setLimits(bus(), change));
@@ -113,9 +121,12 @@ export function donorSource(bus: () => Bus, fetchEvents: typeof catchUpJob): Don
         if (status === 'alive' && peer !== bus().self.peer)
           if ((await fetchEvents(bus(), job, peer)) !== 'no answer') return;
     },
+    codeOfCalls(job) {
+      const read = createCodeReader(bus);
+      return async () => read(await requireSummary(job));
+    },
     async report(job, report) {
-      const manifest = (await summaryOf(job))?.manifest;
-      if (manifest === undefined) throw new Error('This job is no longer available in this tab.');
+      const { manifest } = await requireSummary(job);
       const reply = await abuseClient.reportJob(
         bus(),
         { job, manifest, ...report },

@@ -1,0 +1,135 @@
+// All that a job runs, for its submitter and its donors. Rendered as text, so none of it runs here.
+import { useCallback, useMemo, useState } from 'react';
+import type { ObjectId, JobId } from '../../kernel/lib/ids.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { sharedFilesOf, type SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
+import { bytes } from '../../data/text/format.ts';
+import { objectDisplayName, pathOfObject } from '../formatting/object-names.ts';
+import { useDeps } from '../shell/deps.ts';
+import { Link } from '../shell/router.tsx';
+import { useLoaded } from '../shell/use-loaded.ts';
+import { usePolled } from '../shell/use-polled.ts';
+import { Skeleton } from './widgets.tsx';
+
+/** Laying out more at once would freeze the page. */
+const charsPerStep = 100_000;
+const pollMs = 2_000;
+const sourceFile = /\.(py|[cm]?js)$/;
+const roles: readonly (readonly [SharedFile['role'], string])[] = [
+  ['program', 'Programs'],
+  ['package', 'Python packages'],
+  ['data', 'Shared files'],
+  ['listing', 'List of packed files'],
+  ['pack', 'Packed files'],
+];
+
+export function JobCode({ job }: { job: JobSummary }) {
+  const { manifest } = job;
+  return (
+    <>
+      <StoredCode label="Code" object={manifest.code} />
+      {manifest.runtime === 'python' && manifest.open ? (
+        <CodeOfCalls job={job.id} isReleased={(job.release?.received?.length ?? 0) > 0} />
+      ) : null}
+      <SharedFiles files={sharedFilesOf(manifest)} />
+      {manifest.comparator === undefined ? null : (
+        <>
+          <h3>Comparison function</h3>
+          <CodeText label="Comparison" text={manifest.comparator} />
+        </>
+      )}
+      {manifest.reduce === null ? null : (
+        <>
+          <h3>Reduce step</h3>
+          <StoredCode label="Reduce step" object={manifest.reduce} />
+        </>
+      )}
+    </>
+  );
+}
+
+export function CodeText({ label, text }: { label: string; text: string }) {
+  const [shown, setShown] = useState(charsPerStep);
+  return (
+    <>
+      <pre className="code-read" tabIndex={0} aria-label={label}>
+        {text.slice(0, shown)}
+      </pre>
+      {text.length <= shown ? null : (
+        <p className="sm">
+          <button type="button" className="link" onClick={() => setShown(2 * shown)}>
+            Show more ({bytes(text.length - shown)} left)
+          </button>
+        </p>
+      )}
+    </>
+  );
+}
+
+function StoredCode({ label, object }: { label: string; object: ObjectId }) {
+  const { lull } = useDeps();
+  const { value, error } = useLoaded(
+    useCallback(async () => (await lull.get(object)).text(), [lull, object]),
+  );
+  if (error !== '') return <p className="wrong sm">Could not load the code: {error}</p>;
+  if (value === null) return <Skeleton lines={5} label="The code is being fetched" />;
+  return <CodeText label={label} text={value} />;
+}
+
+/** A pool sends each further function with the calls that need it. */
+function CodeOfCalls({ job, isReleased }: { job: JobId; isReleased: boolean }) {
+  const { donor } = useDeps();
+  const { value, error } = usePolled(
+    useMemo(() => donor.codeOfCalls(job), [donor, job]),
+    pollMs,
+  );
+  const isPartial = error !== '' || value?.isPartial === true;
+  return (
+    <>
+      <h3>Code that came with later calls</h3>
+      {value === null && error === '' ? <Skeleton lines={2} /> : null}
+      {value?.texts.length ? (
+        <CodeText label="Code of later calls" text={value.texts.join('\n\n')} />
+      ) : null}
+      {isPartial ? (
+        <p className="wrong sm">Some calls could not be read, so there may be more.</p>
+      ) : value?.texts.length === 0 ? (
+        <p className="mute sm">
+          {isReleased ? 'None is stored. Calls are removed once their script has the results.' : 'None.'}
+        </p>
+      ) : null}
+    </>
+  );
+}
+
+function SharedFiles({ files }: { files: readonly SharedFile[] }) {
+  return roles.map(([role, title]) => {
+    const shown = files.filter((file) => file.role === role);
+    return shown.length === 0 ? null : (
+      <div key={role}>
+        <h3>{title}</h3>
+        <ul className="plain">
+          {shown.map((file) => (
+            <SharedFileRow key={file.path} file={file} />
+          ))}
+        </ul>
+      </div>
+    );
+  });
+}
+
+function SharedFileRow({ file: { path, object, bytes: size } }: { file: SharedFile }) {
+  const [isOpen, setIsOpen] = useState(false);
+  return (
+    <li>
+      <Link to={pathOfObject(object)}>{objectDisplayName(path, object)}</Link>{' '}
+      <span className="mute sm">{bytes(size)}</span>{' '}
+      {sourceFile.test(path) ? (
+        <button type="button" className="link sm" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
+          {isOpen ? 'Hide' : 'Show'} its code
+        </button>
+      ) : null}
+      {isOpen ? <StoredCode label={path} object={object} /> : null}
+    </li>
+  );
+}
