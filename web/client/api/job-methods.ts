@@ -16,6 +16,10 @@ export interface Withdrawal {
   readonly ranges: readonly (readonly [first: number, end: number])[];
   /** How many items you have computed yourself so far, also of those that you never sent. */
   readonly computedLocally?: number;
+  /** How many further results you have taken from earlier runs so far. */
+  readonly reused?: number;
+  /** The id of the last of those runs' jobs. */
+  readonly resumedFrom?: string;
 }
 
 export interface JobMethods<Value = unknown> {
@@ -148,8 +152,17 @@ export const jobMethods: Readonly<Record<JobMethod, MethodDescriptor>> = {
   withdraw: {
     arity: 1,
     http: {
-      summary: 'Takes back the items in `ranges`, and counts those `computedLocally`',
-      body: { ...object, properties: { ranges, computedLocally: integer }, required: ['ranges'] },
+      summary: 'Takes back the items in `ranges`, and counts those `computedLocally` or `reused`',
+      body: {
+        ...object,
+        properties: {
+          ranges,
+          computedLocally: integer,
+          reused: integer,
+          resumedFrom: { type: 'string' },
+        },
+        required: ['ranges'],
+      },
     },
   },
   setPriority: {

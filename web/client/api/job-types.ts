@@ -26,6 +26,8 @@ export interface Progress {
   readonly withdrawn?: number;
   /** What the submitter says it has computed itself, withdrawn or never sent. Absent if 0. */
   readonly computedLocally?: number;
+  /** Results that its script has from earlier runs, besides `items`. Absent if 0. */
+  readonly reused?: number;
   readonly ratePerSecond: number;
   /** null while it is not known. */
   readonly etaSeconds: number | null;

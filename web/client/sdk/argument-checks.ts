@@ -1,4 +1,5 @@
 // Checks of arguments that need no schema library, so that /sdk.js can use them and stay small.
+import { isHex64 } from '../../kernel/lib/ids.ts';
 import { jobLifeMsDefault, jobLifeMsMax } from '../../kernel/limits.ts';
 import { badInput } from './errors.ts';
 import type { JobSpec } from '../api/types.ts';
@@ -83,8 +84,16 @@ export function checkRanges(ranges: unknown, items: number): void {
 
 /** @throws LullError 'bad-input' */
 export function checkWithdrawal(withdrawal: unknown, items: number): void {
-  const { ranges, computedLocally = 0 } = (withdrawal ?? {}) as Record<string, unknown>;
+  const {
+    ranges,
+    computedLocally = 0,
+    reused = 0,
+    resumedFrom,
+  } = (withdrawal ?? {}) as Record<string, unknown>;
   checkRanges(ranges, items);
-  if (!Number.isSafeInteger(computedLocally) || (computedLocally as number) < 0)
-    throw badInput('"computedLocally" must be a non-negative integer.');
+  for (const [name, count] of Object.entries({ computedLocally, reused }))
+    if (!Number.isSafeInteger(count) || (count as number) < 0)
+      throw badInput(`"${name}" must be a non-negative integer.`);
+  if (resumedFrom !== undefined && !(typeof resumedFrom === 'string' && isHex64(resumedFrom)))
+    throw badInput('"resumedFrom" must be the id of a job.');
 }

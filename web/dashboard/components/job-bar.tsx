@@ -1,7 +1,7 @@
 import { doneCount, totalCount, type ItemCounts } from '../../kernel/lib/jobs/item-counts.ts';
 import { SegmentedBar } from './widgets.tsx';
 
-/** A job's progress, by donors and by its submitter. */
+/** A job's progress, by earlier runs, donors and its submitter. */
 export function JobBar({
   label,
   counts,
@@ -20,6 +20,7 @@ export function JobBar({
       thick={thick}
       value={of(doneCount(counts) + counts.failed)}
       shares={[
+        { tone: 'mute', share: of(counts.reused) },
         { tone: 'tide', share: of(counts.committed) },
         { tone: 'violet', share: of(counts.computedLocally) },
         { tone: 'coral', share: of(counts.failed) },

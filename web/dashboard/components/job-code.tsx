@@ -95,7 +95,9 @@ function CodeOfCalls({ job, isReleased }: { job: JobId; isReleased: boolean }) {
         <p className="wrong sm">Some calls could not be read, so there may be more.</p>
       ) : value?.texts.length === 0 ? (
         <p className="mute sm">
-          {isReleased ? 'None is stored. Calls are removed once their script has the results.' : 'None.'}
+          {isReleased
+            ? 'None is stored. Calls are removed once their script has the results.'
+            : 'None.'}
         </p>
       ) : null}
     </>
@@ -125,7 +127,12 @@ function SharedFileRow({ file: { path, object, bytes: size } }: { file: SharedFi
       <Link to={pathOfObject(object)}>{objectDisplayName(path, object)}</Link>{' '}
       <span className="mute sm">{bytes(size)}</span>{' '}
       {sourceFile.test(path) ? (
-        <button type="button" className="link sm" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
+        <button
+          type="button"
+          className="link sm"
+          aria-expanded={isOpen}
+          onClick={() => setIsOpen(!isOpen)}
+        >
           {isOpen ? 'Hide' : 'Show'} its code
         </button>
       ) : null}

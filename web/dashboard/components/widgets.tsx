@@ -41,7 +41,7 @@ export interface DisplayState {
 }
 
 export interface BarSegment {
-  readonly tone: 'tide' | 'violet' | 'dusk' | 'coral';
+  readonly tone: Tone | 'violet';
   /** A fraction from 0 to 1. */
   readonly share: number;
 }

@@ -45,7 +45,9 @@ describe('the Donate page', () => {
   it('counts no throttled core as computing, and is not ready while it holds a part', () => {
     const throttled = { ...run, throttled: true } as const;
     const nowOf = (...running: Running[]) => donationStatusOf(state({}), running, 0, '').now.text;
-    expect([nowOf(run, throttled), nowOf(throttled), nowOf({ ...run, phase: 'fetching' })]).toEqual(['1 core', 'waiting', 'preparing']);
+    expect([nowOf(run, throttled), nowOf(throttled), nowOf({ ...run, phase: 'fetching' })]).toEqual(
+      ['1 core', 'waiting', 'preparing'],
+    );
   });
 
   it('counts down to resuming', () => {

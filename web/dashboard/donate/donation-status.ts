@@ -62,7 +62,10 @@ function statusWithHeldParts(
       const loading = running.find((run) => run.loading)!.loading!;
       return {
         message: `This tab is loading ${describeLoading(loading)}.`,
-        now: { text: 'loading', below: `${percent(loading.doneBytes / (loading.totalBytes || 1))} of the ${loading.what}` },
+        now: {
+          text: 'loading',
+          below: `${percent(loading.doneBytes / (loading.totalBytes || 1))} of the ${loading.what}`,
+        },
       };
     }
     case 'preparing':

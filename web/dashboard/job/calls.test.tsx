@@ -1,7 +1,7 @@
 import { encode } from '@msgpack/msgpack';
 import { expect, test } from 'vitest';
 import { encodedPythonValue } from '../../kernel/lib/encoding/encoded-python-value.ts';
-import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
+import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
 import { openPage } from '../testing/test-page.ts';
 
 // Virtual time does not wait for the SDK's dynamic import.
@@ -73,6 +73,21 @@ test("a job's page and the list count what the submitter has computed", async ()
   });
   await page.shows('the speed-up is unknown');
   await openPage(net, net.tabs[0]!, '/jobs').shows('2 by donors');
+});
+
+test("a resumed script's page adds up its runs, which link to each other", async () => {
+  const net = await TestNetwork.open('resumed', { groups: 1, size: 2, script: tripleIn(100) });
+  const first = await net.map(6, { open: true, transient: true });
+  const second = await net.map(4, { open: true, transient: true });
+  await net.settle(second.withdraw({ ranges: [], reused: 6, resumedFrom: first.id }));
+  await net.settle(second.close());
+  const page = openPage(net, net.tabs[1]!, `/jobs/${first.id}`);
+  await page.click('a later run', 'link');
+  await page.shows(/10 of 10 items done.*6 from earlier runs4 by donors/);
+  expect((await page.find('link', 'an earlier run')).getAttribute('href')).toBe(
+    `/jobs/${first.id}`,
+  );
+  await openPage(net, net.tabs[0]!, '/jobs').shows('6 from earlier runs');
 });
 
 test("a donor's View shows the functions that later calls bring, as they arrive", async () => {

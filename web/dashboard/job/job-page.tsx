@@ -147,8 +147,9 @@ function FoundJob({ job }: { job: Job }) {
       ? manifest?.nonce
       : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
   const hasOutcomes = ended || job.progress.committed + job.progress.failed > 0;
+  const hasOtherItems = hasLocalWork(job.progress) || job.progress.reused !== undefined;
   const progressCard =
-    isDone && !hasLocalWork(job.progress) ? null : (
+    isDone && !hasOtherItems ? null : (
       <ProgressCard
         job={job}
         overview={overview}
@@ -158,7 +159,7 @@ function FoundJob({ job }: { job: Job }) {
     );
   const itemsCard = (
     <section className="card stack" aria-label="Items in order">
-      <h2>{hasLocalWork(job.progress) ? 'Items offered to donors' : 'Items, in order'}</h2>
+      <h2>{hasOtherItems ? 'Items offered to donors' : 'Items, in order'}</h2>
       {overview === null ? (
         <Skeleton lines={5} />
       ) : (

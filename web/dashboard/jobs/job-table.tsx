@@ -157,8 +157,7 @@ function Toolbar({
   return (
     <div className="table-tools">
       <span className="mute sm">
-        {stored &&
-          `These jobs occupy ${bytes(total)}, with all copies.`}
+        {stored && `These jobs occupy ${bytes(total)}, with all copies.`}
       </span>
       <button
         type="button"
@@ -250,6 +249,7 @@ const Row = memo(function Row({
         {done === items ? null : <>{count(done)} of </>}
         {count(items)}
         {hasLocalWork(job) && <div className="sm mute">{count(job.committed)} by donors</div>}
+        {job.reused && <div className="sm mute">{count(job.reused)} from earlier runs</div>}
       </td>
       <td className="mute wide nowrap">
         {shown.state === 'running' && !hasLocalWork(job)

@@ -24,7 +24,11 @@ it('a computing tab is not labelled idle', () => {
 it('a donor that holds a part, or has just finished one, is not idle', () => {
   const wordOf = (sandbox: Partial<Offer['sandbox']>) =>
     peerStatusOf({ status: 'alive', offer: fakeOffer(sandbox) }).word;
-  expect([{ claimed: 1 }, { itemsPerSecond: 0.2 }, {}].map(wordOf)).toEqual(['preparing', 'between parts', 'idle']);
+  expect([{ claimed: 1 }, { itemsPerSecond: 0.2 }, {}].map(wordOf)).toEqual([
+    'preparing',
+    'between parts',
+    'idle',
+  ]);
 });
 
 it('members of an unreachable group are shown as not responding', () => {

@@ -72,7 +72,11 @@ const shareOf = ({ items, failed, cpuMs }: Receipt, job: JobSummary | undefined)
 });
 
 /** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
-export function donorSource(bus: () => Bus, fetchEvents: typeof catchUpJob, createCodeReader: typeof callCodeReader): DonorSource {
+export function donorSource(
+  bus: () => Bus,
+  fetchEvents: typeof catchUpJob,
+  createCodeReader: typeof callCodeReader,
+): DonorSource {
   const receipts = async () => unwrap(await schedulerClient.listReceipts(bus())).body.receipts;
   const jobIds = async (selection: JobSelection) =>
     unwrap(await ledgerClient.listJobIds(bus(), selection)).body.jobs;

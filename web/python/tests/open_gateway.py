@@ -38,6 +38,7 @@ class Job:
     release = property(lambda self: self._call("release", self.id))
     withdrawn = property(lambda self: self._call("withdrawn", self.id))
     computed_locally = property(lambda self: self._call("computedLocally", self.id))
+    resumption = property(lambda self: self._call("resumption", self.id))
     size = property(lambda self: sum(self.batches))
 
 

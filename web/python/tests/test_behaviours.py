@@ -212,3 +212,15 @@ def test_replicates_differ_if_a_script_skips_the_finished(front_end, open_gatewa
 
     first, second = list(run([0, 1])), list(run([1, 2]))
     assert first[1] == second[0] and len({*first, *second}) == 3
+
+
+def test_a_resumed_run_tells_its_job_of_the_earlier_ones(front_end, open_gateway, script):
+    script("")
+    for count in (2, 3, 5):
+        restart()
+        with front_end(resume="saved") as map:
+            assert map(abs, range(count)) == [*range(count)]
+    first, second, third = open_gateway.jobs
+    assert [job.resumption[1] for job in (first, second, third)] == [None, first.id, second.id]
+    # A map keeps its saved items in the job.
+    assert third.resumption[0] == (0 if front_end is lull_map else 3)

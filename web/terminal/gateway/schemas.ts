@@ -67,6 +67,7 @@ const progress: PropertiesOf<Progress> = {
   failed: integer(),
   withdrawn: integer('Items that the submitter has taken back. Absent if 0.'),
   computedLocally: integer('Items that the submitter has computed, sent or not. Absent if 0.'),
+  reused: integer('Results that its script has from earlier runs, besides the items. Absent if 0.'),
   ratePerSecond: { type: 'number' },
   etaSeconds: { type: ['number', 'null'], description: 'null while unknown.' },
 };
@@ -96,7 +97,7 @@ const status: PropertiesOf<JobStatusReport> = {
   expiresAt: time,
   submitter: id("The submitter's identity."),
   closable: flag('Other peers store the job, so it continues without the gateway.'),
-  progress: object(progress, allBut(progress, 'withdrawn', 'computedLocally')),
+  progress: object(progress, allBut(progress, 'withdrawn', 'computedLocally', 'reused')),
   others: integer('Members of the network besides the gateway.'),
   notes: list(
     text(),

@@ -10,7 +10,7 @@ export function progressLine(status: JobStatusReport, columns: number): string {
   const { state, activity, reason, progress } = status;
   const fit = (line: string) => line.slice(0, Math.max(0, columns - 1));
   if ((state === 'uploading' || activity.kind === 'uploading') && reason !== '') return fit(reason);
-  const { failed, computedLocally, ratePerSecond, etaSeconds } = progress;
+  const { failed, computedLocally, reused, ratePerSecond, etaSeconds } = progress;
   const [done, items] = [doneCount(progress), totalCount(progress)];
   const count = `${integerFormat.format(done)} of ${integerFormat.format(items)}`;
   if (activity.kind === 'downloading' || activity.kind === 'loading')
@@ -19,6 +19,7 @@ export function progressLine(status: JobStatusReport, columns: number): string {
   const parts = [
     `${'#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth, '.')} ${count}`,
     ...(computedLocally ? [`${integerFormat.format(computedLocally)} by the submitter`] : []),
+    ...(reused ? [`${integerFormat.format(reused)} from earlier runs`] : []),
     ...(failed > 0 ? [`${integerFormat.format(failed)} failed`] : []),
     ...(ratePerSecond > 0
       ? [`${ratePerSecond < 10 ? ratePerSecond.toFixed(1) : integerFormat.format(ratePerSecond)}/s`]

@@ -168,6 +168,11 @@ export class TestGateway {
     return (await this.#group.summary(this.#peers[0], jobId(id)))?.computedLocally ?? 0;
   }
 
+  async resumption(id: string) {
+    const summary = await this.#group.summary(this.#peers[0], jobId(id));
+    return [summary?.reused ?? 0, summary?.resumedFrom ?? null];
+  }
+
   setNetwork(digest: string | null): void {
     this.#about.network = digest;
   }

@@ -174,8 +174,7 @@ export class JobHandle extends JobView implements Job {
     // Summaries are throttled, so the caller may already have the last result.
     const reply = await ledgerClient.listJobs(this.host.bus(), { job });
     const latest = (reply.ok && reply.value.body.jobs.find(({ id }) => id === job)) || this;
-    if (hasEnded(latest) && latest.state !== 'cancelled')
-      return this.lifecycle.waitUntil(hasEnded);
+    if (hasEnded(latest) && latest.state !== 'cancelled') return this.lifecycle.waitUntil(hasEnded);
     await this.#writeSetting({ cancelled: true }, ({ state }) => state === 'cancelled');
     await stopJob(this.host.bus(), this.lifecycle.summary!, 'cancelled');
   }
@@ -208,9 +207,9 @@ export class JobHandle extends JobView implements Job {
   }
   async withdraw(withdrawal: Parameters<Job['withdraw']>[0]): Promise<void> {
     const { manifest } = await this.#requireSubmitter();
-    if (!manifest.open)
-      throw badInput('Only items of a job that was submitted open can be withdrawn.');
     checkWithdrawal(withdrawal, this.itemCount);
+    if (!manifest.open && withdrawal.ranges.length > 0)
+      throw badInput('Only items of a job that was submitted open can be withdrawn.');
     await this.withdrawals.add(withdrawal);
   }
   async move(index: number): Promise<boolean> {

@@ -144,7 +144,7 @@ export abstract class JobView extends JobResults {
   get progress(): Progress {
     const summary = this.lifecycle.summary;
     if (summary === undefined) return noProgress;
-    const { committed, failed, withdrawn, computedLocally, ratePerSecond } = summary;
+    const { committed, failed, withdrawn, computedLocally, reused, ratePerSecond } = summary;
     const items = this.itemCount;
     const left = undecidedCount({ items, committed, failed, withdrawn });
     const etaSeconds =
@@ -156,6 +156,7 @@ export abstract class JobView extends JobResults {
       failed,
       ...(withdrawn && { withdrawn }),
       ...(computedLocally && { computedLocally }),
+      ...(reused && { reused }),
       ratePerSecond,
       etaSeconds,
     };

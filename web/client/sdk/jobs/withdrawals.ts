@@ -3,6 +3,7 @@
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { waitAtMost } from '../../../kernel/lib/async/wait-at-most.ts';
 import { subtract, union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
+import { jobId, type JobId } from '../../../kernel/lib/ids.ts';
 import { withdrawnRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
 import type { Withdrawal } from '../../api/job-methods.ts';
 import { valueOf } from '../errors.ts';
@@ -15,10 +16,17 @@ const lagShare = 0.01;
 /** The ledger's writer may be waiting for members that have gone. */
 const writeWaitMs = 500;
 
+/** What the caller says of the results that no donor of this job has computed. */
+interface Report {
+  readonly computedLocally: number;
+  readonly reused?: number;
+  readonly resumedFrom?: JobId;
+}
+
 export class Withdrawals {
   #unwritten: RangeList = [];
-  #count = 0;
-  #writtenCount = 0;
+  #report: Report = { computedLocally: 0 };
+  #writtenReport = this.#report;
   #writes = 0;
   #firstWriteAt: number | undefined;
   #countDueAt = -Infinity;
@@ -29,9 +37,14 @@ export class Withdrawals {
     private readonly job: JobLifecycle,
   ) {}
 
-  add({ ranges, computedLocally = 0 }: Withdrawal): Promise<void> {
+  add({ ranges, computedLocally = 0, reused = 0, resumedFrom }: Withdrawal): Promise<void> {
     this.#unwritten = union([...this.#unwritten, ...ranges]);
-    this.#count = Math.max(this.#count, computedLocally);
+    const before = this.#report;
+    if (computedLocally > before.computedLocally)
+      this.#report = { ...this.#report, computedLocally };
+    if (reused > (before.reused ?? 0)) this.#report = { ...this.#report, reused };
+    if (resumedFrom && !before.resumedFrom)
+      this.#report = { ...this.#report, resumedFrom: jobId(resumedFrom) };
     return this.writeDue();
   }
 
@@ -56,7 +69,7 @@ export class Withdrawals {
   get #isDue(): boolean {
     return (
       this.#unwritten.length > 0 ||
-      (this.#count > this.#writtenCount && this.host.now() >= this.#countDueAt)
+      (this.#report !== this.#writtenReport && this.host.now() >= this.#countDueAt)
     );
   }
 
@@ -66,14 +79,15 @@ export class Withdrawals {
       this.#unwritten = subtract(this.#unwritten, written);
       if (!this.#isDue) return;
       const ranges = this.#unwritten.slice(0, withdrawnRangesMax);
-      const body = { kind: 'withdrawn' as const, ranges, computedLocally: this.#count };
+      const report = this.#report;
+      const body = { kind: 'withdrawn' as const, ranges, ...report };
       const request = { job: this.job.summary!.id, body, acknowledged: false as const };
       valueOf(
         await ledgerClient.createEvent(this.host.bus(), request),
         'The withdrawal could not be recorded',
       );
       this.#unwritten = subtract(this.#unwritten, ranges);
-      this.#writtenCount = body.computedLocally;
+      this.#writtenReport = report;
       const now = this.host.now();
       this.#firstWriteAt ??= now;
       if (++this.#writes >= promptWritesMax)

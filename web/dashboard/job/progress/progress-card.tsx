@@ -22,7 +22,7 @@ export function ProgressCard({
   mine: boolean;
   idle: boolean;
 }) {
-  const { committed, failed, computedLocally = 0, etaSeconds } = job.progress;
+  const { committed, failed, computedLocally = 0, reused = 0, etaSeconds } = job.progress;
   const [done, items] = [doneCount(job.progress), totalCount(job.progress)];
   const isShared = hasLocalWork(job.progress);
   // A donor that still holds a part of an ended job is stopping.
@@ -62,9 +62,15 @@ export function ProgressCard({
       <JobBar thick label="Items done" counts={job.progress} claimed={claimed} />
       <div className="between">
         <div className="legend sm mute">
+          {reused > 0 && (
+            <span>
+              <i className="mute" />
+              {count(reused)} from earlier runs
+            </span>
+          )}
           <span>
             <i className="tide" />
-            {isShared ? `${count(committed)} by donors` : 'done'}
+            {isShared || reused > 0 ? `${count(committed)} by donors` : 'done'}
           </span>
           {isShared && (
             <span>

@@ -1,5 +1,6 @@
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Job } from '../../../client/api/types.ts';
+import { useSnapshot } from '../../shell/deps.ts';
 import { useWallClock } from '../../shell/use-wall-clock.ts';
 import { Link } from '../../shell/router.tsx';
 import { PeerName } from '../../components/widgets.tsx';
@@ -18,6 +19,13 @@ export function JobFacts({
   mine: boolean;
 }) {
   const now = useWallClock();
+  const successor = useSnapshot(
+    ({ jobs }) =>
+      jobs?.find(
+        ({ resumedFrom, manifest }) =>
+          resumedFrom === job.id && manifest.submitter === job.submitter,
+      )?.id,
+  );
   const endedAt = summary?.endedAt ?? null;
   const seed =
     summary !== undefined && 'seed' in summary.manifest ? summary.manifest.seed : undefined;
@@ -32,6 +40,16 @@ export function JobFacts({
         <span>
           {count(summary.items)} rerun from{' '}
           <Link to={`/jobs/${summary.manifest.rerun.of}`}>an earlier job</Link>
+        </span>
+      )}
+      {summary?.resumedFrom === undefined ? null : (
+        <span>
+          resumes <Link to={`/jobs/${summary.resumedFrom}`}>an earlier run</Link>
+        </span>
+      )}
+      {successor === undefined ? null : (
+        <span>
+          resumed by <Link to={`/jobs/${successor}`}>a later run</Link>
         </span>
       )}
       {seed === undefined ? null : (

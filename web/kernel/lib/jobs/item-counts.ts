@@ -5,6 +5,7 @@ export interface ItemCounts {
   readonly failed: number;
   readonly withdrawn?: number | undefined;
   readonly computedLocally?: number | undefined;
+  readonly reused?: number | undefined;
 }
 
 /** The items that are left for donors. */
@@ -15,10 +16,14 @@ export const undecidedCount = ({ items, committed, failed, withdrawn = 0 }: Item
 export const hasLocalWork = ({ withdrawn = 0, computedLocally = 0 }: ItemCounts): boolean =>
   withdrawn + computedLocally > 0;
 
-/** The items with a result, on either side. */
-export const doneCount = ({ committed, computedLocally = 0 }: ItemCounts): number =>
-  committed + computedLocally;
+/** The items with a result, on either side or from an earlier run. */
+export const doneCount = ({ committed, computedLocally = 0, reused = 0 }: ItemCounts): number =>
+  committed + computedLocally + reused;
 
-/** The items of both sides. Those that were never sent are known only once they are computed. */
-export const totalCount = ({ items, withdrawn = 0, computedLocally = 0 }: ItemCounts): number =>
-  items + Math.max(0, computedLocally - withdrawn);
+/** The items of both sides and all runs. Those that were never sent are known only once done. */
+export const totalCount = ({
+  items,
+  withdrawn = 0,
+  computedLocally = 0,
+  reused = 0,
+}: ItemCounts): number => items + Math.max(0, computedLocally - withdrawn) + reused;

@@ -100,6 +100,9 @@ const jobSummarySchema = v.strictObject({
   /** Items that the submitter has taken back, and how many it says it has computed. Absent if 0. */
   withdrawn: v.optional(positive),
   computedLocally: v.optional(positive),
+  /** Results that its script has from earlier runs, besides `items`, and the last run's job. */
+  reused: v.optional(positive),
+  resumedFrom: v.optional(jobIdSchema),
   priority: v.number(),
   /**
    * The group responsible for completing the job: the one in the manifest, or one that has taken

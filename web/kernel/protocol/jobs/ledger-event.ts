@@ -244,12 +244,15 @@ export const eventBodySchema = v.variant('kind', [
   }),
   /**
    * The submitter takes these items of an open job back for good (rule 6). `computedLocally`: how
-   * many it has computed itself, also of those that it never sent. The highest counts.
+   * many it has computed itself, also of those that it never sent. `reused`: how many further
+   * results it has from earlier runs, the last of which was `resumedFrom`. The highest counts.
    */
   v.strictObject({
     kind: v.literal('withdrawn'),
     ranges: listOf(rangeSchema, withdrawnRangesMax),
     computedLocally: natural,
+    reused: v.optional(positive),
+    resumedFrom: v.optional(jobIdSchema),
   }),
   /** The home group leases a shard, or takes items of it back (rule 13). */
   v.strictObject({ kind: v.literal('leased'), ...leaseFields }),

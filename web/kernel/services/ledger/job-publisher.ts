@@ -182,7 +182,7 @@ function activityOf(log: JobLog): JobActivity {
 
 function summaryOf(log: JobLog, nowMs: number): JobSummary {
   const { fold, state } = log;
-  const { withdrawn, computedLocally } = fold;
+  const { withdrawn, computedLocally, reused, resumedFrom } = fold;
   const isAdvancing = log.rate.isAdvancing(nowMs);
   return {
     id: log.id,
@@ -197,6 +197,8 @@ function summaryOf(log: JobLog, nowMs: number): JobSummary {
     failed: fold.failed,
     ...(withdrawn > 0 && { withdrawn }),
     ...(computedLocally > 0 && { computedLocally }),
+    ...(reused > 0 && { reused }),
+    ...(resumedFrom && { resumedFrom }),
     priority: fold.settings.priority,
     home: fold.homes[0]!,
     ...(fold.settings.layers && { layers: [...fold.settings.layers] }),

@@ -32,7 +32,12 @@ export async function localJobStatus(
   const jobRuns = running.filter((run) => run.job === job);
   const runs = jobRuns
     .slice(0, statusRunsMax)
-    .map(({ range, items, finished, phase, throttled }) => ({ range, items, finished, phase: throttled ? 'throttled' : phase }));
+    .map(({ range, items, finished, phase, throttled }) => ({
+      range,
+      items,
+      finished,
+      phase: throttled ? 'throttled' : phase,
+    }));
   // A run may have outlived its lease.
   const parts = [...claims.filter((claim) => claim.job === job), ...jobRuns];
   const claimed = new Set(parts.map(({ record }) => record)).size;

@@ -81,6 +81,8 @@ def _resume(job: Job, spec: dict[str, Any], saved: SavedResults, identities: Map
         if not job.stream.needs_donors:
             # It serves only to provide `inputs()`.
             job.cancel()
+    if job.stream.needs_donors:
+        job.link_to_earlier_run()
 
 
 def submit_command(command: str, inputs: Inputs, settings: dict[str, Any]) -> Job:

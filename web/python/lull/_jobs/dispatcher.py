@@ -250,15 +250,16 @@ class Dispatcher(BaseDispatcher):
             self.receiver.look_up(batch, workspace)
             if self.receiver.check:
                 self._sample(self.receiver.check, batch)
-            if not (batch := list(self._replay(activity, batch))):
-                return
             job = activity.current
-            # They must not queue behind an interrupted map.
-            if job and self._has_cancelled and job.cancelled_share > 0.5:
-                job.close()
-            job = self.send_batch(batch, job, activity.display.notify)
-            activity.current = self._last_job = job
-            activity.jobs = [*(other for other in activity.jobs if other is not job), job]
+            if batch := list(self._replay(activity, batch)):
+                # They must not queue behind an interrupted map.
+                if job and self._has_cancelled and job.cancelled_share > 0.5:
+                    job.close()
+                job = self.send_batch(batch, job, activity.display.notify)
+                activity.current = self._last_job = job
+                activity.jobs = [*(other for other in activity.jobs if other is not job), job]
+            if job := job or self._last_job:
+                job.report_reuse(self.receiver.reused)
         except Exception as error:
             # Later calls must not inherit what was refused, such as a package that the site lacks.
             self.renew()

@@ -151,7 +151,7 @@ class Job:
         self._gateway.request("POST", f"/jobs/{self.id}/resume")
 
     def cancel(self) -> None:
-        """Stops the work, unless it has ended. `results(partial=True)` returns what has finished."""
+        """Stops unfinished work. `results(partial=True)` returns what has finished."""
         self._gateway.request("POST", f"/jobs/{self.id}/cancel")
         unwatch_copies(self.id)
 
@@ -205,6 +205,14 @@ class Job:
 
         for index, compare in check.sample(function_key(function), len(items), request).items():
             self.stream.compare(index, compare)
+
+    def link_to_earlier_run(self) -> None:
+        """For its page. It has the saved items too, so they need not be counted."""
+        _, earlier = self._receiver.reused.take(self.id)
+        if earlier and self._gateway.has("withdrawals"):
+            body = json.dumps({"ranges": [], "resumedFrom": earlier}).encode()
+            with contextlib.suppress(LullError):
+                self._gateway.request("POST", f"/jobs/{self.id}/withdraw", body)
 
     def _recovery_advice(self) -> str:
         if self._receiver.saved:

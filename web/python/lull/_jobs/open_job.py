@@ -18,6 +18,7 @@ from lull._jobs.pieces import Carriers, ItemPart, SplitItem
 from lull._jobs.submit import post_job
 from lull._progress.resume_suggestion import resume_suggestion
 from lull._protocol.increments import OWN_CODE
+from lull._resume.reuse import ReusedResults
 from lull._transport.lines import follow_results
 from lull._transport.request_body import post_fields
 from lull._values.decoder import ENCODED_VALUE
@@ -41,7 +42,7 @@ class OpenJob:
         self.key, self._is_optional = key, is_optional
         self._undecided: dict[Call, int] = {}
         self._withdrawn: set[int] = set()
-        self._computed_locally = 0
+        self._computed_locally = self._reused = 0
         self._gateway = key.gateway
         self._carriers = Carriers()
         self._appends = self._size = 0
@@ -124,6 +125,15 @@ class OpenJob:
                 )
                 self._withdrawn = set()
             self._release()
+
+    def report_reuse(self, reused: ReusedResults) -> None:
+        count, earlier = reused.take(self.id)
+        self._reused += count
+        if count and self._gateway.has("withdrawals"):
+            link = {"resumedFrom": earlier} if earlier else {}
+            # Only the job's page needs it.
+            with contextlib.suppress(LullError):
+                self._post("withdraw", {"ranges": [], "reused": self._reused, **link})
 
     def status(self) -> Any:
         return self._gateway.request("GET", f"/jobs/{self.id}")

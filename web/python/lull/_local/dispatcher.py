@@ -213,6 +213,7 @@ class LocalDispatcher(BaseDispatcher):
 
     def _replay(self, call: LocalCall, saved: SavedCall) -> tuple[Any, BaseException | None]:
         outcome, call.donated = saved.replay(), None
+        self.receiver.reused.add(outcome.job)
         for printed in saved.printed:
             self._tally.display.write_own(*printed)
         self._print_donated(outcome)

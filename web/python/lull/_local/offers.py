@@ -238,6 +238,7 @@ class Offers:
         counted, self._counted = self._counted, self._tally.local_calls
         for job in self._jobs:
             job.conclude(is_used, self._counted - counted if job is current else 0)
+        current.report_reuse(self._dispatcher.receiver.reused)
         if is_closed:
             job_registry.park(current) if self._shares_jobs else current.close()
         self._jobs = [] if is_closed else [*(job for job in former if job.has_undecided), current]

@@ -17,6 +17,7 @@ from lull._protocol.effects import Effects
 from lull._receiving.result_decoder import Outcome, ResultDecoder
 from lull._resume.identity import CallIdentity
 from lull._resume.records import ResultKey, ResultRecord
+from lull._resume.reuse import ReusedResults
 from lull._resume.saved_results import SavedResults
 from lull._shipping.session import Session
 
@@ -54,6 +55,7 @@ class Receiver:
         self.session, options = session, session.options
         # Its folder must exist before the files are listed, as it will in the next run.
         self.saved = SavedResults(options.resume, session) if options.resume else None
+        self.reused = ReusedResults()
         if self.saved is None and not options.is_local:
             resume_suggestion.begin()
         is_collectable = options.files.needs_layout and not options.front_end.is_pool
@@ -104,6 +106,7 @@ class Receiver:
         used = outcome.effects, call.workspace
         # After a conflict, a pool looks it up again with the new files.
         if outcome.error is None and (files.effects.accepts(*used) or files.detect_conflict(*used)):
+            self.reused.add(outcome.job, self.replay_order(call))
             return outcome
         return None
 

@@ -133,7 +133,7 @@ export function validateEvent(
           : undefined)
       );
     case 'withdrawn':
-      if (manifest.open !== true)
+      if (manifest.open !== true && body.ranges.length > 0)
         return 'Only items of a job that was submitted open can be withdrawn.';
       return (
         onlySubmitter ??

@@ -1,7 +1,7 @@
 // Folds a job's set of events into its state (rules 6, 10). Pure, and independent of order and
 // duplicates. Each batch of input has its own fold, and the batches in the append chain make up the
 // job.
-import type { EventId, GroupId, IdentityId } from '../../../lib/ids.ts';
+import type { EventId, GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
 import { hasEnded } from '../../../lib/jobs/terminal-states.ts';
 import {
   countItems,
@@ -72,6 +72,8 @@ export class JobFold {
   readonly #rounds: NonNullable<SettingBody['round']>[] = [];
   readonly #withdrawn = new RangeSet();
   #computedLocally = 0;
+  #reused = 0;
+  #resumedFrom: JobId | undefined;
   readonly #contributions = new Map<IdentityId, { parts: number; tookMs: number }>();
   /** The number of parts run for a team, by `teamKeyOf`. */
   readonly #partsForTeams = new Map<string, number>();
@@ -146,6 +148,9 @@ export class JobFold {
         break;
       case 'withdrawn':
         this.#computedLocally = Math.max(this.#computedLocally, body.computedLocally);
+        this.#reused = Math.max(this.#reused, body.reused ?? 0);
+        if (body.resumedFrom && body.resumedFrom > (this.#resumedFrom ?? ''))
+          this.#resumedFrom = body.resumedFrom;
         this.#withdraw(body.ranges, changes);
         break;
       case 'unloadable':
@@ -201,6 +206,14 @@ export class JobFold {
 
   get computedLocally(): number {
     return this.#computedLocally;
+  }
+
+  get reused(): number {
+    return this.#reused;
+  }
+
+  get resumedFrom(): JobId | undefined {
+    return this.#resumedFrom;
   }
 
   /** Items that have failed permanently. */
