@@ -549,7 +549,7 @@ const recorded = {
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
     directory: '06db3e76149ee705',
-    executor: 'cefd91725af87fb4',
+    executor: '67c96285a177fa27',
     frame: 'f35b2af241253d8d',
     gossip: 'f323161034d9294f',
     groups: 'f69d18166cece6db',
@@ -563,7 +563,7 @@ const recorded = {
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
     scheduler: 'bdf7207b8c454e4f',
-    signed: '3b414730ccbee378',
+    signed: '9921bce30a5819c7',
     usage: '10470af9394ff89e',
   },
 };
