@@ -90,3 +90,15 @@ test('a submitter sees the download of its packages', async () => {
   await writer.close();
   await net.eventually(() => job.activity.kind !== 'downloading');
 });
+
+test("a runtime's download counts as start-up, and not as the job's data", async () => {
+  const net = await TestNetwork.open('runtime time', { groups: 0, size: 2 });
+  await net.join('submitter', false);
+  const sandbox = scriptedSandbox(net.clock, (index) => ({ ms: 100, value: index }));
+  await net.join('donor', true, { sandbox: withSlowEngine(sandbox, net.clock, 20) });
+  const job = await net.map(10);
+  await net.settle(job.done);
+  const { ms } = await net.settle(job.timing());
+  expect(ms.startup).toBeGreaterThan(18_000);
+  expect(ms.transfer).toBeLessThan(2_000);
+});

@@ -113,7 +113,8 @@ export class PhaseRecorder {
       times.workersMax = Math.max(times.workersMax, own);
       const isShort = own < times.workersMax;
       let kind: Phase['kind'] | undefined;
-      if (busy < workers && fetching.some(isOwn)) kind = 'transfer';
+      if (busy < workers && fetching.some(isOwn))
+        kind = fetching.filter(isOwn).some(loadsRuntime) ? 'startup' : 'transfer';
       else if (isShort && (rests || workers < times.workersMax)) kind = 'paused';
       else if (isShort && busy > own) kind = 'otherJobs';
       times.log.enter(kind, now);
@@ -198,6 +199,9 @@ function inheritedPhases({ receipts }: Run, { range }: CollectedBlob, end: numbe
     return { kind: 'saved', start, ms, of: makePeerId(by, new Uint8Array(8)) };
   });
 }
+
+/** Unlike the job's data, this download is nothing that its submitter could make smaller. */
+const loadsRuntime = ({ loading }: Run): boolean => loading?.what === 'runtime';
 
 function standstillOf({ activity, phase }: Run): Phase['kind'] | undefined {
   if (activity === 'starting') return 'startup';

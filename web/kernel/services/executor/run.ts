@@ -233,6 +233,10 @@ export class Run {
     return this.#slot.hasCrashed;
   }
 
+  get loading(): Loading | undefined {
+    return this.#loading;
+  }
+
   get activity(): WorkerSlot['activity'] {
     return this.#slot.activity;
   }
