@@ -249,7 +249,7 @@ test('a finished job shows how it was run, and is saved, shared and cloned', asy
   await page.part('region', 'Result storage').shows('The results expire in 5 days.');
   await showsRows(page, 'Throughput and peers', [[`${donor.lull.self.name}idle`, '4', '2.0 s']]);
   const source = await page.expand('Code and arguments');
-  await source.shows(`export default (n) => 3 * nArgumentshigh tideReduce step${reduce}`);
+  await source.shows(`export default (n) => 3 * nReduce step${reduce}Argumentshigh tide`);
   await (await page.expand('Resource usage')).shows(`${donor.lull.self.name}42.0 s`);
 
   const results = [0, 1, 2, 3].map((index) => ({ index, value: index }));

@@ -178,5 +178,6 @@ test('only the submitter withdraws, and only items of an open job', async () => 
   expect(await net.settle(writing)).toMatchObject({ fault: { code: 'refused' } });
   for (const bad of [null, { ranges: [[0, 3]] }, { ranges: [], computedLocally: -1 }])
     await expect(job.withdraw(bad as never)).rejects.toMatchObject({ code: 'bad-input' });
-  await expect((await net.map(2)).withdraw({ ranges: [] })).rejects.toThrow('submitted open');
+  const closed = await net.map(2);
+  await expect(closed.withdraw({ ranges: [[0, 1]] })).rejects.toThrow('submitted open');
 });
