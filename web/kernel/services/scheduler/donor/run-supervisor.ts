@@ -129,7 +129,10 @@ export class RunSupervisor {
 
   async #skip(part: ClaimedPart, ranges: readonly Range[]): Promise<void> {
     part.skipped = union([...part.skipped, ...ranges]);
-    const reply = await executorClient.skipItems(this.context, { record: part.record, ranges });
+    const reply = await executorClient.skipItems(this.context, {
+      record: part.record,
+      ranges: union(ranges),
+    });
     if (reply.ok && reply.value.body.isSpent) this.#spent.add(part);
   }
 
