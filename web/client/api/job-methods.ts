@@ -25,10 +25,7 @@ export interface Withdrawal {
 export interface JobMethods<Value = unknown> {
   pause(): Promise<void>;
   resume(): Promise<void>;
-  /**
-   * Ends the job for good. Its finished results stay, but a full store may remove them. No effect
-   * on a job that is done or has failed.
-   */
+  /** Ends the job for good. Its finished results stay, but a full store may remove them. */
   cancel(): Promise<void>;
   /** Removes the job and its data from all stores. An unfinished job is cancelled first. */
   delete(): Promise<void>;

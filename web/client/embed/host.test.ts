@@ -294,7 +294,7 @@ describe('an embedding page', () => {
     const { group, net } = await served('embed late abort', 2);
     const abort = new AbortController();
     const job = net.map('export default (n) => n', { range: [0, 3] }, { signal: abort.signal });
-    await group.clock.finish(job.done);
+    await group.clock.finish(job.values());
     abort.abort();
     await group.clock.advance(5_000);
     expect([job.state, getEventListeners(abort.signal, 'abort')]).toEqual(['done', []]);

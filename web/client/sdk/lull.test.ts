@@ -130,14 +130,13 @@ describe('the public API', () => {
     expect((await group.summary(submitter, job.id as never))?.state).toBe('cancelled');
   });
 
-  it('leaves a finished job alone when it is cancelled, or its signal fires', async () => {
+  it('leaves a finished job alone when its signal fires', async () => {
     const { group, submitter, lull } = await groupOf('late abort', 2);
     const abort = new AbortController();
     const job = lull.map(((n: number) => n) as never, { range: [0, 3] }, { signal: abort.signal });
     const values = await group.clock.finish(job.values());
-    await group.clock.finish(job.cancel());
-    expect(getEventListeners(abort.signal, 'abort')).toEqual([]);
     abort.abort();
+    expect(getEventListeners(abort.signal, 'abort')).toEqual([]);
     await group.clock.advance(5_000);
     expect((await group.summary(submitter, job.id as never))?.state).toBe('done');
     expect(await group.clock.finish(job.values())).toEqual(values);

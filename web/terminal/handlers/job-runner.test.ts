@@ -184,11 +184,6 @@ test('results are written during the upload, so Ctrl-C does not lose them', asyn
   expect(calls).toContain('cancel');
 });
 
-test('cancel says so if the job had already ended', async () => {
-  const { complaints } = await ran(['cancel', id], fakeNet(trickle));
-  expect(complaints).toContain('The job had already ended, and stays done.');
-});
-
 test('Ctrl-C warns if the cancellation reached no donor', async () => {
   const interrupt = new AbortController();
   const fake = fakeNet(trickle, { state: 'running', peek });

@@ -271,12 +271,8 @@ class JobRunner {
           if (!hasEnded(job)) await job.pause();
           break;
         case 'resume':
-          await job.resume();
-          break;
         case 'cancel':
-          await job.cancel();
-          if (job.state !== 'cancelled')
-            this.#report(`The job had already ended, and stays ${job.state}.`);
+          await job[command.kind]();
           break;
         case 'extend':
           await job.extend(command.expiresAt);
@@ -514,13 +510,15 @@ class JobRunner {
     if (!cancels || this.net.embedded) return;
     if (committed > 0 && (!isDrained || this.#savedItems < committed + failed))
       return this.#keep(job, isPaused);
+    if (hasEnded(job) && job.state !== 'cancelled')
+      return this.#report(
+        `The job had already ended. ${this.#resultsCommand(job)} prints its results.`,
+      );
     const isCancelled = await succeedsInTime(job.cancel());
     const isAlone =
       countOtherPeers(this.net) === 0 &&
       !this.net.groups().some(({ self, reachable }) => !self && reachable);
-    if (hasEnded(job) && job.state !== 'cancelled')
-      this.#report(`The job had already ended. ${this.#resultsCommand(job)} prints its results.`);
-    else if (!isCancelled || (isAlone && this.#wasClosable))
+    if (!isCancelled || (isAlone && this.#wasClosable))
       this.#report(
         `The cancellation reached no donor, so the job may still run. Try again later with "lull cancel ${job.id}".`,
       );

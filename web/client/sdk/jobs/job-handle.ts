@@ -1,6 +1,5 @@
 // The local implementation of `Job`: adds to its view the changes that only the submitter may make.
 import { jobOptions } from '../../api/job-spec.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { countItems, subtract } from '../../../kernel/lib/collections/range-list.ts';
 import type { JobId } from '../../../kernel/lib/ids.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
@@ -170,11 +169,6 @@ export class JobHandle extends JobView implements Job {
     if (this.state === 'paused') throw new LullError('refused', this.reason);
   }
   async cancel(): Promise<void> {
-    const { id: job } = await this.#requireSubmitter();
-    // Summaries are throttled, so the caller may already have the last result.
-    const reply = await ledgerClient.listJobs(this.host.bus(), { job });
-    const latest = (reply.ok && reply.value.body.jobs.find(({ id }) => id === job)) || this;
-    if (hasEnded(latest) && latest.state !== 'cancelled') return this.lifecycle.waitUntil(hasEnded);
     await this.#writeSetting({ cancelled: true }, ({ state }) => state === 'cancelled');
     await stopJob(this.host.bus(), this.lifecycle.summary!, 'cancelled');
   }

@@ -151,7 +151,7 @@ class Job:
         self._gateway.request("POST", f"/jobs/{self.id}/resume")
 
     def cancel(self) -> None:
-        """Stops unfinished work. `results(partial=True)` returns what has finished."""
+        """Stops the work. `results(partial=True)` returns what has finished."""
         self._gateway.request("POST", f"/jobs/{self.id}/cancel")
         unwatch_copies(self.id)
 
@@ -169,8 +169,9 @@ class Job:
                 return self.results(return_exceptions, progress)
         except KeyboardInterrupt:
             try:
-                self.cancel()
-                is_cancelled = self.status()["state"] == "cancelled"
+                is_cancelled = self.status()["state"] not in ("done", "failed")
+                if is_cancelled:
+                    self.cancel()
             except LullError as error:
                 notify(f"job {self.id} could not be cancelled: {error}")
             else:
