@@ -25,6 +25,7 @@ export const formats = new Map([
   [15, '3052a4c3'],
   [16, 'd3c086ac'],
   [17, 'ddbe54d9'],
+  [18, '94647419'],
 ]);
 
 /** The first format that has each of these. */
@@ -46,6 +47,7 @@ export const since = {
   reruns: 13,
   itemPieces: 14,
   withdrawals: 17,
+  reusedResults: 18,
 } as const;
 
 /** Longer than one segment. */

@@ -233,7 +233,7 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
 }
 
 function withdrawItems(page: Page): Promise<string> {
-  return page.evaluate(async () => {
+  return page.evaluate(async (reports) => {
     const job = await globalThis.lull.submit({
       name: 'Partly withdrawn',
       code: 'export default (n) => n;',
@@ -241,9 +241,10 @@ function withdrawItems(page: Page): Promise<string> {
       open: true,
     });
     await job.withdraw({ ranges: [[2, 5]], computedLocally: 10 });
+    if (reports) await job.withdraw({ ranges: [], reused: 7, resumedFrom: 'ab'.repeat(32) });
     await job.close();
     return job.id;
-  });
+  }, has('reusedResults'));
 }
 
 /** Returns the id of the job that holds the calls. It has the browser's identity. */
