@@ -38,7 +38,7 @@ export interface LoadedSandbox {
   resume(): void;
   /** How much of the donor's memory limit it takes. */
   heldMiB(): number;
-  /** How long it took to start, once its first run has measured that. */
+  /** How long it took to start, before any rewind, once its first run has measured that. */
   loadMs?: number;
   /** Returns it to the pool for the next run of the same job. It must have finished its span. */
   release(): void;
@@ -217,7 +217,9 @@ export class SandboxPool {
         }
       };
       let instance: SandboxInstance | undefined;
+      const loadMs = rewound?.spare.sandbox.loadMs;
       const sandbox: LoadedSandbox = {
+        ...(loadMs !== undefined && { loadMs }),
         run: (span, next) => {
           listen = next;
           instance?.run({ ...span, pace: this.pace() });
