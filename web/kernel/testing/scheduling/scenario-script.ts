@@ -56,7 +56,7 @@ export class SchedulerScript extends Script {
         ...jobKinds[kind ?? ''],
       });
       const id = jobId(hexNumber(jobs.length + 1));
-      const summary = summaryOf(id, manifest, { items: Number(items) });
+      const summary = summaryOf(id, manifest, { items: Number(items), open: kind === 'pool' });
       const sets = { allocated: new Set<PeerId>(), declined: new Set<PeerId>() };
       jobs.push({ name: name!, knownAt: now, summary, undecided: [[0, summary.items]], ...sets });
     }
@@ -293,6 +293,7 @@ const jobKinds: Record<string, Partial<JobManifest>> = {
   checkpoints: { v: 2, checkpoints: true },
   checked: { redundancy: 2 },
   python: { runtime: 'python' },
+  pool: { runtime: 'python', open: true },
   'checked-checkpoints': { v: 2, checkpoints: true, redundancy: 2 },
 };
 const standings: Record<string, Partial<DonorJob>> = {

@@ -2,6 +2,7 @@
 // is either whole parts that it has not started, or the unstarted items of its longest part, in
 // equal shares for itself and the idle workers. Pure.
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
+import { staysWarm } from '../../../lib/jobs/runtimes.ts';
 import { longRunMsMin } from '../../../limits.ts';
 import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import { otherMembers, type GroupLoad } from '../load/group-load.ts';
@@ -22,6 +23,8 @@ import {
 export const handoffMs = 300;
 const handoffRoundTrips = 3;
 const shedPartsMax = 7;
+/** About what Python takes to start with its packages. */
+const restartMs = 5_000;
 
 export function planShedding(load: GroupLoad, donor: DonorState): DonorAction[] {
   const held = donor.parts.filter(needsCore);
@@ -77,7 +80,9 @@ function splitLongest(
   const worthwhileParts = Math.max(1, Math.floor((left * itemMs) / minMs) - 1);
   const partCount = Math.min(idle, shedPartsMax, left, worthwhileParts);
   const shed = Math.ceil((left * partCount) / (partCount + 1));
-  if (shed * itemMs < minMs) return [];
+  // A split kills the interpreter, which an open job needs for its next items.
+  const restarts = part.job.open && staysWarm(part.job.manifest);
+  if (shed * itemMs < (restarts ? restartMs : minMs)) return [];
   return [{ kind: 'split', record: part.record, keep: part.items - shed, partCount }];
 }
 
