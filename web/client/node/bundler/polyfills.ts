@@ -51,7 +51,7 @@ const globalShims: Readonly<Record<string, string>> = {
 };
 
 const usesGlobal = (code: string, names: string) =>
-  new RegExp(`(?:(?<![\\w$.'"\`-])|\\b(?:globalThis|self)\\.)(?:${names})\\b`).test(code);
+  new RegExp(`(?:(?<![\\w$.'"\`-])|\\.{3}|\\b(?:globalThis|self)\\.)(?:${names})\\b`).test(code);
 
 export function globalShimsFor(code: string): string[] {
   const shims = Object.keys(globalShims).filter((shim) => usesGlobal(code, globalShims[shim]!));
