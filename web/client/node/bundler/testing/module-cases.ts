@@ -110,6 +110,7 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
   ],
   readline: [
     ['createInterface', "Promise.all([1, 2, 99].map((size) => drain(x({ input: modules.stream.Readable.from(pieces(Buffer.from('ä\\r\\n\\nb\\rc\\n€'), size)), crlfDelay: Infinity }))))"],
+    ['createInterface', "{ const lines = x({ input: modules.stream.Readable.from(['head\\n1\\n2\\n']) }); for await (const header of lines) break; return drain(lines); }"],
     ['Interface', `{ const [lines, seen] = [new x({ input: modules.stream.Readable.from(['head\\n1\\n', '2\\n', '3\\n']) }), []];
       const note = (line) => seen.push(line) === 2 && lines.off('line', note);
       lines.once('line', () => lines.on('line', note)).on('pause', () => seen.push('pause'));
@@ -157,6 +158,7 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
   ],
   util: [
     ['format', "cross(['%s', '%d', '%i,%f', '%j', '%o', '%O', '%c%%'], [3.7, '0x1f', 1n, -0, null, { a: [1] }], (text, value) => x(text, value, 0.25))"],
+    ['format', "[new URLSearchParams('a=1&b=2'), new URLSearchParams()].map((value) => x('%s %O', value, value)).concat(x('%s', new URL('https://a.example/b')))"],
     ['formatWithOptions', "x({ depth: 0 }, '%O', { a: {} })"],
     ['inspect', "[...values().slice(0, -3).toSpliced(14, 1), noise(60), Array(101).fill(1), { a: { b: { c: { d: 1 } } } }, { [x.custom]: () => 'custom' }, Point].map((value) => x(value))"],
     ['isDeepStrictEqual', 'cross(comparable(), comparable(), (a, b) => x(a, b))'],

@@ -12,7 +12,7 @@ class Interface extends EventEmitter {
   readonly input: Readable;
   closed = false;
   paused = false;
-  #lines: AsyncGenerator<string> | undefined;
+  #lines: AsyncIterableIterator<string> | undefined;
 
   constructor(options: Options | Readable) {
     super();
@@ -67,13 +67,20 @@ class Interface extends EventEmitter {
     this.emit('close');
   }
 
-  [Symbol.asyncIterator](): AsyncGenerator<string> {
-    const firsts = async function* (events: AsyncIterable<unknown[]> | []) {
-      for await (const [line] of events) yield line as string;
+  [Symbol.asyncIterator](): AsyncIterableIterator<string> {
+    if (this.#lines !== undefined) return this.#lines;
+    const events = on(this, 'line', { close: ['close'], highWaterMark: 1024 });
+    if (this.closed) void events.return!();
+    // Not a generator: after a `break`, a second loop gets the lines that had been read.
+    const lines: AsyncIterableIterator<string> = {
+      async next() {
+        const { done, value } = (await events.next()) as IteratorResult<[string], undefined>;
+        return done ? { done, value } : { done: false, value: value[0] };
+      },
+      return: () => events.return!() as Promise<IteratorResult<string>>,
+      [Symbol.asyncIterator]: () => lines,
     };
-    return (this.#lines ??= firsts(
-      this.closed ? [] : on(this, 'line', { close: ['close'], highWaterMark: 1024 }),
-    ));
+    return (this.#lines = lines);
   }
 }
 

@@ -16,6 +16,21 @@ const promisify = (run: Callable): unknown =>
   (run === setTimeout ? sleep : Reflect.get(Object(run), custom)) ?? util.promisify(run);
 const sleep = (ms: number, value: unknown) => new Promise((done) => setTimeout(done, ms, value));
 
+Object.defineProperty(URLSearchParams.prototype, inspect.custom, {
+  configurable: true,
+  value(this: URLSearchParams) {
+    const entries = [...this].map((entry) => entry.map((text) => inspect(text)).join(' => '));
+    return `URLSearchParams {${entries.length > 0 ? ` ${entries.join(', ')} ` : ''}}`;
+  },
+});
+
+/** For `%s`, which calls `toString` unless that is a built-in one. To Node, theirs is not. */
+function withOwnText(value: unknown): unknown {
+  if (!(value instanceof URL || value instanceof URLSearchParams)) return value;
+  const copy = value instanceof URL ? new URL(value) : new URLSearchParams(value);
+  return Object.defineProperty(copy, 'toString', { value: () => String(value) });
+}
+
 const hasTag = (pattern: RegExp) => (value: unknown) =>
   pattern.test(Object.prototype.toString.call(value).slice(8, -1));
 
@@ -35,8 +50,9 @@ const types = {
 export default {
   ...util,
   types: withRefusals('util/types', types),
-  format,
-  formatWithOptions,
+  format: (...values: unknown[]) => format(...values.map(withOwnText)),
+  formatWithOptions: (options: object, ...values: unknown[]) =>
+    formatWithOptions(options, ...values.map(withOwnText)),
   inspect,
   stripVTControlCharacters,
   isDeepStrictEqual,
