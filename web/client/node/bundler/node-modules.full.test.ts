@@ -86,6 +86,7 @@ test.each([
   ],
   ['const { env: { PATH = 1 } } = process; export default () => PATH;', 'process.env'],
   ["const all = { ...require('process')['env'] }; export default () => all;", 'process.env'],
+  ['const all = { ...process.env }; export default () => all;', 'process.env'],
   ['const path = globalThis.process?.env?.PATH; export default () => path;', 'process.env'],
   [
     "const path = typeof process === 'undefined' ? '' : process.env.PATH; export default () => path;",
@@ -116,4 +117,14 @@ test('a job runs if it may never reach what is refused', async () => {
       crc32(item);
     };`;
   expect(await (await bundle(job)).run()).toEqual([1, undefined, 'production', undefined]);
+});
+
+test.each([
+  ['a callback', 'zlib.gunzip(cut, (error) => { if (error) throw error; }); setTimeout(done, 50);'],
+  ['an error without a listener', 'zlib.createGunzip().on("end", done).resume().end(cut);'],
+])('%s fails the item, as it would end Node', async (_, use) => {
+  const job = `import zlib from 'node:zlib';
+    const cut = zlib.gzipSync('20').subarray(0, 12);
+    export default () => new Promise((done) => { ${use} });`;
+  expect(await (await bundle(job)).run()).toContain('unexpected end of file');
 });

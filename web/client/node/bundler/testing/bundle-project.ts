@@ -11,13 +11,15 @@ import { bundleModule } from '../bundle-module.ts';
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
 const inSandbox = `
+process.on('uncaughtException', () => {});
 const { parentPort, workerData: { kept, url, shared } } = require('node:worker_threads');
 // Node loads these on first use, and needs its other globals for that.
 for (const name of kept) void globalThis[name];
 for (const name of Reflect.ownKeys(globalThis)) if (typeof name === 'string' && !kept.has(name)) delete globalThis[name];
 globalThis.self = globalThis;
 if (shared) globalThis[Symbol.for('lull.readSharedFile')] = (path) => shared[path] && Promise.resolve(shared[path]);
-import(url).then((module) => module.default()).catch(String).then((value) => parentPort.postMessage(value));`;
+const failed = new Promise((_, fail) => (globalThis[Symbol.for('lull.failItem')] = fail));
+import(url).then((module) => Promise.race([failed, module.default()])).catch(String).then((value) => parentPort.postMessage(value));`;
 
 /** `job` is src/job.mjs. `run` calls its function once, and gives its value or its error's text. */
 export async function bundle(job: string, files: Files = {}, shared: Files = {}) {

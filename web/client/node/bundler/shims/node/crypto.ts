@@ -7,6 +7,7 @@ import { scrypt } from '@noble/hashes/scrypt.js';
 import { sha224, sha256, sha384, sha512 } from '@noble/hashes/sha2.js';
 import { sha3_256, sha3_512 } from '@noble/hashes/sha3.js';
 import type { CHash } from '@noble/hashes/utils.js';
+import { defer } from './callbacks.ts';
 import { bytesOf, type Data } from './bytes.ts';
 import { Cipher } from './cipher.ts';
 import { checkInteger, nodeError, wrongType } from './errors.ts';
@@ -102,7 +103,7 @@ const withCallback =
     if (typeof done !== 'function' && isOptional) return compute(...(args as never[]));
     if (typeof done !== 'function') throw wrongType('callback', 'of type function');
     const result = compute(...(args.slice(0, -1) as never[]));
-    return queueMicrotask(() => done(null, result));
+    return defer(done, null, result);
   };
 
 type CipherArguments = [name: string, key: Data, iv: Data | null];

@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { sizes } from 'virtual:job-files';
 import { noSuchFile, pathOf, preloaded, readShared } from '../files.ts';
+import { defer } from './callbacks.ts';
 import { OpenFile } from './open-file.ts';
 import { readOnly, withRefusals } from './refusals.ts';
 
@@ -168,6 +169,12 @@ const reading = {
 
 type Reply = (error: unknown, ...values: unknown[]) => void;
 
+const replyWith = (reply: Reply, values: Promise<unknown[]>): void =>
+  void values.then(
+    (each) => defer(reply, null, ...each),
+    (error: unknown) => defer(reply, error),
+  );
+
 const withCallbacks = Object.entries({
   ...reading,
   open: async (...args: Parameters<typeof openSync>) => openSync(...args),
@@ -176,18 +183,27 @@ const withCallbacks = Object.entries({
   name,
   (...args: unknown[]) => {
     const reply = args.pop() as Reply;
-    run(...(args as [never])).then((value) => reply(null, value), reply);
+    replyWith(
+      reply,
+      run(...(args as [never])).then((value) => [value]),
+    );
   },
 ]);
 
 function readWithCallback(fd: number, ...args: unknown[]): void {
   const reply = args.pop() as Reply;
-  read(fd, ...args).then(({ bytesRead, buffer }) => reply(null, bytesRead, buffer), reply);
+  replyWith(
+    reply,
+    read(fd, ...args).then(({ bytesRead, buffer }) => [bytesRead, buffer]),
+  );
 }
 
 function closeWithCallback(fd: number, reply: Reply = () => undefined): void {
   const close = async () => closeSync(fd);
-  close().then(() => reply(null), reply);
+  replyWith(
+    reply,
+    close().then(() => []),
+  );
 }
 
 const constants = { F_OK: 0, X_OK: 1, W_OK: 2, R_OK: 4, O_RDONLY: 0, O_WRONLY: 1, O_RDWR: 2 };

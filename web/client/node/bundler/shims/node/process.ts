@@ -1,4 +1,6 @@
 // `process`, as bundlers for browsers have it. It tells nothing about the donor or the submitter.
+import { defer } from './callbacks.ts';
+
 const nanoseconds = () => BigInt(Math.round(performance.now() * 1e6));
 
 function hrtime([seconds, rest] = [0, 0]): [number, number] {
@@ -25,8 +27,7 @@ export default {
   stdout: output,
   stderr: { ...output },
   cwd: () => '/',
-  nextTick: (run: (...args: unknown[]) => void, ...args: unknown[]) =>
-    queueMicrotask(() => run(...args)),
+  nextTick: defer,
   hrtime: Object.assign(hrtime, { bigint: nanoseconds }),
   emitWarning: (warning: unknown) => console.warn(warning),
   on: ignore,

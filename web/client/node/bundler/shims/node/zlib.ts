@@ -1,6 +1,7 @@
 // `node:zlib`.
 import { Transform, type TransformCallback } from 'node:stream';
 import type { ZlibOptions } from 'node:zlib';
+import { defer } from './callbacks.ts';
 import { bytesOf, type Data } from './bytes.ts';
 import { Codec, codes, type Format } from './codec.ts';
 import { checkInteger, nodeError, wrongType } from './errors.ts';
@@ -104,7 +105,7 @@ function transform(
   } catch (error) {
     failure = error as Error;
   }
-  queueMicrotask(() => done(failure));
+  defer(done, failure);
 }
 
 const methods: ThisType<Engine> = {
@@ -140,7 +141,7 @@ const methods: ThisType<Engine> = {
   },
   flush(kind?: number | (() => void), done = typeof kind === 'function' ? kind : () => undefined) {
     if (this.writableEnded)
-      return this.writableFinished ? queueMicrotask(done) : void this.once('end', done);
+      return this.writableFinished ? defer(done) : void this.once('end', done);
     this.write(
       Object.assign(Buffer.alloc(0), { [flushKind]: typeof kind === 'number' ? kind : fullFlush }),
       done,
@@ -170,9 +171,9 @@ function exportsFor(name: string, compresses: boolean, format: Format) {
     if (typeof done !== 'function') throw wrongType('callback', 'of type function');
     const input = bytesOf(data);
     try {
-      queueMicrotask(done.bind(undefined, null, sync(input, rest[0] as ZlibOptions)));
+      defer(done, null, sync(input, rest[0] as ZlibOptions));
     } catch (error) {
-      queueMicrotask(() => done(error));
+      defer(done, error);
     }
   };
   const method = name[0]!.toLowerCase() + name.slice(1);
