@@ -32,6 +32,14 @@ it('totals the last hour by activity and by reason for idling', () => {
   ]);
 });
 
+it('counts only the busy share of a sample as computing', () => {
+  const totals = activityTotalsOf([activitySample(0.25, state(''))]);
+  expect(totals.map(({ label, ms }) => [label, ms / activitySampleMs])).toEqual([
+    ['short breaks', 0.75],
+    ['computing', 0.25],
+  ]);
+});
+
 it('holds one hour of samples, the newest last', () => {
   let hour: readonly ActivitySample[] = [];
   for (let i = 0; i < samplesPerHour + 5; i++)

@@ -55,13 +55,13 @@ export interface ActivityTotal {
 /** Total time per activity, the longest first. Reasons with the same label are merged. */
 export function activityTotalsOf(hour: readonly ActivitySample[]): ActivityTotal[] {
   const found = new Map<string, ActivityTotal>();
+  const add = (label: string, tone: ActivityTone, share: number) =>
+    found.set(label, { label, tone, ms: (found.get(label)?.ms ?? 0) + share * activitySampleMs });
   for (const each of hour) {
-    const label = labelOf(each.reason);
-    found.set(label, {
-      label,
-      tone: activityToneOf(each),
-      ms: (found.get(label)?.ms ?? 0) + activitySampleMs,
-    });
+    // Less than one core on average means that none was busy for the rest of the sample.
+    const breaks = each.reason === '' ? Math.max(0, 1 - each.cores) : 0;
+    add(labelOf(each.reason), activityToneOf(each), 1 - breaks);
+    if (breaks >= coresMin) add('short breaks', 'mute', breaks);
   }
   return [...found.values()].toSorted((a, b) => b.ms - a.ms);
 }
