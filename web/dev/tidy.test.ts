@@ -548,7 +548,7 @@ const recorded = {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: '06db3e76149ee705',
+    directory: '1c21f68fe2e8b08c',
     executor: '67c96285a177fa27',
     frame: 'f35b2af241253d8d',
     gossip: 'f323161034d9294f',
