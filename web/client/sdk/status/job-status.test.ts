@@ -69,7 +69,10 @@ it('a waiting job reports how many members each constraint excludes, from any me
 
   // The deprecated names give the same.
   expect(await group.clock.finish(job.standing())).toStrictEqual({
-    members: members.map(({ reason, ...member }) => ({ ...member, why: reason })),
+    members: members.map(({ reason, reasonCode: _code, ...member }) => ({
+      ...member,
+      why: reason,
+    })),
     constraints,
     sentence: message,
     waiting,
