@@ -32,7 +32,7 @@ const fileError = (code: string, text: string, path: Path) =>
   Object.assign(new Error(`${code}: ${text}`), { code, path });
 
 const notFound = (path: Path) =>
-  existsSync(path)
+  filesIn(sharedPathOf(path)).length > 0
     ? fileError('EISDIR', 'illegal operation on a directory', path)
     : fileError('ENOENT', noSuchFile(sharedPathOf(path)), path);
 
