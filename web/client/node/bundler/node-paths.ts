@@ -2,7 +2,7 @@
 // that it reads from beside itself.
 import { dirname, join, posix, sep } from 'node:path';
 import { filesIn, packageOf, pathFrom, statOf } from './packages.ts';
-import { base } from './shims/files.ts';
+import { fileUrlOf } from './shims/files.ts';
 import { nameOf, nodesOf, replace, stringOf, type AnyNode, type Edit } from './syntax.ts';
 
 const importsFs = /\b(?:from|import|require)\s*\(?\s*["'](?:node:)?fs(?:\/promises)?["']/;
@@ -14,7 +14,8 @@ export const readsFiles = (code: string): boolean =>
   importsFs.test(code) && !testsForNode.test(code);
 
 export const usesOwnFolder = (code: string): boolean =>
-  /(?:__|\bmeta\.)dirname\b|\bfileURLToPath\b/.test(code) && !testsForNode.test(code);
+  /(?:__|\bmeta\.)dirname\b|\b(?:fileURLToPath|pathToFileURL)\b/.test(code) &&
+  !testsForNode.test(code);
 
 /** The same path as the rule for shared files gives, if the file is in the working folder. */
 export function jobPathOf(file: string, entry: string): string {
@@ -25,7 +26,7 @@ export function jobPathOf(file: string, entry: string): string {
   return posix.normalize(`/${path}`).slice(1);
 }
 
-export const jobUrlOf = (jobPath: string): string => new URL(encodeURI(`/${jobPath}`), base).href;
+export const jobUrlOf = (jobPath: string): string => fileUrlOf(`/${jobPath}`).href;
 
 /** Other files of the user's are too likely to be private. */
 export const isOwnAsset = (file: string): boolean => /\.(?:wasm|onnx|ort)$/.test(file);

@@ -84,6 +84,17 @@ test('fs and fetch read shared files, also while the module loads, and nothing e
   expect(paths).toEqual([]);
 });
 
+test("a file's URL is Node's, and both fs and fetch read it", async () => {
+  const job = `import { readFile } from 'node:fs/promises';
+    import { pathToFileURL } from 'node:url';
+    const url = pathToFileURL('a b.txt');
+    export default async () => [
+      url.href, await readFile(url, 'utf8'), await (await fetch(url)).text(), pathToFileURL(import.meta.filename).href === import.meta.url,
+    ];`;
+  const { run } = await bundle(job, {}, { 'a b.txt': 'abc' });
+  expect(await run()).toEqual(['file:///a%20b.txt', 'abc', 'abc', true]);
+});
+
 test('descriptors read a shared file as in Node', async () => {
   const job = (path: string) => `import fs from 'node:fs';
     import { open } from 'node:fs/promises';

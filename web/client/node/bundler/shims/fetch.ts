@@ -21,7 +21,7 @@ async function contentAt(url: URL): Promise<Blob> {
     (url.host === 'huggingface.co' && /^(.+?)\/resolve\/main\/(.+)/.exec(path)) || [];
   const folder = modelFolders.find((one) => `/${one}`.endsWith(`/${model}`));
   const name = path.split('/').at(-1)!;
-  const isLocal = url.origin === base.origin;
+  const isLocal = url.origin === base.origin || url.protocol === 'file:';
   const sharedPath = isLocal ? path : folder && `${folder}/${inModel}`;
   // Packages compute the location of their files in many ways, including CDN addresses, so those
   // files are found by name alone.

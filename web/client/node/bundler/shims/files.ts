@@ -4,6 +4,7 @@
 /** Provided by worker/engines/js.ts. */
 type ReadSharedFile = (path: string) => Promise<Uint8Array<ArrayBuffer>> | undefined;
 
+/** Where code for browsers finds itself. Code for Node gets `file:` URLs of the same paths. */
 export const base = new URL('https://job.invalid/job.mjs');
 
 /** Files that were read before the job's own code, which may then read them synchronously. */
@@ -21,6 +22,9 @@ export const readShared: ReadSharedFile = (path) => {
 export async function preload(paths: readonly string[]): Promise<void> {
   await Promise.all(paths.map(async (path) => preloaded.set(path, (await readShared(path))!)));
 }
+
+export const fileUrlOf = (absolutePath: string): URL =>
+  new URL(`file://${encodeURI(absolutePath).replaceAll(/[?#]/g, encodeURIComponent)}`);
 
 export const pathOf = (url: URL): string => decodeURIComponent(url.pathname.slice(1));
 

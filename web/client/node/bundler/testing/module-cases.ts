@@ -153,7 +153,7 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
     ['parse format resolve resolveObject Url', "cross(['http://u:p@Host.ä:80/a b/../c?d[e]=1&f=2&f=3#g', '//a/b', 'mailto:a@b', '../x?'], [true, false], (text, query) => [JSON.stringify(m.parse(text, query)), m.parse(text) instanceof m.Url, m.format(m.parse(text, query)), m.resolve('http://a/b/c', text), m.resolveObject('/b/c', text).href])"],
     ['format', "[x(new URL('http://u:p@a/b?c#d'), { auth: false, fragment: false }), x({ host: 'a', query: { b: [1, 2] } })]"],
     ['URL URLSearchParams', "String(new x('http://a/?b c'))"],
-    ['pathToFileURL fileURLToPath', "['/a b/%?#ä', '/a/../b/'].map((path) => [m.pathToFileURL(path).pathname, m.fileURLToPath(m.pathToFileURL(path)), t(() => m.fileURLToPath('http://a/')), m.fileURLToPath('file:///a%20b')])"],
+    ['pathToFileURL fileURLToPath', "['/a b/%?#ä', '/a/../b/'].map((path) => [m.pathToFileURL(path).href, m.fileURLToPath(m.pathToFileURL(path)), t(() => m.fileURLToPath('http://a/')), m.fileURLToPath('file:///a%20b')])"],
     ['urlToHttpOptions', "Object.entries(x(new URL('http://u:p@a:81/b?c'))).toSorted()"],
   ],
   util: [

@@ -1,7 +1,7 @@
 // `node:url`. A module's URL stands for its path in the job.
 import { resolve } from 'node:path';
 import legacy from 'unenv/node/url';
-import { base, pathOf } from '../files.ts';
+import { base, fileUrlOf, pathOf } from '../files.ts';
 
 const { Url, resolve: resolveUrl, resolveObject, format, urlToHttpOptions } = legacy;
 
@@ -18,10 +18,8 @@ function parse(url: unknown, ...options: boolean[]): unknown {
   return parsed;
 }
 
-function pathToFileURL(path: string): URL {
-  const absolute = resolve(path).replace(/(?<!\/)$/, path.endsWith('/') ? '/' : '');
-  return new URL(encodeURI(absolute).replaceAll(/[?#]/g, encodeURIComponent), base);
-}
+const pathToFileURL = (path: string): URL =>
+  fileUrlOf(resolve(path).replace(/(?<!\/)$/, path.endsWith('/') ? '/' : ''));
 
 export default {
   ...{ Url, parse, resolve: resolveUrl, resolveObject, format, urlToHttpOptions },
