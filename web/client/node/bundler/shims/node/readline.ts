@@ -2,6 +2,7 @@
 import { EventEmitter, on } from 'node:events';
 import type { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
+import { withRefusals } from './refusals.ts';
 
 interface Options {
   readonly input: Readable;
@@ -83,6 +84,8 @@ class Interface extends EventEmitter {
     return (this.#lines = lines);
   }
 }
+
+withRefusals('readline/Interface', Interface.prototype);
 
 const createInterface = (options: Options | Readable) => new Interface(options);
 

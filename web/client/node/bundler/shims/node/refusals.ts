@@ -51,6 +51,9 @@ const lists: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'They have no terminal.':
       'clearLine clearScreenDown cursorTo emitKeypressEvents moveCursor promises.',
   },
+  'readline/Interface': {
+    'They have no terminal.': 'getCursorPos getPrompt prompt question setPrompt write',
+  },
   stream: {
     'Use Readable.from(), or a loop.':
       'duplexPair Duplex.fromWeb Duplex.toWeb Readable.fromWeb Readable.toWeb Writable.fromWeb Writable.toWeb',
