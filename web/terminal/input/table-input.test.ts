@@ -34,8 +34,8 @@ test('an endless pipe is refused at the limit, which is higher for a workbook', 
   };
   expect(await refusalOf('a,b\n')).toEqual([65, expect.stringContaining('at most 64 MiB')]);
   expect(await refusalOf('PK\u0003\u0004')).toEqual([
-    257,
-    expect.stringContaining('at most 256 MiB'),
+    2049,
+    expect.stringContaining('at most 2048 MiB'),
   ]);
 });
 

@@ -1,11 +1,12 @@
 // Parses --table: summarises how the table was read, and turns each ambiguity into an error that
 // names the deciding flag.
 import { createReadStream } from 'node:fs';
+import { blobOf } from '../../client/node/shared-files.ts';
 import { separatorNames, type Separator } from '../../data/text/table/separators.ts';
 import type { ColumnType, TableOptions } from '../../data/text/table/options.ts';
 import { TableError } from '../../data/text/table/parse-grid.ts';
 import { readUnambiguousTable, type Table } from '../../data/text/table/read-table.ts';
-import { tableSizeError } from '../../data/text/table/size-limit.ts';
+import { tableBytesMax, tablePartOf, tableSizeError } from '../../data/text/table/size-limit.ts';
 import type { TableQuestion } from '../../data/text/table/table-question.ts';
 import { UsageError } from '../commands/definition.ts';
 import { statOf, throwReadError } from './input-files.ts';
@@ -21,6 +22,11 @@ export async function readTableBytes(name: string, path: string, stdin: AsyncIte
       size += chunks.at(-1)!.length;
       const tooLarge = tableSizeError(Math.max(size, fileSize), chunks[0]!);
       if (tooLarge !== undefined) throw new UsageError(`${name}: ${tooLarge}`);
+      if (fileSize <= tableBytesMax) continue;
+      // Only a workbook gets here, and most of it need not be read.
+      const part = await tablePartOf(await blobOf(path));
+      if ('message' in part) throw new UsageError(`${name}: ${part.message}`);
+      return Buffer.from(await part.arrayBuffer());
     }
   } catch (error) {
     throwReadError(error, path);

@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
 import { tableOptionsEntries } from '../../../data/text/table/options-schema.ts';
 import type { TableOptions } from '../../../data/text/table/options.ts';
-import { tableFileError } from '../../../data/text/table/size-limit.ts';
+import { tablePartOf } from '../../../data/text/table/size-limit.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from './list-shared-files.ts';
 import { objectIdOf } from '../storage/put-get-objects.ts';
@@ -25,8 +25,7 @@ export async function readTableInput(
   if (typeof table !== 'string' && !isFile(table) && !isObjectRef(table))
     throw badInput('A table must be a File, a Blob, a string, or the result of put().');
   if (typeof table === 'string') return { source: table, options: checked.output };
-  const file = isObjectRef(table) ? await get(objectIdOf(table)) : table;
-  const tooLarge = await tableFileError(file);
-  if (tooLarge !== undefined) throw badInput(tooLarge);
+  const file = await tablePartOf(isObjectRef(table) ? await get(objectIdOf(table)) : table);
+  if ('message' in file) throw badInput(file.message);
   return { source: new Uint8Array(await file.arrayBuffer()), options: checked.output };
 }

@@ -1,5 +1,5 @@
 // Turns files that are dropped on the input field, or chosen for it, into an input.
-import { tableFileError } from '../../../data/text/table/size-limit.ts';
+import { tablePartOf } from '../../../data/text/table/size-limit.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
 import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import { isSystemPath } from './dropped-files.ts';
@@ -36,11 +36,12 @@ export async function inputFromFiles(
     return { kind: 'files', itemFiles: [...itemFiles, ...added.filter(isNew)] };
   }
   if (kind !== 'table' && !isTable(first)) return { kind: 'file', file: first.file };
-  const tooLarge = await tableFileError(first.file);
-  if (tooLarge !== undefined) throw new Error(`${first.file.name}: ${tooLarge}`);
+  const { name } = first.file;
+  const part = await tablePartOf(first.file);
+  if ('message' in part) throw new Error(`${name}: ${part.message}`);
   return {
     kind: 'table',
-    tableFile: { name: first.file.name, bytes: await readFileBytes(first.file) },
+    tableFile: { name, bytes: await readFileBytes(new File([part], name)) },
     tableOptions: {},
   };
 }

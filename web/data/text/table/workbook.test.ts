@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { readUnambiguousTable } from './read-table.ts';
+import { trimWorkbook } from './xlsx/trim-workbook.ts';
+import { tableBytesMax, tablePartOf } from './size-limit.ts';
 import { workbookParts, zipped } from '../testing/build-workbook.ts';
 import { rowsIn } from '../testing/read-text.ts';
 
@@ -138,4 +140,25 @@ it.each<[string, Uint8Array, string?]>([
   ['The workbook is encrypted', compoundFile('EncryptedPackage')],
 ])('refuses with: %s', async (message, bytes, sheet?) => {
   await expect(readUnambiguousTable(bytes, { sheet })).rejects.toThrow(message);
+});
+
+const blobOf = (bytes: Uint8Array) => new Blob([bytes as Uint8Array<ArrayBuffer>]);
+const bytesOf = async (part: unknown) => new Uint8Array(await (part as Blob).arrayBuffer());
+
+it.each([
+  ['xl/media/image1.png', [{ x: 7 }]],
+  ['xl/other.xml', [{ x: 7 }]],
+  ['xl/data.xml', expect.stringContaining('unpacks to at least 65 MiB')],
+])('a large %s is not read', async (path, outcome) => {
+  const large = zipped({ ...workbookParts(seven), [path]: new Uint8Array(tableBytesMax + 1) });
+  const part = await bytesOf(await tablePartOf(blobOf(large)));
+  expect(part.length).toBeLessThan(10_000);
+  expect(await read(part, 'Data').catch(String)).toEqual(outcome);
+});
+
+it('trimming keeps the rows of a workbook, and the error of a truncated one', async () => {
+  const trimmed = async (bytes: Uint8Array) =>
+    read(await bytesOf(await trimWorkbook(blobOf(bytes), tableBytesMax)), 'Samples');
+  expect(await trimmed(samples)).toEqual(await read(samples, 'Samples'));
+  await expect(trimmed(samples.subarray(0, -30))).rejects.toThrow('damaged or incomplete');
 });
