@@ -42,6 +42,7 @@ const draftSchema = v.strictObject({
   ...Object.fromEntries(optionFields.map(({ key }) => [key, v.optional(text(1_000), '')])),
   /** The form shows them, and the SDK validates them. */
   kept: v.optional(v.looseObject({ layers: v.exactOptional(layerSpecsSchema) }), {}),
+  hadNoCheckpoints: v.optional(v.boolean(), false),
   input: savedInputSchema,
 });
 

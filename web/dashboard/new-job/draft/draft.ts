@@ -50,6 +50,8 @@ export interface Draft extends InputDraft, OptionDraft {
   readonly logsFileUse: boolean;
   /** The options of a cloned job that have no field. */
   readonly kept: Partial<JobSpec>;
+  /** The cloned job had no checkpoints, whatever its shared modules ask for. */
+  readonly hadNoCheckpoints: boolean;
 }
 
 export const byRuntime = <T>(valueOf: (runtime: Runtime) => T): Record<Runtime, T> =>
@@ -72,6 +74,7 @@ export const emptyDraft: Draft = {
   checking: defaultChecking,
   logsFileUse: false,
   kept: {},
+  hadNoCheckpoints: false,
 };
 
 export interface FieldError {
@@ -138,6 +141,7 @@ export function validateDraft(draft: Draft): DraftValidation {
     inputs,
     args: args.value,
     options: {
+      ...(staysWithoutCheckpoints(draft) && { checkpoints: false }),
       ...kept,
       ...values,
       ...(layers && { layers }),
@@ -165,6 +169,13 @@ export const specOf = (
 });
 
 /** A meter that the job had keeps its place. */
+/** Until the user adds a file, or code that may save its state. */
+const staysWithoutCheckpoints = (draft: Draft) =>
+  draft.hadNoCheckpoints &&
+  draft.runtime === 'python' &&
+  !codeOf(draft).includes('checkpoint') &&
+  draft.files.every(({ from }) => typeof from === 'string');
+
 function layersOf({ runtime, kept: { layers }, logsFileUse }: Draft): JobSpec['layers'] {
   if (!takesOption(runtime, 'layers')) return undefined;
   if (!logsFileUse) return layers?.filter(({ kind }) => kind !== 'meter');

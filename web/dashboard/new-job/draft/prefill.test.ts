@@ -301,6 +301,26 @@ test.each([
   );
 });
 
+test('checkpoints stay off although a shared module saves state, until the code asks', async () => {
+  const { submit, toForm, fromForm, run } = await openTab('shared module');
+  const savesState = async (draft: Draft) =>
+    (await fromForm(draft)).lifecycle.summary!.manifest.checkpoints === true;
+  await run(async () => {
+    const draft = await toForm(
+      await submit({
+        name: 'model',
+        runtime: 'python',
+        code: 'from model import run',
+        shared: { 'model.py': new Blob(['def run(x, task): task.checkpoint(x)']) },
+        inputs: { range: [0, 1] },
+        checkpoints: false,
+      }),
+    );
+    const code = { ...draft.code, python: 'def run(x, task): task.checkpoint(x)' };
+    expect([await savesState(draft), await savesState({ ...draft, code })]).toEqual([false, true]);
+  });
+});
+
 test.each([
   [
     'js',

@@ -85,6 +85,10 @@ export async function draftOfSample(sample: Sample): Promise<Draft> {
 export const clonedItemsMax = 2_000;
 const dayMs = 86_400_000;
 
+/** To about a minute: the form's retention counts from the click, the stored one from the upload. */
+const roundedDays = (ms: number) =>
+  Number(ms < dayMs ? (ms / dayMs).toPrecision(4) : (ms / dayMs).toFixed(3));
+
 /**
  * Clones a job into a draft, with all items or only the `failed` ones. `message` reports what could
  * not be copied, or is ''.
@@ -99,11 +103,9 @@ export async function draftOfJob(
   const { input, shared = [], runtime } = summary.manifest;
   const { name, purpose, redundancy, wrongMax, compare, lifeMs, layers, ...others } =
     await fromManifest(summary, code);
-  // The form's retention counts from the click, the stored one from the upload.
-  const expiresAt = lifeMs && Number((lifeMs / dayMs).toPrecision(4)) * dayMs;
   const { typed, rest } = splitOptions({
     ...others,
-    expiresAt,
+    expiresAt: lifeMs && roundedDays(lifeMs) * dayMs,
     runtime: undefined,
     open: undefined,
   });
@@ -115,6 +117,7 @@ export async function draftOfJob(
     ...emptyDraft,
     ...typed,
     kept: Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined)),
+    hadNoCheckpoints: runtime === 'python' && shared.length > 0 && others.checkpoints === undefined,
     name,
     purpose: purpose?.text ?? '',
     purposeLink: purpose?.link ?? '',
