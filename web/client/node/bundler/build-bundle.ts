@@ -7,6 +7,7 @@ import { codeBytesMax } from '../../../kernel/limits.ts';
 import type { JobSpec, SharedData } from '../../api/types.ts';
 import { badInput } from '../../sdk/errors.ts';
 import { AssetCollector } from './asset-collector.ts';
+import { footerOf } from './bundle-footer.ts';
 import { ImportTracker } from './import-tracker.ts';
 import { filesToPreload, jobFilesModule, sizeOf } from './job-files.ts';
 import { refusalOf } from './load-refusal.ts';
@@ -111,6 +112,7 @@ export async function buildBundle(
     code = extracted.code;
     if (extracted.file) assets[stringsPath] = extracted.file;
   }
+  code += footerOf(code, imports.ownCode);
   if (Buffer.byteLength(code) > codeBytesMax)
     throw badInput(
       `${basename(file)} is ${mib(Buffer.byteLength(code))} MiB with its imports; the limit is ${mib(codeBytesMax)} MiB. Import less, or move data to shared files.`,

@@ -15,6 +15,7 @@ const isOwn = (id: string) => !isInNodeModules(id) && !id.startsWith('\0');
 export class ImportTracker {
   /** For each file: its first importer, and the specifier that was used. */
   readonly #importers = new Map<string, { readonly importer: string; readonly source: string }>();
+  readonly #ownFiles = new Map<string, string>();
   readonly #refusals = new Set<string>();
 
   constructor(
@@ -29,13 +30,12 @@ export class ImportTracker {
   get plugin(): Plugin {
     const [importers, { canReadFiles }] = [this.#importers, this];
     const refuse = (source: string, importer: string) => stub + this.#refuse(source, importer);
-    const ownCode = new Map<string, string>();
     return {
       name: 'lull:imports',
-      transform: (code, id) => void (isOwn(id) && ownCode.set(id, code)),
+      transform: (code, id) => void (isOwn(id) && this.#ownFiles.set(id, code)),
       async resolveId(source, importer, options) {
         if (importer === undefined) return undefined;
-        const polyfill = polyfillOf(source, canReadFiles, ownCode.get(importer));
+        const polyfill = polyfillOf(source, canReadFiles, isOwn(importer));
         const installed = source.replace(cdnModule, '$1$2');
         const resolved = await this.resolve(installed, importer, { ...options, skipSelf: true });
         // A package's `browser` field may replace one of Node's modules. Otherwise, as in Node, the
@@ -55,6 +55,11 @@ export class ImportTracker {
           ? `exports.default = null; throw new Error(${JSON.stringify(id.slice(stub.length))});`
           : undefined,
     };
+  }
+
+  /** The text of the user's own files. */
+  get ownCode(): string {
+    return [...this.#ownFiles.values()].join('\n');
   }
 
   get isEmpty(): boolean {

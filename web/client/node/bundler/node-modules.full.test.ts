@@ -119,6 +119,17 @@ test('a job runs if it may never reach what is refused', async () => {
   expect(await (await bundle(job)).run()).toEqual([1, undefined, 'production', undefined]);
 });
 
+test('a variable that is not set can be read by a computed name', async () => {
+  const files = {
+    'src/settings.js': "import { env } from 'node:process'; export default (name) => env[name];",
+  };
+  const job = `import setting from './settings.js';
+    const attempt = (name) => { try { return setting(name) ?? 1; } catch ({ message }) { return message; } };
+    export default (n = 2, h = 'H') => [attempt('lull_scale'), attempt('LULL_SCALE_' + n), attempt(\`\${n}_LULL_MAX\`), attempt('PAT' + h)];`;
+  const refused = expect.stringContaining('process.env');
+  expect(await (await bundle(job, files)).run()).toEqual([1, 1, 1, refused]);
+});
+
 test.each([
   ['a callback', 'zlib.gunzip(cut, (error) => { if (error) throw error; }); setTimeout(done, 50);'],
   ['an error without a listener', 'zlib.createGunzip().on("end", done).resume().end(cut);'],

@@ -3,11 +3,12 @@
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Plugin } from 'rolldown';
+import { unsetVariablesName } from './bundle-footer.ts';
 import { shimSource } from './shim-sources.ts';
 
 export const shimPrefix = '\0lull:shim:';
 const facadePrefix = '\0lull:node:';
-const ownProcess = '\0lull:own-process:';
+const ownProcess = '\0lull:own-process';
 
 const ofShim = (name: string) => `require('${shimPrefix}node/${name}.ts').default`;
 
@@ -70,25 +71,18 @@ const nameOf = (source: string) => source.replace(/^node:/, '');
 /**
  * The id of the polyfill for one of Node's modules.
  * @param canReadFiles false for code without shared files, such as an app
- * @param ownCode the importer's text, if it is a file of the user's
+ * @param isOwn whether the importer is a file of the user's
  */
 export function polyfillOf(
   source: string,
   canReadFiles: boolean,
-  ownCode: string | undefined,
+  isOwn: boolean,
 ): string | undefined {
   const name = nameOf(source);
-  if (name === 'process' && ownCode !== undefined)
-    return ownProcess + unsetVariablesIn(ownCode).join();
+  if (name === 'process' && isOwn) return ownProcess;
   const exists = Object.hasOwn(nodeModules, name) && (canReadFiles || !/^fs\b/.test(name));
   return exists ? facadePrefix + name : undefined;
 }
-
-/** Only those that the code names, because the bundle must not tell donors which others are set. */
-const unsetVariablesIn = (code: string): string[] =>
-  [...new Set(code.match(/\b[A-Z][A-Z\d_]*\b|(?<=\benv\W{1,3})\w+/g))].filter(
-    (name) => !(name in process.env),
-  );
 
 /** What the packages `assert` and `readable-stream` get in place of their own dependencies. */
 const substitutes = new Map([
@@ -120,11 +114,8 @@ export const polyfillPlugin: Plugin = {
       : undefined;
   },
   async load(id) {
-    if (id.startsWith(ownProcess))
-      return facadeOf(
-        'process',
-        `${ofShim('own-process')}('${id.slice(ownProcess.length)}'.split(','))`,
-      );
+    if (id === ownProcess)
+      return facadeOf('process', `${ofShim('own-process')}(${unsetVariablesName}())`);
     const name = id.slice(facadePrefix.length);
     // Packages probe `process` in too many ways to be given refusals.
     if (id === `${facadePrefix}process`) return `module.exports = ${nodeModules[name]};`;

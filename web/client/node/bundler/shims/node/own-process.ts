@@ -3,14 +3,22 @@
 import process from './process.ts';
 import { cannotRead } from './refusals.ts';
 
+export interface UnsetVariables {
+  readonly names: readonly string[];
+  /** For computed names: no variable with one of these in its name is set. */
+  readonly fragments: readonly string[];
+}
+
 function refuse(name: string): never {
   throw new Error(cannotRead(name));
 }
 
 /** The job can read what it has set itself, and the variables that are `unset` for its submitter. */
-export default function ownProcess(unset: readonly string[]): typeof process {
+export default function ownProcess(unset: UnsetVariables): typeof process {
+  const isUnset = (name: string) =>
+    unset.names.includes(name) || unset.fragments.some((part) => name.includes(part));
   const known = (set: object, name: string | symbol) =>
-    name in set || unset.includes(name as string) ? set : refuse('env');
+    name in set || isUnset(String(name)) ? set : refuse('env');
   const env = new Proxy(process.env, {
     get: (set, name): unknown =>
       name === 'NODE_ENV' ? 'production' : Reflect.get(known(set, name), name),
