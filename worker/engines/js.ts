@@ -44,25 +44,6 @@ function provideSharedFiles({ shared, packed, read }: EngineContext): void {
   });
 }
 
-const failItemKey = 'lull.failItem';
-
-/** For the callbacks of Node's modules in a bundle (web/client/node/bundler/shims/node/callbacks.ts). */
-function failingOnRequest(run: Program['run']): Program['run'] {
-  let fail: (error: unknown) => void = () => undefined;
-  Object.defineProperty(globalThis, Symbol.for(failItemKey), {
-    value: (error: unknown) => fail(error),
-    configurable: true,
-  });
-  return (item, task) => {
-    const result = run(item, task);
-    if (!(result instanceof Promise)) return result;
-    return new Promise((resolve, reject) => {
-      fail = reject;
-      result.then(resolve, reject);
-    });
-  };
-}
-
 export const js: Engine = {
   async open(context) {
     const { url, code, app, epochMs, seed, log } = context;
@@ -77,8 +58,7 @@ export const js: Engine = {
       throw new LoadError(
         'The code has no default function: it must have `export default (item, task) => ...`.',
       );
-    const own = withoutInlining(module.default as Program['run']);
-    const run = code.includes(failItemKey) ? failingOnRequest(own) : own;
+    const run = withoutInlining(module.default as Program['run']);
     const allowRandomAtLoad = module.allowRandomAtLoad === true;
     const suspect = allowRandomAtLoad ? undefined : fixedSeedLine(code);
     return {

@@ -64,6 +64,8 @@ import { coarsenClocks } from './coarse-clock.ts';
 import { hidePollsInError, hidePollsInFunctions } from './hide-polls.ts';
 import { insertPolls, pollName } from './insert-polls.ts';
 import { safepointPoll } from './safepoint-poll.ts';
+import { ExitOnUncaught } from './exit-on-uncaught.ts';
+import { failOnUncaughtMark, uncaughtListenersKey } from '../../web/data/values/uncaught-errors.ts';
 import { Meter } from '../item/usage-meter.ts';
 
 const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
@@ -125,6 +127,8 @@ let task:
   | undefined;
 
 let isJavaScript = false;
+/** Only for a bundle. */
+let exitOnUncaught: ExitOnUncaught | undefined;
 /** These outlast a rewind. */
 let loadedEngine: Engine | undefined;
 let loadedCodeCache: CodeCache | undefined;
@@ -155,12 +159,15 @@ const taskLog = new TaskLog(
 );
 
 const log = (line: string) => taskLog.line([line]);
-const logThrown = (thrown: unknown) => taskLog.line(['A callback threw:', thrown]);
+function onThrown(thrown: unknown): void {
+  if (exitOnUncaught) exitOnUncaught.report(thrown, 'uncaughtException');
+  else taskLog.line(['A callback threw:', thrown]);
+}
 /** Closed during a pause. It holds the runtime too, which calls built-ins that code can replace. */
-const pauseGate = new ActivityGate(logThrown);
+const pauseGate = new ActivityGate(onThrown);
 /** Closed during a throttle. It holds the code and the next item, but no finished result. */
-const throttleGate = new ActivityGate(logThrown, pauseGate);
-const gate = new ActivityGate(logThrown, throttleGate);
+const throttleGate = new ActivityGate(onThrown, pauseGate);
+const gate = new ActivityGate(onThrown, throttleGate);
 const timers = pausableTimers(nativeTimer, clock, throttleGate);
 let isThrottled = false;
 
@@ -279,12 +286,23 @@ function onUnhandledRejection(event: PromiseRejectionEvent): void {
   // Log it for the submitter. The console is the donor's, and reporting 100 000 rejections there
   // would slow the page.
   apply(preventDefault, event, []);
-  gate.run(() => taskLog.line(['Unhandled promise rejection:', event.reason]));
+  gate.run(() => {
+    if (exitOnUncaught) exitOnUncaught.report(event.reason, 'unhandledRejection', event.promise);
+    else taskLog.line(['Unhandled promise rejection:', event.reason]);
+  });
+}
+
+function onError(event: ErrorEvent): void {
+  // Otherwise the relay logs it.
+  if (!exitOnUncaught) return;
+  apply(preventDefault, event, []);
+  gate.run(() => onThrown(event.error ?? event.message));
 }
 
 // Capturing listeners run before any that the code adds.
 scope.addEventListener('message', onMessage, true);
 scope.addEventListener('unhandledrejection', onUnhandledRejection, true);
+scope.addEventListener('error', onError, true);
 gateGlobals(globalThis, gate, pausableTimers(nativeTimer, clock, gate));
 Performance.prototype.now = clockNow;
 watchAllocations(globalThis, (owner, bytes) => memory.onAllocation(owner, bytes));
@@ -335,6 +353,10 @@ async function open({
       const source = job.withPolls ? withPolls(contained) : contained;
       if (source !== code)
         codeUrl = createObjectURL(new BrowserBlob([source], { type: 'text/javascript' }));
+      if (!job.app && code.includes(failOnUncaughtMark)) {
+        exitOnUncaught = new ExitOnUncaught();
+        Reflect.set(scope, Symbol.for(uncaughtListenersKey), exitOnUncaught.listeners);
+      }
     }
     const packed = await PackedFiles.open(shared, read);
     const { epochMs, seed, version, checked, seeded, formerIntegers } = job;
@@ -372,7 +394,7 @@ async function open({
         return globalRandom!();
       });
     }
-    const program = await start(engineContext);
+    const program = await unlessExited(start(engineContext));
     gate.close();
     // Whether a number became a constant or the seed of a generator cannot be observed, so the
     // author has to say.
@@ -426,6 +448,12 @@ function reportIdle(job: SandboxJob): void {
 /** Yields to the event loop, and goes on once `through` is open. */
 const nextTurn = (through: ActivityGate) =>
   new Promise<void>((resolve) => queueTask(() => through.run(resolve)));
+
+/** The browser reports a rejection in a task that it queues after the current one has ended. */
+const rejectionsReported = (through: ActivityGate) =>
+  new Promise<void>((resolve) => queueTask(() => queueTask(() => through.run(resolve))));
+
+const unlessExited = <T>(work: PromiseLike<T>) => exitOnUncaught?.unlessExited(work) ?? work;
 
 const assetsOf = (assets: EngineFiles['assets']) => (name: string) =>
   pauseGate.follow(bytesOf(assets[name]!));
@@ -498,6 +526,7 @@ async function runSpan(span: SentSpan): Promise<void> {
       timers.after,
     ));
     try {
+      exitOnUncaught?.beginItem();
       const from = index === span.first && saved.length > 0 ? saved : undefined;
       // A `task.checkpoint` state is one value. An engine with `save` restores its own snapshots.
       currentCheckpoint = program.save ? undefined : from?.at(-1);
@@ -509,15 +538,19 @@ async function runSpan(span: SentSpan): Promise<void> {
       if (isThenable(result)) {
         if (program.canPause && !isKnownPausable) post({ t: 'pausable' });
         isKnownPausable = true;
-        result = await result;
+        result = await unlessExited(result);
       }
       value = encodeResult(result, job.resultItemBytesMax);
       if (isJavaScript && !job.app) noticeAlterations(result, taskLog);
+      if (exitOnUncaught) await unlessExited(rejectionsReported(gate));
     } catch (thrown) {
+      value = nothing;
       error = describe(thrown, index);
     }
     timeout.cancel();
     const isLast = index === span.end - 1;
+    // A rejection that is only logged must still reach this part's log.
+    if (isLast && isJavaScript && !job.app) await rejectionsReported(pauseGate);
     if (isLast) gate.close();
     // Promise chains that the code leaves behind count as its time.
     if (isLast && !isIsolated(job)) await nextTurn(pauseGate);

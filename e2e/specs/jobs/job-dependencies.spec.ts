@@ -98,15 +98,25 @@ def run(name):
   );
 });
 
-test('sql.js works as its README shows', async ({ shell }) => {
+test('sql.js works as its README shows, and an uncaught error fails only its item', async ({
+  shell,
+}) => {
   await shell.write({
     'job.mjs': `import initSqlJs from 'sql.js';
       const SQL = await initSqlJs();
-      export default (n) => new SQL.Database().exec('select ? * 7', [n])[0].values[0][0];`,
+      const times7 = (n) => new SQL.Database().exec('select ? * 7', [n])[0].values[0][0];
+      const fail = (where) => { throw new Error('in ' + where); };
+      export default (n) => {
+        if (n === 1) return new Promise(() => setInterval(fail, 1, 'a timer'));
+        if (n === 3) ['a promise'].forEach(async (where) => fail(where));
+        if (n === 4) process.nextTick(fail, 'a tick');
+        if (n === 5) process.once('unhandledRejection', () => {}), Promise.reject();
+        return times7(n);
+      };`,
   });
   // The folder is inside the repository, whose node_modules has the package.
-  expect(await shell.run(lull('map', 'job.mjs', '--range', '1..4'))).toMatchObject({
-    code: 0,
-    stdout: '7\n14\n21\n',
-  });
+  const { stdout, stderr } = await shell.run(lull('map', 'job.mjs', '--range', '0..7'));
+  expect(stdout.match(/^\d+$/gm)).toEqual(['0', '14', '35', '42']);
+  for (const failure of [/Item 1\b.*in a timer/, /Item 3\b.*in a promise/, /Item 4\b.*in a tick/])
+    expect(stderr).toMatch(failure);
 });

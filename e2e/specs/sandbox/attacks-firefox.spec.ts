@@ -1,8 +1,9 @@
 // The sandbox escapes of attacks.spec.ts, in stock Firefox.
 import { expect, test } from '@playwright/test';
 import type { Page } from 'puppeteer-core';
+import { failOnUncaughtMark } from '../../../web/data/values/uncaught-errors.ts';
 import { attacks } from '../../fixtures/attacks/attacks.ts';
-import { attempt, type RangePage } from '../../fixtures/attacks/attempt.ts';
+import { attempt, runInJob, type RangePage } from '../../fixtures/attacks/attempt.ts';
 import { expectKnownGlobals } from '../../fixtures/attacks/globals.ts';
 import { expectSafepointsToHold } from '../../fixtures/attacks/safepoints.ts';
 import { keepSecrets, secret } from '../../fixtures/attacks/witness.ts';
@@ -63,6 +64,18 @@ test('in Firefox no escape that works in a plain Worker works in a job', async (
 
 test('unknown Worker globals in Firefox are detected', async () => {
   await expectKnownGlobals(rangePage(await openRange()));
+});
+
+test("in Firefox a bundle's uncaught error is known before its item ends", async () => {
+  const page = rangePage(await openRange());
+  for (const use of [
+    'void (async () => fail())()',
+    'queueMicrotask(fail)',
+    'new Promise(() => setTimeout(fail))',
+  ]) {
+    const code = `const fail = () => { throw new Error('lost'); }; export default () => ${use}; // ${failOnUncaughtMark}`;
+    expect((await runInJob(page, code, {})).errors, use).toMatchObject([{ message: 'lost' }]);
+  }
 });
 
 test('in Firefox synchronous JavaScript pauses at its polls, and gains nothing from them', async () => {

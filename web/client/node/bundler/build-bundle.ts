@@ -112,7 +112,7 @@ export async function buildBundle(
     code = extracted.code;
     if (extracted.file) assets[stringsPath] = extracted.file;
   }
-  code += footerOf(code, imports.ownCode);
+  code += footerOf(code, imports.ownCode, shared !== undefined);
   if (Buffer.byteLength(code) > codeBytesMax)
     throw badInput(
       `${basename(file)} is ${mib(Buffer.byteLength(code))} MiB with its imports; the limit is ${mib(codeBytesMax)} MiB. Import less, or move data to shared files.`,

@@ -1,18 +1,27 @@
 // What is appended to a bundle, because it depends on all of its files.
+import { failOnUncaughtMark } from '../../../data/values/uncaught-errors.ts';
 import type { UnsetVariables } from './shims/node/own-process.ts';
 
 /** The function that gives shims/node/own-process.ts its `UnsetVariables`. */
 export const unsetVariablesName = 'lull$unsetVariables';
+
+const mayCallBack =
+  /\b(?:async|then|Promise|setTimeout|setInterval|queueMicrotask|addEventListener)\b/;
+const listensAsInBrowsers =
+  /(?:(?<![\w$.])|\b(?:self|globalThis)\.)addEventListener(?:\?\.)?\(\s*['"`](?:error|unhandledrejection)\b/;
 
 const variableName = /\b[A-Z][A-Z\d_]*\b|(?<=\benv\W{1,3})\w+|(?<=\(\s*['"])\w+(?=['"])/g;
 /** The constant start or end of a name, as in `SCALE_${n}` or `name + '_MAX'`. */
 const nameFragment = /(?<=['"`])\w{3,}(?=\$\{|['"`]\s*\+)|(?<=\}|\+\s*['"`])\w{3,}(?=['"`])/g;
 
 /** `ownCode` is the text of the user's own files. */
-export function footerOf(bundle: string, ownCode: string): string {
+export function footerOf(bundle: string, ownCode: string, hasItems: boolean): string {
   let footer = '';
   if (bundle.includes(unsetVariablesName))
     footer += `\nfunction ${unsetVariablesName}() { return ${JSON.stringify(unsetVariablesIn(ownCode, bundle))}; }`;
+  // Node's rule costs each item a turn of the event loop, which synchronous code is spared.
+  if (hasItems && mayCallBack.test(bundle) && !listensAsInBrowsers.test(ownCode))
+    footer += `\n// ${failOnUncaughtMark}: an uncaught error fails the item.`;
   return footer;
 }
 

@@ -132,6 +132,7 @@ test('a variable that is not set can be read by a computed name', async () => {
 
 test.each([
   ['a callback', 'zlib.gunzip(cut, (error) => { if (error) throw error; }); setTimeout(done, 50);'],
+  ['a timer', 'setTimeout(() => zlib.gunzipSync(cut));'],
   ['an error without a listener', 'zlib.createGunzip().on("end", done).resume().end(cut);'],
 ])('%s fails the item, as it would end Node', async (_, use) => {
   const job = `import zlib from 'node:zlib';

@@ -1,4 +1,4 @@
-// The errors of an item that has left its Python interpreter unusable.
+// The errors of an item that has left its interpreter unusable.
 
 export const pythonCrash = (message: string) => ({
   name: 'PythonCrash',

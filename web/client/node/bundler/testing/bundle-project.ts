@@ -6,19 +6,19 @@ import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { onTestFinished } from 'vitest';
 import { donorGlobals } from '../../../../data/values/allowed-globals.ts';
+import { failOnUncaughtMark } from '../../../../data/values/uncaught-errors.ts';
 import { bundleModule } from '../bundle-module.ts';
 
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
 const inSandbox = `
-process.on('uncaughtException', () => {});
-const { parentPort, workerData: { kept, url, shared } } = require('node:worker_threads');
+const failed = new Promise((_, fail) => process.on('uncaughtException', (error) => failsOnUncaught && fail(error)));
+const { parentPort, workerData: { kept, url, shared, failsOnUncaught } } = require('node:worker_threads');
 // Node loads these on first use, and needs its other globals for that.
 for (const name of kept) void globalThis[name];
 for (const name of Reflect.ownKeys(globalThis)) if (typeof name === 'string' && !kept.has(name)) delete globalThis[name];
 globalThis.self = globalThis;
 if (shared) globalThis[Symbol.for('lull.readSharedFile')] = (path) => shared[path] && Promise.resolve(shared[path]);
-const failed = new Promise((_, fail) => (globalThis[Symbol.for('lull.failItem')] = fail));
 import(url).then((module) => Promise.race([failed, module.default()])).catch(String).then((value) => parentPort.postMessage(value));`;
 
 /** `job` is src/job.mjs. `run` calls its function once, and gives its value or its error's text. */
@@ -43,6 +43,7 @@ export async function bundle(job: string, files: Files = {}, shared: Files = {})
       workerData: {
         kept: donorGlobals,
         url,
+        failsOnUncaught: code.includes(failOnUncaughtMark),
         shared: !isOldDonor && Object.fromEntries(contents),
       },
     });

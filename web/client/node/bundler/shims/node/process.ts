@@ -15,7 +15,36 @@ const output = {
   },
 };
 
-const ignore = () => undefined;
+type Listener = (...args: unknown[]) => void;
+
+/** Provided by worker/sandbox/task-runtime.ts, for uncaught errors. No other event ever happens. */
+const listenersOf = (event: string) =>
+  (
+    Reflect.get(globalThis, Symbol.for('lull.uncaughtListeners')) as
+      | Partial<Record<string, Set<Listener>>>
+      | undefined
+  )?.[event];
+
+function on<T>(this: T, event: string, listener: Listener): T {
+  listenersOf(event)?.add(listener);
+  return this;
+}
+
+function off<T>(this: T, event: string, listener: Listener): T {
+  const listeners = listenersOf(event);
+  for (const one of listeners ?? [])
+    if (one === listener || Reflect.get(one, 'listener') === listener) listeners!.delete(one);
+  return this;
+}
+
+function once<T>(this: T, event: string, listener: Listener): T {
+  const wrapper: Listener = (...args) => {
+    off(event, wrapper);
+    listener(...args);
+  };
+  on(event, Object.assign(wrapper, { listener }));
+  return this;
+}
 
 export default {
   browser: true,
@@ -30,8 +59,8 @@ export default {
   nextTick: defer,
   hrtime: Object.assign(hrtime, { bigint: nanoseconds }),
   emitWarning: (warning: unknown) => console.warn(warning),
-  on: ignore,
-  once: ignore,
-  off: ignore,
-  removeListener: ignore,
+  on,
+  once,
+  off,
+  removeListener: off,
 };

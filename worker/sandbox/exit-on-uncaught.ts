@@ -1,0 +1,56 @@
+// Node exits on an uncaught error. A browser only logs it, so an item would go on without that
+// callback's work. This gives a bundle Node's rule: the error ends the use of its sandbox.
+import type { UncaughtListeners, UncaughtOrigin } from '../../web/data/values/uncaught-errors.ts';
+import { spentInterpreter } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
+
+export class ExitOnUncaught {
+  /** Those of `process.on`. */
+  readonly listeners: UncaughtListeners = {
+    uncaughtException: new Set(),
+    unhandledRejection: new Set(),
+  };
+  #fatal: { readonly error: unknown } | undefined;
+  #interrupt: ((reason: unknown) => void) | undefined;
+  #items = 0;
+
+  report(error: unknown, origin: UncaughtOrigin, promise?: unknown): void {
+    const { uncaughtException, unhandledRejection } = this.listeners;
+    const isRejection = origin === 'unhandledRejection' && unhandledRejection.size > 0;
+    const listeners = [...(isRejection ? unhandledRejection : uncaughtException)];
+    if (listeners.length === 0) return this.#exit(error);
+    try {
+      for (const listener of listeners) listener(error, isRejection ? promise : origin);
+    } catch (thrown) {
+      if (isRejection) this.report(thrown, 'uncaughtException');
+      else this.#exit(thrown);
+    }
+  }
+
+  beginItem(): void {
+    this.#items++;
+    this.#throwIfExited();
+  }
+
+  #throwIfExited(): void {
+    if (this.#fatal !== undefined) throw this.#reason;
+  }
+
+  /** Follows `work`, which may wait for the callback that throws. */
+  unlessExited<T>(work: PromiseLike<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#interrupt = reject;
+      work.then(resolve, reject);
+      this.#throwIfExited();
+    });
+  }
+
+  #exit(error: unknown): void {
+    this.#fatal ??= { error };
+    this.#interrupt?.(this.#reason);
+  }
+
+  /** The callback may be an earlier item's, so only the first item of a sandbox is blamed. */
+  get #reason(): unknown {
+    return this.#items > 1 ? spentInterpreter : this.#fatal?.error;
+  }
+}
