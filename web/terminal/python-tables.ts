@@ -3,9 +3,6 @@ import { jobOptions, schedulingOptions } from '../client/api/job-spec.ts';
 import { tableOptionsEntries } from '../data/text/table/options-schema.ts';
 import * as sizes from '../data/text/table/size-limit.ts';
 
-/** Python sends it as Base64, and a string in the gateway has under 512 MiB. */
-const workbookBytesMax = 384 * 2 ** 20;
-
 const poolOptions = Object.entries(jobOptions).flatMap(([name, option]) =>
   'inPools' in option ? [] : name,
 );
@@ -19,5 +16,5 @@ POOL_JOB_OPTIONS = ${tuple(poolOptions)}
 SCHEDULING_OPTIONS = ${tuple(schedulingOptions)}
 TABLE_OPTIONS = ${tuple(['table', ...Object.keys(tableOptionsEntries)])}
 TABLE_LIMIT = ${sizes.tableBytesMax}, "${sizes.tableTooLarge}"
-WORKBOOK_LIMIT = ${workbookBytesMax}, "${sizes.workbookTooLarge(workbookBytesMax)}"
+WORKBOOK_LIMIT = ${sizes.workbookBytesMax}, "${sizes.workbookTooLarge}"
 `;

@@ -4,10 +4,9 @@ import { trimWorkbook } from './xlsx/trim-workbook.ts';
 /** A larger table would exhaust a page's memory and take minutes. */
 export const tableBytesMax = 64 * 2 ** 20;
 /** A workbook's pictures are never unpacked, so it only has to fit in one array. */
-const workbookBytesMax = 2 ** 31;
+export const workbookBytesMax = 2 ** 31;
 export const tableTooLarge = `A table must be at most ${tableBytesMax / 2 ** 20} MiB. For a larger file, use its lines as items and split each line in your code.`;
-export const workbookTooLarge = (bytesMax: number): string =>
-  `A workbook must be at most ${bytesMax / 2 ** 20} MiB. Save the sheet as CSV.`;
+export const workbookTooLarge = `A workbook must be at most ${workbookBytesMax / 2 ** 20} MiB. Save the sheet as CSV.`;
 
 const zipSignature = [0x50, 0x4b, 3, 4];
 
@@ -16,8 +15,7 @@ export const isWorkbook = (source: Uint8Array | string): source is Uint8Array =>
 
 /** Undefined if a table of this size may be read. `head` is its first four bytes or more. */
 export function tableSizeError(size: number, head: Uint8Array | string): string | undefined {
-  if (isWorkbook(head))
-    return size > workbookBytesMax ? workbookTooLarge(workbookBytesMax) : undefined;
+  if (isWorkbook(head)) return size > workbookBytesMax ? workbookTooLarge : undefined;
   return size > tableBytesMax ? tableTooLarge : undefined;
 }
 
