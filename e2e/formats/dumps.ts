@@ -48,10 +48,17 @@ export const since = {
   itemPieces: 14,
   withdrawals: 17,
   reusedResults: 18,
+  storedValues: 19,
 } as const;
 
 /** Longer than one segment. */
 export const fileText = 'The tide comes in at six.\n'.repeat(45_000);
+
+/** In the browser's own storage service. */
+export const storedValue = {
+  uri: 'lull://self/self/storage/values/tide',
+  value: { high: [6, 18] },
+};
 
 export interface Dump {
   readonly browser: BrowserDump;

@@ -30,6 +30,7 @@ import {
   readJob,
   saveDump,
   since,
+  storedValue,
   type Dump,
   type JobContents,
 } from './dumps.ts';
@@ -74,6 +75,11 @@ async function record(): Promise<Dump> {
   await waitForMembers(page, Number(GROUP_PEERS_MAX));
   const identity = await page.evaluate(() => globalThis.lull.self.identity);
   const file = await putText(page, fileText);
+  if (has('storedValues'))
+    await page.evaluate(
+      ({ uri, value }) => globalThis.lull.request(uri, 'replace', value),
+      storedValue,
+    );
   const apps = has('apps') && { apps: await hostApps(page) };
   const checkpoints = has('checkpoints') && (await recordCheckpoints(page));
   const cancelled = await cancelJob(page);

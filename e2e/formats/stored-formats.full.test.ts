@@ -4,7 +4,15 @@ import { expect, test } from 'vitest';
 import type { Lull } from '../../web/client/api/types.ts';
 import { runClock } from '../../web/client/sdk/testing/run-clock.ts';
 import { DumpNetwork } from './dump-network.ts';
-import { fileText, formats, loadDump, readJobWith, since, type Dump } from './dumps.ts';
+import {
+  fileText,
+  formats,
+  loadDump,
+  readJobWith,
+  since,
+  storedValue,
+  type Dump,
+} from './dumps.ts';
 
 async function expectFileAndJobs(lull: Lull, dump: Dump): Promise<void> {
   expect((await (await lull.get(dump.file)).text()) === fileText).toBe(true);
@@ -35,6 +43,10 @@ test.each([...formats.keys()])(
       limits: { cores: 1, whenBusy: 'ignore' },
     });
     await expectFileAndJobs(lull, dump);
+    for (const { uri, value } of format < since.storedValues ? [] : [storedValue]) {
+      expect(await lull.request(uri)).toEqual(value);
+      expect(await lull.request(uri, 'query')).toHaveLength(1);
+    }
     const { id, calls } = dump.cancelled;
     expect((await lull.find(id)).state).toBe('cancelled');
     if (format < since.statements) return;

@@ -9,6 +9,9 @@ import { wireVersion } from '../kernel/limits.ts';
 import * as directoryProtocol from '../kernel/protocol/signaling/directory.ts';
 import { abuseContract, listsTopic } from '../kernel/protocol/contracts/abuse.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
+import { clockContract } from '../kernel/protocol/contracts/clock.ts';
+import { kernelContract } from '../kernel/protocol/contracts/kernel.ts';
+import { storageContract } from '../kernel/protocol/contracts/storage.ts';
 import { executorContract } from '../kernel/protocol/contracts/executor.ts';
 import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
 import { shardsContract } from '../kernel/protocol/contracts/shards.ts';
@@ -103,17 +106,18 @@ const layers: readonly {
     files: /^web\/kernel\/services\//,
     uses: ['lib', 'runtime', 'protocol', 'formats', 'platform', 'gossip'],
   },
+  { layer: 'loader', files: /^web\/kernel\/boot-loader\.ts$/, uses: ['lib'] },
   {
     layer: 'managers',
     files:
-      /^web\/kernel\/(dispatcher|uri-manager|security-manager|boot-loader|network\/.*)(\.ts)?$/,
+      /^web\/kernel\/(dispatcher|uri-manager|security-manager|traffic-allowance|core-services|network\/.*)(\.ts)?$/,
     uses: ['lib', 'runtime', 'protocol', 'platform'],
   },
   {
     layer: 'kernel',
     files:
       /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration|write-behind|group-commit)\.ts$/,
-    uses: ['lib', 'runtime', 'protocol', 'platform', 'services', 'managers'],
+    uses: ['lib', 'runtime', 'protocol', 'platform', 'services', 'loader', 'managers'],
   },
   { layer: 'values', files: /^web\/data\/values\//, uses: ['lib'] },
   { layer: 'http', files: /^web\/data\/http\//, uses: ['lib'] },
@@ -254,7 +258,11 @@ const layers: readonly {
     files: /^worker\//,
     uses: ['lib', 'values', 'protocol', 'text', 'seeding', 'rewriter'],
   },
-  { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'values', 'protocol', 'http'] },
+  {
+    layer: 'signaling',
+    files: /^signaling\//,
+    uses: ['lib', 'values', 'protocol', 'loader', 'http'],
+  },
 ];
 const layerOf = (file: string) => layers.find(({ files }) => files.test(file));
 
@@ -605,6 +613,9 @@ test('the wire schemas match their recorded hashes', () => {
     resourcesContract,
     schedulerContract,
     usageContract,
+    clockContract,
+    kernelContract,
+    storageContract,
   ])
     parts[contract.name] = remoteOf(contract);
   const hashes = Object.fromEntries(
@@ -647,6 +658,9 @@ test('the protocol page lists the requests that other tabs may send', () => {
     shardsContract,
     trackerContract,
     usageContract,
+    clockContract,
+    kernelContract,
+    storageContract,
   ]
     .map(remoteOf)
     .flatMap(({ name, resources }) =>
@@ -672,7 +686,7 @@ const remoteOf = ({ name, resources, publishes, memberPublications = [] }: Contr
     Object.entries(resources).map(([resource, operations]) => [
       resource,
       Object.fromEntries(
-        Object.entries(operations).filter(([, operation]) => operation?.access === 'member'),
+        Object.entries(operations).filter(([, operation]) => operation?.access !== 'local'),
       ),
     ]),
   ),

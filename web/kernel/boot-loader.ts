@@ -12,6 +12,25 @@ export interface BootVocabulary {
   readonly services: readonly string[];
 }
 
+/** What a site's peers support. The server checks documents by it, without loading a kernel. */
+export const siteVocabulary: BootVocabulary = {
+  // 'webrtc' stands for the platform's transport, however that is implemented.
+  drivers: ['webrtc'],
+  bindings: ['msgpack', 'soap'],
+  // All other services start without being listed.
+  services: [
+    'membership',
+    'abuse',
+    'groups',
+    'resources',
+    'blocks',
+    'ledger',
+    'queue',
+    'executor',
+    'scheduler',
+  ],
+};
+
 export interface BootPlan {
   readonly drivers: readonly string[];
   /** Wire bindings in order of preference. Empty: the tab runs alone. */

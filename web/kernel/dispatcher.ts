@@ -5,14 +5,23 @@ import * as v from 'valibot';
 import { hexOf } from './lib/bytes/bytes.ts';
 import type { PeerId } from './lib/ids.ts';
 import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
+import { encodeWire } from './lib/encoding/wire-codec.ts';
 import { parse } from './lib/encoding/fast-validate.ts';
-import { bufferBytesMax, buffersPerMessageMax, callTimeoutMs, callTimeoutMsMax } from './limits.ts';
+import {
+  bufferBytesMax,
+  buffersPerMessageMax,
+  callTimeoutMs,
+  callTimeoutMsMax,
+  userValueBytesMax,
+} from './limits.ts';
 import type { Cancel, Platform } from './platform.ts';
 import { accessOfPublication, type Contract, type Operation } from './protocol/contract.ts';
+import type { ListedService, PublicResources } from './protocol/contracts/kernel.ts';
 import type { Answer, Message, Reply, Verb } from './protocol/transport/message.ts';
-import { makeUri, parseUri } from './protocol/transport/uri.ts';
+import { requestVerbs } from './protocol/transport/request-verbs.ts';
+import { makeUri, parseUri, pathOf } from './protocol/transport/uri.ts';
 import { Scope } from './runtime/scope.ts';
-import type { SecurityManager, Caller } from './security-manager.ts';
+import { userSender, type SecurityManager, type Caller } from './security-manager.ts';
 import {
   WithBuffers,
   type AskOptions,
@@ -136,8 +145,29 @@ export class Dispatcher {
     const outcome = this.uris.register(by, name, (message, from, path) =>
       this.#serve(service, message, from, path),
     );
-    if (outcome.ok) this.#contracts.set(name, service.contract);
-    return outcome;
+    if (!outcome.ok) return outcome;
+    this.#contracts.set(name, service.contract);
+    const remove = () => {
+      outcome.value.remove();
+      if (this.uris.resolve(name) === undefined) this.#contracts.delete(name);
+    };
+    return success({ ...outcome.value, remove });
+  }
+
+  /** Every service with its public operations, sorted by name. */
+  listServices(): ListedService[] {
+    return [...this.#contracts.values()]
+      .map((contract) => ({ name: contract.name, resources: publicResourcesOf(contract) }))
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** Sends a request in the name of a user's program. The body of its reply is not validated. */
+  async askAsUser(uri: string, verb: Verb, options: AskOptions): Promise<Reply> {
+    const to = parseUri(uri);
+    if (to === undefined) return failure('malformed', 'The destination is not a lull: URI.');
+    const [resource = '', ...path] = to.path;
+    const peer = this.#resolvePeer(to.peer, to.service);
+    return this.#send(userSender, peer, to.service, resource, verb, {}, { ...options, path });
   }
 
   bus(from: string): Bus {
@@ -170,8 +200,9 @@ export class Dispatcher {
     if (to === undefined) return failure('malformed', 'The destination is not a lull: URI.');
     if (to.peer !== this.self.peer && to.peer !== 'group')
       return failure('unknown-uri', 'The message is for another peer.');
-    if (to.service === 'notify') return this.#notify(to.path[0] ?? '', message.body, from);
-    return this.#deliver(to.service, to.path, message, from);
+    const caller = callerOf(message, from);
+    if (to.service === 'notify') return this.#notify(to.path[0] ?? '', message.body, caller);
+    return this.#deliver(to.service, to.path, message, caller);
   }
 
   async #ask(
@@ -183,36 +214,9 @@ export class Dispatcher {
     options: AskOptions,
   ): Promise<Reply> {
     const peer = this.#resolvePeer(options.peer ?? 'self', contract.name);
-    if (peer === undefined)
-      return failure('unreachable', `No reachable peer offers "${contract.name}".`);
-    // A local request cannot be lost. It is late because the machine is, and is still carried out.
-    const timeoutMs =
-      options.timeoutMs ?? (peer === this.self.peer ? callTimeoutMsMax : callTimeoutMs);
-    const buffers = options.buffers ?? [];
-    if (buffers.length > buffersPerMessageMax)
-      return failure('too-large', `A message may have at most ${buffersPerMessageMax} buffers.`);
-    if (peer !== this.self.peer && buffers.some((buffer) => buffer.length > bufferBytesMax))
-      return failure('too-large', `A buffer may have at most ${bufferBytesMax} bytes.`);
-    const message = this.#message(
-      from,
-      peer,
-      contract.name,
-      resource,
-      verb,
-      request,
-      timeoutMs,
-      options,
-    );
-    if (peer === this.self.peer) {
-      return this.#withDeadline(
-        this.#deliver(contract.name, [resource, ...(options.path ?? [])], message, this.#local),
-        timeoutMs,
-        message.header.to,
-      );
-    }
-    if (this.#remote === undefined)
-      return failure('unreachable', 'This tab runs alone: no network binding is loaded.');
-    const reply = await this.#remote.send(peer, message);
+    const sent = this.#send(from, peer, contract.name, resource, verb, request, options);
+    if (peer === this.self.peer) return sent;
+    const reply = await sent;
     if (!reply.ok) return reply;
     const operation = operationOf(contract, resource, verb);
     if (operation === undefined)
@@ -221,6 +225,42 @@ export class Dispatcher {
     return parsed.success
       ? success({ body: parsed.output, buffers: reply.value.buffers })
       : failure('malformed', `Invalid response from ${contract.name}: ${parsed.message}`);
+  }
+
+  #send(
+    from: string,
+    peer: PeerId | undefined,
+    service: string,
+    resource: string,
+    verb: Verb,
+    request: unknown,
+    options: AskOptions,
+  ): Reply | Promise<Reply> {
+    if (peer === undefined) return failure('unreachable', `No reachable peer offers "${service}".`);
+    // A local request cannot be lost. It is late because the machine is, and is still carried out.
+    const timeoutMs =
+      options.timeoutMs ?? (peer === this.self.peer ? callTimeoutMsMax : callTimeoutMs);
+    const buffers = options.buffers ?? [];
+    if (buffers.length > buffersPerMessageMax)
+      return failure('too-large', `A message may have at most ${buffersPerMessageMax} buffers.`);
+    if (peer !== this.self.peer && buffers.some((buffer) => buffer.length > bufferBytesMax))
+      return failure('too-large', `A buffer may have at most ${bufferBytesMax} bytes.`);
+    const message = this.#message(from, peer, service, resource, verb, request, timeoutMs, options);
+    if (peer === this.self.peer) {
+      return this.#withDeadline(
+        this.#deliver(
+          service,
+          [resource, ...(options.path ?? [])],
+          message,
+          callerOf(message, this.#local),
+        ),
+        timeoutMs,
+        message.header.to,
+      );
+    }
+    if (this.#remote === undefined)
+      return failure('unreachable', 'This tab runs alone: no network binding is loaded.');
+    return this.#remote.send(peer, message);
   }
 
   #message(
@@ -307,13 +347,14 @@ export class Dispatcher {
     path: readonly string[],
   ): Promise<Reply> {
     const { contract } = service;
-    const { verb, buffers, trace } = message.header;
+    const { verb, buffers, deadline, trace } = message.header;
     const [resource = '', ...rest] = path;
     const operation = operationOf(contract, resource, verb);
     if (operation === undefined)
       return failure('unknown-uri', `"${contract.name}" has no ${verb} of "${resource}".`);
-    const approval = this.security.approveMessage(from, operation.access);
+    const approval = this.security.approveMessage(from, operation);
     if (!approval.ok) return approval;
+    if (from.user && !from.local) this.#publish('kernel/userRequest', {});
     let body = message.body;
     if (!from.local) {
       // The trust boundary: from here on the body's type is trusted.
@@ -328,8 +369,14 @@ export class Dispatcher {
       local,
       path: rest,
       buffers: buffers.map((buffer) => buffer.bytes),
+      timeoutMs: deadline,
       trace,
     };
+    const isPublic = operation.access === 'public';
+    if (isPublic && sizeOf(call.buffers) > userValueBytesMax)
+      return failure('too-large', `A value may have at most ${userValueBytesMax} bytes.`);
+    const traffic = isPublic && !local ? this.security.traffic : undefined;
+    traffic?.charge(0, sizeOf(call.buffers));
     try {
       const handler = (
         service.handlers as Record<
@@ -343,11 +390,17 @@ export class Dispatcher {
           `"${contract.name}" does not serve ${verb} of "${resource}".`,
         );
       const response = await handler(body, call);
-      return success(
+      const answer: Answer =
         response instanceof WithBuffers
           ? { body: response.body, buffers: response.buffers }
-          : { body: response, buffers: [] },
-      );
+          : { body: response, buffers: [] };
+      if (traffic !== undefined) {
+        // Concurrent reads were all approved before any was charged. A read can still be refused.
+        const again = verb === 'get' ? this.security.approveMessage(from, operation) : approval;
+        if (!again.ok) return again;
+        traffic.charge(sizeOf([encodeWire(answer.body), ...answer.buffers]), 0);
+      }
+      return success(answer);
     } catch (error) {
       if (error instanceof FaultError) return failure(error.code, error.message, error.subcode);
       this.platform.report('bug', `${contract.name}: ${verb} ${resource} threw`, error);
@@ -427,7 +480,9 @@ export class Dispatcher {
     const contract = this.#contracts.get(service);
     if (contract?.publishes[publication] === undefined)
       return failure('unknown-uri', `"${service}" publishes no "${publication}".`);
-    const approval = this.security.approveMessage(from, accessOfPublication(contract, publication));
+    const approval = this.security.approveMessage(from, {
+      access: accessOfPublication(contract, publication),
+    });
     if (!approval.ok) return approval;
     const parsed = parse(subscribeBody, message.body);
     if (!parsed.success)
@@ -470,6 +525,8 @@ export class Dispatcher {
   }
 
   #notify(key: string, body: unknown, from: Caller): Reply {
+    const approval = this.security.approveMessage(from, { access: 'member' });
+    if (!approval.ok) return approval;
     const subscription = this.#remoteSubscriptions.get(key);
     if (subscription === undefined || subscription.from !== from.peer)
       return failure('unknown-uri', 'No such subscription.');
@@ -486,4 +543,18 @@ function operationOf(contract: Contract, resource: string, verb: Verb): Operatio
   if (!Object.hasOwn(contract.resources, resource)) return undefined;
   const operations = contract.resources[resource];
   return operations !== undefined && Object.hasOwn(operations, verb) ? operations[verb] : undefined;
+}
+
+const callerOf = ({ header }: Message, from: Caller): Caller =>
+  pathOf(header.from) === userSender ? { ...from, user: true } : from;
+
+const sizeOf = (buffers: readonly Uint8Array[]) =>
+  buffers.reduce((sum, { length }) => sum + length, 0);
+
+function publicResourcesOf({ resources }: Contract): PublicResources {
+  const entries = Object.entries(resources).flatMap(([resource, operations]) => {
+    const verbs = requestVerbs.filter((verb) => operations[verb]?.access === 'public');
+    return verbs.length === 0 ? [] : [[resource, verbs] as const];
+  });
+  return Object.fromEntries(entries);
 }

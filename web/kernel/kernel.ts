@@ -3,10 +3,11 @@ import { hexOf } from './lib/bytes/bytes.ts';
 import { groupId, identityId, isHex64, makePeerId, type GroupId } from './lib/ids.ts';
 import { networkIdOf, trackerSaltOf } from './lib/identity/network-key-derivation.ts';
 import { networkNameOf } from './lib/identity/rotatable-key.ts';
-import { failure, success, type Outcome } from './lib/outcome.ts';
+import { failure, success, unwrap, type Outcome } from './lib/outcome.ts';
+import { clockService, kernelService } from './core-services.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { serviceStartMsMax, serviceStopMsMax } from './limits.ts';
-import { parseBootDocument, type BootPlan } from './boot-loader.ts';
+import { parseBootDocument, siteVocabulary, type BootPlan } from './boot-loader.ts';
 import type { Binding } from './network/binding.ts';
 import { msgpackBinding } from './network/binding-msgpack.ts';
 import { soapBinding } from './network/binding-soap.ts';
@@ -17,6 +18,7 @@ import type { Cancel, Platform } from './platform.ts';
 import { abuseContract } from './protocol/contracts/abuse.ts';
 import { networkClient } from './clients/network.ts';
 import { networkContract } from './protocol/contracts/network.ts';
+import { resourcesContract } from './protocol/contracts/resources.ts';
 import { SecurityManager } from './security-manager.ts';
 import {
   retiredServices,
@@ -59,8 +61,6 @@ export interface Kernel {
   stop(): Promise<void>;
 }
 
-/** 'webrtc' stands for the platform's transport, however that is implemented. */
-const drivers = ['webrtc'];
 const defaultBindings: readonly Binding[] = [msgpackBinding, soapBinding];
 
 /**
@@ -74,7 +74,7 @@ export async function startKernel(
   const catalogue = options.catalogue ?? serviceCatalogue;
   const bindings = options.bindings ?? defaultBindings;
   const plan = parseBootDocument(options.bootDocument, {
-    drivers,
+    drivers: siteVocabulary.drivers,
     bindings: bindings.map(({ name }) => name),
     services: [...catalogue.keys(), ...retiredServices],
   });
@@ -129,6 +129,8 @@ class Boot {
       this.#self,
     );
     this.#stops.push({ what: 'requests', stop: () => dispatcher.abortRequests() });
+    unwrap(dispatcher.registerOwn(kernelService(dispatcher)));
+    unwrap(dispatcher.registerOwn(clockService(this.platform.clock)));
     const network = await this.#startNetwork(plan, dispatcher, security);
     if (!network.ok) {
       await this.#stop();
@@ -153,6 +155,10 @@ class Boot {
     }
     const bus = dispatcher.bus('kernel');
     this.#stops.push({ what: 'deny list', stop: enforceDenyList(bus, security) });
+    this.#stops.push({
+      what: 'traffic limits',
+      stop: bus.watch(resourcesContract, 'state', (state) => security.traffic.update(state)),
+    });
     return success({
       bus,
       self: this.#self,
@@ -200,7 +206,7 @@ class Boot {
     }
     dispatcher.connect(manager);
     const registered = dispatcher.registerOwn(
-      networkService(manager, introductions, this.platform.clock, (group) => (this.#group = group)),
+      networkService(manager, introductions, (group) => (this.#group = group)),
     );
     if (!registered.ok) return registered;
     this.#stops.push({

@@ -389,6 +389,18 @@ export const expiryGraceMs = 24 * 3_600_000;
 /** Nothing expires for this long after a clock has jumped: time to notice it over a weekend. */
 export const clockJumpWaitMs = 3 * 24 * 3_600_000;
 
+// Services
+export const servicesMax = 256;
+/** Those that users' programs register in one tab. */
+export const userServicesMax = 64;
+export const resourcesPerServiceMax = 32;
+/** The encoded value of a user's request, or of its reply. */
+export const userValueBytesMax = 4 * 1024 * 1024;
+export const userRequestTimeoutMs = 30_000;
+/** The values of the storage service take at most this much, and this share of a donor's limit. */
+export const storedValuesBytesMax = 128 * 1024 * 1024;
+export const storedValuesShare = 1 / 8;
+
 // Releases (rule 12)
 /**
  * Ranges of received items in one retention record. The shortest ones wait until their gaps have

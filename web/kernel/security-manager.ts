@@ -1,7 +1,11 @@
 // Authorises peers, registrations and inbound messages.
 import { failure, success, type Outcome } from './lib/outcome.ts';
 import type { IdentityId, PeerId } from './lib/ids.ts';
-import type { Access } from './protocol/contract.ts';
+import type { Operation } from './protocol/contract.ts';
+import { TrafficAllowance } from './traffic-allowance.ts';
+
+/** The sender's name in the header of every request that a user's program makes. */
+export const userSender = 'user';
 
 export interface Caller {
   readonly peer: PeerId;
@@ -11,9 +15,12 @@ export interface Caller {
    * Marks the kernel itself, which alone may register reserved names. Only the dispatcher sets it.
    */
   readonly kernel?: true;
+  /** Marks a user's program, as opposed to a service. Only the dispatcher sets it. */
+  readonly user?: true;
 }
 
 export class SecurityManager {
+  readonly traffic = new TrafficAllowance();
   #denied: ReadonlySet<IdentityId> = new Set();
 
   constructor(private readonly self: IdentityId) {}
@@ -35,8 +42,13 @@ export class SecurityManager {
     return success(undefined);
   }
 
-  /** `access` is the operation's access level. Local callers are always allowed. */
-  approveMessage(from: Caller, access: Access): Outcome<void> {
+  /** This tab's own services are always allowed. */
+  approveMessage(
+    from: Caller,
+    { access, isUnmetered }: Pick<Operation, 'access' | 'isUnmetered'>,
+  ): Outcome<void> {
+    if (from.user === true && access !== 'public')
+      return failure('refused', 'This operation is internal to Lull.');
     if (from.local) return success(undefined);
     if (access === 'local')
       return failure('refused', 'This operation is not available to remote peers.');
@@ -45,7 +57,8 @@ export class SecurityManager {
         'refused',
         'This identity is blocked in this network. Ask the operator of the site.',
       );
-    return success(undefined);
+    const refusal = access === 'public' && !isUnmetered ? this.traffic.refusal() : undefined;
+    return refusal === undefined ? success(undefined) : failure('refused', refusal);
   }
 }
 
@@ -58,4 +71,5 @@ const reservedNames: ReadonlySet<string> = new Set([
   'security',
   'dispatcher',
   'network',
+  userSender,
 ]);

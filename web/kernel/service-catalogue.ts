@@ -14,6 +14,7 @@ import { queueService } from './services/queue/service.ts';
 import { resourcesService } from './services/resources/service.ts';
 import { schedulerService } from './services/scheduler/service.ts';
 import { shardsService } from './services/shards/service.ts';
+import { storageService } from './services/storage/service.ts';
 import { trackerService } from './services/tracker/service.ts';
 import { usageService } from './services/usage/service.ts';
 
@@ -38,6 +39,7 @@ export const unlistedServices: readonly string[] = [
   'tracker',
   'shards',
   'dormancy',
+  'storage',
 ];
 /** An older boot document may still name these, which is ignored. */
 export const retiredServices: readonly string[] = ['lending'];
@@ -56,6 +58,7 @@ export const serviceDependencies: Readonly<Record<string, readonly string[]>> = 
   names: ['groups', 'membership'],
   abuse: ['groups', 'membership', 'resources'],
   blocks: ['abuse', 'groups', 'membership', 'resources', 'tracker'],
+  storage: ['abuse', 'blocks', 'resources'],
   ledger: ['abuse', 'blocks', 'groups', 'membership', 'resources', 'tracker'],
   durability: ['blocks', 'groups', 'ledger', 'membership', 'resources', 'tracker'],
   queue: ['blocks', 'groups', 'ledger', 'membership', 'tracker'],
@@ -102,4 +105,5 @@ export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFact
   ['apps', appsService],
   ['usage', usageService],
   ['dormancy', dormancyService],
+  ['storage', storageService],
 ]);

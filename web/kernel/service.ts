@@ -15,6 +15,8 @@ export interface Call {
   /** What follows the resource in the URI. */
   readonly path: readonly string[];
   readonly buffers: readonly Uint8Array[];
+  /** How long the caller waits; 0 for a one-way message. */
+  readonly timeoutMs: number;
   readonly trace: string;
 }
 

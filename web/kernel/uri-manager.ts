@@ -2,6 +2,8 @@
 import { failure, success, type Outcome } from './lib/outcome.ts';
 import type { Caller, SecurityManager } from './security-manager.ts';
 import type { Message, Reply } from './protocol/transport/message.ts';
+import { serviceNamePattern } from './protocol/transport/uri.ts';
+import { servicesMax } from './limits.ts';
 
 /** Receives the messages of one port. Never rejects. */
 export type PortListener = (
@@ -9,8 +11,6 @@ export type PortListener = (
   from: Caller,
   path: readonly string[],
 ) => Promise<Reply>;
-
-const servicesMax = 256;
 
 export interface Registration {
   readonly name: string;
@@ -38,9 +38,9 @@ export class UriManager {
       return failure('overloaded', `This tab already runs ${servicesMax} services.`);
     const approval = this.security.approveRegistration(by, preferred);
     if (!approval.ok) return approval;
+    const name = preferred ?? this.unusedName();
     const port = this.#nextPort++;
-    const name = preferred ?? `service-${port}`;
-    if (!/^[a-z][a-z0-9-]{0,63}$/.test(name))
+    if (!serviceNamePattern.test(name))
       return failure('malformed', `"${name.slice(0, 64)}" is not a valid service name.`);
     if (this.#portOfName.has(name)) return failure('conflict', `The name "${name}" is taken.`);
     this.#portOfName.set(name, port);
@@ -53,6 +53,12 @@ export class UriManager {
         this.#listenerOfPort.delete(port);
       },
     });
+  }
+
+  /** Generates a name for the next registration. */
+  unusedName(): string {
+    while (this.#portOfName.has(`service-${this.#nextPort}`)) this.#nextPort++;
+    return `service-${this.#nextPort}`;
   }
 
   resolve(name: string): PortListener | undefined {

@@ -8,6 +8,7 @@ import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { testKernel, type TestKernel } from '../../kernel/testing/test-kernel.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { fallbackTransport, relayAfterMs } from './fallback-transport.ts';
+import { clockContract } from '../../kernel/protocol/contracts/clock.ts';
 
 function withLinks(transport: Transport, mark: (link: Link) => Link): Transport {
   return {
@@ -60,7 +61,7 @@ async function twoTabs({ relayDelayMs = 20, messageBytesMax = Infinity } = {}) {
     high,
     blockDirect: () => direct.cut(low.self.peer, high.self.peer),
     call: (from = low, to = high) =>
-      from.bus.ask(networkContract, 'clock', 'get', {}, { peer: to.self.peer }),
+      from.bus.ask(clockContract, 'time', 'get', {}, { peer: to.self.peer }),
     links: () => ({ direct: direct.openLinks, relay: relay.openLinks }),
   };
 }
@@ -134,7 +135,7 @@ async function withBlackHole(messageBytesMax = 1_100) {
   const upload = async (seconds: number) => {
     const replies = [];
     for (let second = 0; second < seconds; second += 5) {
-      replies.push(low.bus.ask(networkContract, 'clock', 'get', {}, options));
+      replies.push(low.bus.ask(clockContract, 'time', 'get', {}, options));
       await clock.advance(4_000);
       await low.bus.ask(networkContract, 'links', 'drop', {});
       await clock.advance(1_000);
@@ -171,7 +172,7 @@ test('chunks through the relay stay small, so that a slowed transfer still shows
   unwrap(await clock.finish(call()));
   const send = vi.spyOn(relayed.find(({ dialled }) => dialled)!.data, 'send');
   const options = { peer: high.self.peer, buffers: [new Uint8Array(500_000)] };
-  await clock.finish(low.bus.ask(networkContract, 'clock', 'get', {}, options));
+  await clock.finish(low.bus.ask(clockContract, 'time', 'get', {}, options));
   expect(Math.max(...send.mock.calls.map(([chunk]) => chunk.length))).toBeLessThan(17_000);
 });
 

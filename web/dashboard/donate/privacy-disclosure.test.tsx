@@ -56,9 +56,11 @@ const exposed: Record<string, readonly Topic[]> = {
   'blocks stored: subscribe': ['machine', 'work'],
   'blocks swarm: get lookup': ['work', 'submissions'],
   'blocks tombstones: get insert query update': ['submissions'],
+  'clock time: get': ['machine'],
   'executor running: subscribe': ['state', 'capacity', 'work'],
   'groups bridges: query': ['identity', 'connection', 'capacity'],
   'groups neighbours: insert': ['connection'],
+  'kernel services: query': ['submissions'],
   'ledger clocks: lookup query': ['identity', 'machine', 'capacity', 'work', 'submissions'],
   'ledger events: insert': ['work'],
   'ledger finds: lookup query': ['submissions'],
@@ -70,7 +72,6 @@ const exposed: Record<string, readonly Topic[]> = {
   'membership members: delete': [],
   'membership probes: lookup query': ['identity', 'connection', ...offer],
   'names gossip: insert': [],
-  'network clock: get': ['connection'],
   'network introductions: create query': ['connection', 'machine'],
   'queue checkpoints: insert query': ['work'],
   'queue hints: update': [],
@@ -87,6 +88,7 @@ const exposed: Record<string, readonly Topic[]> = {
   'shards heartbeats: insert update': ['work', 'submissions'],
   'shards leases: create insert': ['work'],
   'shards offers: query': ['submissions'],
+  'storage values: delete get query replace': ['machine', 'state', 'work'],
   'tracker status: get': ['identity', 'connection', 'work', ...offer],
   'usage gossip: get insert': ['work', 'submissions'],
 };
@@ -102,7 +104,7 @@ const contracts = Object.values(
 
 test('a donor refuses every request and subscription that is not listed', async () => {
   expect(new Set(contracts.map(({ name }) => name))).toEqual(
-    new Set(['network', ...serviceCatalogue.keys()]),
+    new Set(['kernel', 'clock', 'network', ...serviceCatalogue.keys()]),
   );
   const net = await TestNetwork.open('exposed', { groups: 1, size: 2 });
   const [visitor, donor] = net.tabs as [Tab, Tab];

@@ -5,13 +5,14 @@ export const disclosures = {
   connection:
     'Your IP address unless you hide it, how long this tab has been open, and which tabs it reaches and how quickly.',
   machine:
-    'How many cores and how much memory this machine has, its kind of browser, how much memory and storage you donate, and how much storage others use.',
+    'How many cores and how much memory this machine has, its kind of browser, its clock but not its time zone, how much memory and storage you donate, and how much storage others use.',
   state:
     'Whether Lull may run at each moment, or why not: somebody is at the machine, it is busy, its battery is in use or low, its connection is metered, or one of your limits applies.',
   capacity:
     'How many cores it offers and uses, how fast they are, and how long you usually stay away.',
   work: 'Which jobs, apps and data it computes, stores or declines, and when.',
-  submissions: 'The jobs, apps and files that you submit yourself.',
+  submissions:
+    'The jobs, apps and files that you submit yourself, and any services that you offer.',
 } as const;
 
 export function PrivacyDisclosure() {

@@ -11,6 +11,7 @@ import { seededRandom } from '../testing/seeded-random.ts';
 import { connectMisbehavingPeer, type MisbehavingPeer } from '../testing/misbehaving-peer.ts';
 import { testKernel } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
+import { clockContract } from '../protocol/contracts/clock.ts';
 
 /** A kernel `ada` with an honest neighbour, and an authenticated link to a misbehaving peer. */
 async function setUp() {
@@ -30,7 +31,7 @@ async function setUp() {
   };
   const honestWorks = async () => {
     const answer = await clock.finish(
-      bob.bus.ask(networkContract, 'clock', 'get', {}, { peer: ada.self.peer }),
+      bob.bus.ask(clockContract, 'time', 'get', {}, { peer: ada.self.peer }),
     );
     expect(answer.ok).toBe(true);
     expect([...ada.reports, ...bob.reports].filter(({ level }) => level === 'bug')).toEqual([]);

@@ -10,6 +10,7 @@ import { MemoryNetwork, type MemoryNetworkOptions } from '../testing/memory-tran
 import { seededRandom } from '../testing/seeded-random.ts';
 import { testKernel, type TestKernel } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
+import { clockContract } from '../protocol/contracts/clock.ts';
 
 /** A test service that stores its input, echoes requests, and may respond slowly. */
 const shelfContract = contract({
@@ -103,9 +104,9 @@ test('a remote service is called by URI like a local one', async () => {
     );
   expect(await clock.finish(ask(bob.self.peer))).toEqual(await clock.finish(ask()));
   const time = await clock.finish(
-    ada.bus.ask(networkContract, 'clock', 'get', {}, { peer: bob.self.peer }),
+    ada.bus.ask(clockContract, 'time', 'get', {}, { peer: bob.self.peer }),
   );
-  expect(time.ok && time.value.body.nowMs).toBeGreaterThan(1_000);
+  expect(time.ok && time.value.body).toBeGreaterThan(1_000);
   const heard: string[] = [];
   const cancel = ada.bus.watch(shelfContract, 'news', ({ text }) => heard.push(text), {
     peer: bob.self.peer,

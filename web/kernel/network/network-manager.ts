@@ -581,6 +581,6 @@ export class NetworkManager implements RemoteSender {
 }
 
 function infoOf(session: LinkSession): LinkInfo {
-  const { peer, identity, store, openedAtWall, bytesIn, bytesOut } = session;
-  return { peer, identity, store, openedAt: openedAtWall, bytesIn, bytesOut };
+  const { peer, identity, store, binding, openedAtWall, bytesIn, bytesOut } = session;
+  return { peer, identity, store, binding, openedAt: openedAtWall, bytesIn, bytesOut };
 }

@@ -1,8 +1,6 @@
-// Exposes the network manager on the bus: links, routes, introductions, this tab's group and its
-// clock.
+// Exposes the network manager on the bus: links, routes, introductions and this tab's group.
 import type { GroupId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
-import type { Clock } from '../platform.ts';
 import { networkContract } from '../protocol/contracts/network.ts';
 import type { Service } from '../service.ts';
 import type { Introductions } from './peer-signaling.ts';
@@ -11,7 +9,6 @@ import type { NetworkManager } from './network-manager.ts';
 export function networkService(
   manager: NetworkManager,
   introductions: Introductions,
-  clock: Clock,
   setGroup: (group: GroupId) => void,
 ): Service<typeof networkContract> {
   return {
@@ -52,7 +49,6 @@ export function networkService(
         query: ({ peer }) => ({ reaches: manager.reaches(peer) }),
         create: (offer, call) => introductions.handleOffer(offer, call),
       },
-      clock: { get: () => ({ nowMs: clock.now() }) },
     },
     start: () => undefined,
   };

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { makePeerId, peerId, type PeerId } from '../lib/ids.ts';
 import { encodeWire } from '../lib/encoding/wire-codec.ts';
-import { networkContract } from '../protocol/contracts/network.ts';
 import { encodeChunk, relaySignedBytes } from '../protocol/transport/frame.ts';
 import { MemoryNetwork } from '../testing/memory-transport.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
@@ -11,6 +10,7 @@ import { testDigest, testSigner } from '../testing/test-crypto.ts';
 import { testKernel } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 import { ReplayWindow } from './replay-window.ts';
+import { clockContract } from '../protocol/contracts/clock.ts';
 
 /** Ada, a malicious neighbour, and frames signed by cyd, to whom ada has no link. */
 async function setUp() {
@@ -148,7 +148,7 @@ test('a route that the relay refuses is dropped until it is advertised again', a
   const cyd = makePeerId(testSigner('cyd').identity, new Uint8Array(8).fill(7));
   const relayed = () => neighbour.heard().filter(({ t }) => t === 'relay');
   const ask = () =>
-    void ada.bus.ask(networkContract, 'clock', 'get', {}, { peer: cyd, timeoutMs: 500 });
+    void ada.bus.ask(clockContract, 'time', 'get', {}, { peer: cyd, timeoutMs: 500 });
   const heard = async (count: number) => {
     ask();
     await clock.advance(600);

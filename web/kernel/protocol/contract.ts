@@ -6,11 +6,14 @@ import type { Verb } from './transport/message.ts';
 /**
  * 'local': only this tab. 'member': any authenticated peer of the network that is not denied,
  * whatever its group. A handler that serves only its own group must check that itself.
+ * 'public': also the programs of users, which the other two exclude, even in this tab.
  */
-export type Access = 'local' | 'member';
+export type Access = 'local' | 'member' | 'public';
 
 export interface Operation<Request = unknown, Response = unknown> {
   readonly access: Access;
+  /** A public operation that is served even beyond the donor's limits on traffic. */
+  readonly isUnmetered?: true;
   readonly request: v.GenericSchema<unknown, Request>;
   readonly reply: v.GenericSchema<unknown, Response>;
 }
@@ -34,6 +37,10 @@ export function operation<Q extends v.GenericSchema, R extends v.GenericSchema>(
 ) {
   return { access, request, reply };
 }
+
+/** For an operation whose reply costs little more than a refusal would. */
+export const unmetered = <O extends Operation>(metered: O) =>
+  ({ ...metered, isUnmetered: true }) as const;
 
 export const contract = <const C extends Contract>(
   definition: C & { readonly memberPublications?: readonly (keyof C['publishes'])[] },

@@ -60,7 +60,7 @@ export async function connectMisbehavingPeer(
     request: (more) => ({
       t: 'request',
       id: 1,
-      to: 'network/clock',
+      to: 'clock/time',
       from: 'test',
       verb: 'get',
       deadline: 1_000,

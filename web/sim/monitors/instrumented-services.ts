@@ -337,5 +337,6 @@ const localCall = ({ peer, identity }: { peer: PeerId; identity: Call['identity'
   local: true,
   path: [],
   buffers: [],
+  timeoutMs: 0,
   trace: '',
 });

@@ -313,7 +313,7 @@ test('a full store evicts a local state for other data', async () => {
   const { net, first, steps, join, reach, finish } = await begin();
   await reach(45);
   await net.setLimits([first], { storageMiB: 3 });
-  const request = { usedBytes: 0, wantedBytes: 1.5 * stateBytes };
+  const request = { holder: 'apps', usedBytes: 0, wantedBytes: 1.5 * stateBytes };
   const reply = await net.settle(
     first.kernel.bus.ask(blocksContract, 'reservation', 'replace', request),
   );

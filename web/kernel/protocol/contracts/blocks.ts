@@ -224,12 +224,12 @@ export const blocksContract = contract({
     ...releaseResources,
     reservation: {
       /**
-       * Reserves quota for the apps service's own data. `usedBytes` count even if they do not fit,
-       * and `grantedBytes` are then fewer.
+       * Reserves quota for the own data of the service `holder`. `usedBytes` count even if they do
+       * not fit, and `grantedBytes` are then fewer.
        */
       replace: operation(
         'local',
-        v.strictObject({ usedBytes: amount, wantedBytes: amount }),
+        v.strictObject({ holder: v.string(), usedBytes: amount, wantedBytes: amount }),
         v.strictObject({ grantedBytes: amount }),
       ),
     },

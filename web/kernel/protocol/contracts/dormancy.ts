@@ -8,6 +8,8 @@ import { empty } from '../schemas.ts';
 export const leaseMs = { attention: 90_000, request: 15_000 } as const;
 /** The tracker key of the dormant donors that wait for work. */
 export const workKey = 'work';
+/** That of one dormant donor, for a user who requests its services. */
+export const peerKey = (peer: string): string => `peer ${peer}`;
 
 export const dormancyContract = contract({
   name: 'dormancy',

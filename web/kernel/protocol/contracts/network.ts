@@ -19,6 +19,7 @@ const linkSchema = v.strictObject({
   /** Proven by the handshake. */
   identity: identityIdSchema,
   store: v.nullable(storeIdSchema),
+  binding: v.string(),
   openedAt: amount,
   bytesIn: amount,
   bytesOut: amount,
@@ -137,13 +138,6 @@ export const networkContract = contract({
         v.strictObject({ to: peerIdSchema, from: peerIdSchema, offer: text(offerCharsMax) }),
         v.strictObject({ answer: text(offerCharsMax) }),
       ),
-    },
-    clock: {
-      /**
-       * Milliseconds on this tab's monotonic clock: the smallest device that another tab can use by
-       * its URI.
-       */
-      get: operation('member', empty, v.strictObject({ nowMs: amount })),
     },
   },
   publishes: {

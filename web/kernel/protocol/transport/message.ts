@@ -1,23 +1,10 @@
 // The messages between services, within one tab or across tabs.
 import type { Outcome } from '../../lib/outcome.ts';
 import type { Uri } from './uri.ts';
+import { requestVerbs } from './request-verbs.ts';
 
 /** The DSSP verbs. */
-export const verbs = [
-  'get',
-  'query',
-  'lookup',
-  'create',
-  'insert',
-  'update',
-  'upsert',
-  'replace',
-  'delete',
-  'drop',
-  'submit',
-  'subscribe',
-  'unsubscribe',
-] as const;
+export const verbs = [...requestVerbs, 'subscribe', 'unsubscribe'] as const;
 export type Verb = (typeof verbs)[number];
 
 /**

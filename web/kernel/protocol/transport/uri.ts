@@ -12,6 +12,9 @@ export interface UriParts {
 }
 
 export const uriCharsMax = 512;
+export const serviceNamePattern = /^[a-z][a-z0-9-]{0,63}$/;
+/** Schemas drop these two keys from a record. */
+export const resourceNamePattern = /^(?!(?:constructor|prototype)$)[A-Za-z][\w-]{0,63}$/;
 const segment = /^[A-Za-z0-9._~-]{1,128}$/;
 
 /** The same few URIs are parsed over and over. */

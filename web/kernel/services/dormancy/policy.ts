@@ -1,7 +1,7 @@
 // Decides whether a tab must stay online, what may wake it, and whom it wakes. Pure.
-import type { IdentityId } from '../../lib/ids.ts';
+import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import type { AppView } from '../../protocol/contracts/apps.ts';
-import { workKey } from '../../protocol/contracts/dormancy.ts';
+import { peerKey, workKey } from '../../protocol/contracts/dormancy.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { ResourceState } from '../../protocol/contracts/resources.ts';
@@ -12,6 +12,7 @@ import { undecidedCount } from '../../lib/jobs/item-counts.ts';
 export const donorKey = 'donor';
 
 export interface Facts {
+  readonly peer: PeerId;
   readonly identity: IdentityId;
   readonly resources: ResourceState | undefined;
   /** This tab comes first. */
@@ -20,6 +21,8 @@ export interface Facts {
   readonly jobs: readonly JobSummary[];
   /** The apps of which this tab is a keeper. */
   readonly apps: readonly AppView[];
+  /** How many services the page has registered. */
+  readonly userServices: number;
 }
 
 /** An open job may merely wait for input, and a partial copy may never learn of its job's end. */
@@ -37,6 +40,7 @@ export const ownJobs = ({ jobs, identity }: Facts): JobSummary[] =>
 /** Paused runs do not count: other donors take their items over. */
 export function hasDuty(facts: Facts): boolean {
   const { resources, members, jobs, apps } = facts;
+  if (facts.userServices > 0) return true;
   if (apps.length > 0 || ownJobs(facts).length > 0 || claimedBy(members[0]) > 0) return true;
   return mayCompute(facts) && (resources?.limits.keepAwake === 'always' || jobs.length > 0);
 }
@@ -49,6 +53,7 @@ export function wakeConditions(facts: Facts, hasSoleCopies: boolean) {
   const isDonor = facts.resources?.donating === true;
   const keys = mayCompute(facts) ? [workKey] : [];
   if (hasSoleCopies || (isDonor && facts.jobs.length > 0)) keys.push(donorKey);
+  if (isDonor) keys.push(peerKey(facts.peer));
   return { keys, servesData: isDonor || hasSoleCopies };
 }
 

@@ -2,6 +2,7 @@
 // tabs that this one needs (waker.ts). policy.ts makes the decisions.
 import { appsContract } from '../../protocol/contracts/apps.ts';
 import { dormancyContract, workKey } from '../../protocol/contracts/dormancy.ts';
+import { kernelContract } from '../../protocol/contracts/kernel.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
@@ -21,7 +22,15 @@ const inputMs = 1_000;
 export const dormancyService: ServiceFactory<typeof dormancyContract> = (context) => {
   const { platform, self, scope } = context;
   const { identity } = self;
-  let facts: Facts = { identity, resources: undefined, members: [], jobs: [], apps: [] };
+  let facts: Facts = {
+    peer: self.peer,
+    identity,
+    resources: undefined,
+    members: [],
+    jobs: [],
+    apps: [],
+    userServices: 0,
+  };
   let isOnline = false;
   let calledAt = -Infinity;
   let inputAt = -Infinity;
@@ -81,6 +90,11 @@ export const dormancyService: ServiceFactory<typeof dormancyContract> = (context
         update({ resources });
       });
       context.watch(ledgerContract, 'jobs', ({ jobs }) => update({ jobs: jobs.filter(hasWork) }));
+      context.watch(kernelContract, 'userServices', ({ count }) => update({ userServices: count }));
+      // Only a donor, which the next request would wake anyway. Strangers keep no visitor online.
+      context.watch(kernelContract, 'userRequest', () => {
+        if (facts.resources?.donating === true) void presence?.renew('request');
+      });
       context.watch(appsContract, 'apps', ({ apps }) =>
         update({ apps: apps.filter(({ here, history }) => here && history.members.length > 0) }),
       );

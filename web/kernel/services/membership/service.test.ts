@@ -43,6 +43,7 @@ class Group {
         peer,
         identity: this.tabs.tabs.get(peer)!.self.identity,
         store: this.tabs.tabs.get(peer)!.storage.store,
+        binding: 'msgpack',
         openedAt: 0,
         bytesIn: 0,
         bytesOut: 0,

@@ -66,6 +66,7 @@ export class LogQuota {
 
   async #reserve(usedBytes: number, wantedBytes: number): Promise<void> {
     const reply = await blocksClient.reserveQuota(this.bus, {
+      holder: 'apps',
       usedBytes,
       wantedBytes,
     });

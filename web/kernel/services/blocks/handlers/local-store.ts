@@ -125,9 +125,9 @@ export function createStoreHandlers(
       },
     },
     reservation: {
-      replace: async ({ usedBytes, wantedBytes }) => {
+      replace: async ({ holder, usedBytes, wantedBytes }) => {
         await state.loaded;
-        return { grantedBytes: await store.reserve(usedBytes, wantedBytes) };
+        return { grantedBytes: await store.reserve(holder, usedBytes, wantedBytes) };
       },
     },
     copies: {

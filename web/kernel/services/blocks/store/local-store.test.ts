@@ -81,7 +81,10 @@ function setUp({ donating = true } = {}) {
     const identity = someIdentity(sender);
     const call = { from: someActor(identity), identity, local: false, path: [], trace: '' };
     return admission
-      .admitSlice({ hash, expires, size, data: 0, manifest: bytes }, { ...call, buffers: [data] })
+      .admitSlice(
+        { hash, expires, size, data: 0, manifest: bytes },
+        { ...call, timeoutMs: 0, buffers: [data] },
+      )
       .then(
         () => 'ok',
         (error: FaultError) => error.code,
@@ -259,7 +262,7 @@ describe('a full store', () => {
   it('counts the space reserved for logs, and a write until it fails, against the limit', async () => {
     const { clock, storage, store, fits } = setUp();
     store.limit(3 * size);
-    expect(await store.reserve(0, 2 * size)).toBe(2 * size);
+    expect(await store.reserve('apps', 0, 2 * size)).toBe(2 * size);
     vi.spyOn(storage, 'write').mockImplementationOnce(async () => {
       await new Promise<void>((resolve) => void clock.after(100, resolve));
       return failure('storage', 'Aborted.');
@@ -268,8 +271,9 @@ describe('a full store', () => {
     await clock.advance(50);
     expect(await fits('b')).toBe(false);
     expect([await clock.finish(failing), await fits('b')]).toEqual([false, true]);
-    expect(await store.reserve(0, 5 * size)).toBe(2 * size);
-    await store.reserve(size, 0);
+    expect(await store.reserve('apps', 0, 5 * size)).toBe(2 * size);
+    expect(await store.reserve('storage', 0, size)).toBe(0);
+    await store.reserve('apps', size, 0);
     expect([await fits('c'), await fits('d')]).toEqual([true, false]);
   });
 });

@@ -87,8 +87,8 @@ export class SliceStore {
   evictableBytes = (): number => this.#space.evictableBytes();
   checkHeadroom = (bytes: number, payer: Payer, urgency: Urgency): Outcome<void> =>
     this.#space.checkHeadroom(bytes, payer, urgency);
-  reserve = (used: number, requested: number): Promise<number> =>
-    this.#space.reserve(used, requested);
+  reserve = (holder: string, used: number, requested: number): Promise<number> =>
+    this.#space.reserve(holder, used, requested);
 
   usage(): QuotaUsage & { readonly objects: number } {
     return { ...this.#quota.usage(), objects: this.#catalog.size };

@@ -36,8 +36,8 @@ export class SpaceAllocator {
   ) {}
 
   /** Sets room aside for data outside the store, and returns how much of `requested` fits. */
-  reserve(used: number, requested: number): Promise<number> {
-    return this.index.quota.reserve(used, requested, async (bytes) => {
+  reserve(holder: string, used: number, requested: number): Promise<number> {
+    return this.index.quota.reserve(holder, used, requested, async (bytes) => {
       if (await this.#evictFor(bytes)) return;
       await this.#evictJobsFor(bytes, { by: this.index.identity });
       await this.#evictFor(bytes);

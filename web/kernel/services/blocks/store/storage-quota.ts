@@ -27,6 +27,7 @@ export class StorageQuota {
   #usedBytes = 0;
   /** The part of `#usedBytes` that is set aside for data outside the store. */
   #reservedBytes = 0;
+  readonly #reservations = new Map<string, number>();
   #limitBytes = allowedBytesDefault;
   #hostBytes = Infinity;
   /** The limit observed from failed writes, whatever the browser estimates. */
@@ -59,18 +60,21 @@ export class StorageQuota {
   }
 
   /**
-   * Replaces the reservation, in which `usedBytes` count in any case. Returns how much of
+   * Replaces a holder's reservation, in which `usedBytes` count in any case. Returns how much of
    * `requestedBytes` fits.
    */
   async reserve(
+    holder: string,
     usedBytes: number,
     requestedBytes: number,
     evict: (bytes: number) => Promise<unknown>,
   ): Promise<number> {
-    const available = () => Math.max(0, this.#allowed() - this.#usedBytes + this.#reservedBytes);
-    if (requestedBytes > available()) await evict(requestedBytes - this.#reservedBytes);
+    const held = () => this.#reservations.get(holder) ?? 0;
+    const available = () => Math.max(0, this.#allowed() - this.#usedBytes + held());
+    if (requestedBytes > available()) await evict(requestedBytes - held());
     const granted = Math.min(requestedBytes, available());
-    const change = Math.max(usedBytes, granted) - this.#reservedBytes;
+    const change = Math.max(usedBytes, granted) - held();
+    this.#reservations.set(holder, held() + change);
     this.#reservedBytes += change;
     this.#usedBytes += change;
     if (change !== 0) this.changed();
@@ -129,6 +133,7 @@ export class StorageQuota {
   /** All data is gone, for the reason in `message`. */
   onCleared(message: string): void {
     this.#usedBytes = this.#reservedBytes = this.#hostBytes = 0;
+    this.#reservations.clear();
     this.#rejectedBytes = 0;
     this.#refusal = message;
   }

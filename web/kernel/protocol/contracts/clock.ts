@@ -1,0 +1,15 @@
+// Contract of the clock: the smallest device that another tab can use by its URI.
+import { contract, operation, unmetered } from '../contract.ts';
+import { amount, empty } from '../schemas.ts';
+
+/** A fine clock would let strangers time what the machine does. */
+export const clockStepMs = 100;
+
+export const clockContract = contract({
+  name: 'clock',
+  resources: {
+    /** In ms since 1970, rounded down to `clockStepMs`. */
+    time: { get: unmetered(operation('public', empty, amount)) },
+  },
+  publishes: {},
+});
