@@ -46,6 +46,7 @@ import { openCluster, type Peer } from '../../harness/cluster.ts';
 import { startServer } from '../../harness/server.ts';
 import type {} from '../../harness/profile.ts';
 import { sized } from '../../harness/soak-size.ts';
+import { serviceAttempts } from '../../fixtures/attacks/services.ts';
 
 const args = [
   '--no-sandbox',
@@ -336,11 +337,39 @@ test('no escape works in a job, an app or a layer module on the real site', asyn
     }
     expect(values.length).toBe(3 * attacks.length);
     expect(worked).toEqual([]);
+    await expectNoServiceAccess(page);
     await page.context().close();
   } finally {
     await server.stop();
   }
 });
+
+/** The page must donate. */
+async function expectNoServiceAccess(page: Page): Promise<void> {
+  const attempt = `async ({ mark, site, uri }, task) => { ${serviceAttempts} }`;
+  const marks = await page.evaluateHandle(() => new Set<unknown>());
+  const targets = await marks.evaluate(async (heard) => {
+    const handlers = { marks: { insert: (mark: unknown) => void heard.add(mark) } };
+    const { uri } = await globalThis.lull.serve(handlers, { name: 'witness' });
+    return { site: location.origin, uri: `${uri}/marks` };
+  });
+  const replies = await page.evaluate(
+    async ([text, known]) => {
+      const job = globalThis.lull.map(`export default ${text}`, [{ ...known, mark: 'by-job' }]);
+      const [ofJob] = await job.values();
+      const app = await globalThis.lull.host(
+        `export const onCall = (call, _, task) => (${text})(call, task)`,
+      );
+      return [ofJob, await app.call({ ...known, mark: 'by-app' })];
+    },
+    [attempt, targets] as const,
+  );
+  expect(replies).toEqual(['tried', 'tried']);
+  await page.evaluate(`(${attempt})(${JSON.stringify({ ...targets, mark: 'by-page' })})`);
+  expect(await marks.evaluate((heard) => [...heard])).toEqual(['by-page']);
+  const names = (await page.evaluate(() => globalThis.lull.services())).map(({ name }) => name);
+  expect(names.filter((name) => name.startsWith('by-'))).toEqual(['by-page']);
+}
 
 /** The value of a Python job with one item. */
 const valueWith = async (wheel: File, { page }: Peer, code: string, options: { seed?: number }) =>

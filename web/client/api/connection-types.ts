@@ -16,7 +16,7 @@ export interface ConnectOptions {
 /**
  * A connection to the network of a site, from a page of any origin. `donate` rejects with code
  * 'refused': a page that embeds Lull may submit and read jobs of its own identity, host and call
- * apps, and nothing else.
+ * apps, use and register services, and nothing else.
  */
 export interface Net extends Lull {
   /** The site's origin. */

@@ -8,6 +8,7 @@ import type { Usage, UsageOptions } from './usage-types.ts';
 import type { Job } from './job-types.ts';
 import type { Task } from './task-types.ts';
 import type { GroupInfo, Metrics, PeerInfo } from './network-types.ts';
+import type { Services } from './service-types.ts';
 
 /** Options of a command line. */
 export type RunOptions = Partial<Omit<JobSpec, 'code' | 'runtime' | 'packages' | 'inputs'>> & {
@@ -80,7 +81,7 @@ export interface GetOptions {
   readonly onProgress?: (doneBytes: number, allBytes: number) => void;
 }
 
-export interface Lull extends Apps {
+export interface Lull extends Apps, Services {
   /** Resolves once this tab has joined a group, or found that it is alone. */
   readonly ready: Promise<void>;
   readonly self: {

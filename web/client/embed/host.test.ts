@@ -121,6 +121,18 @@ describe('an embedding page', () => {
     }
   });
 
+  it('is not disconnected for answering a flood of requests to its service', async () => {
+    const { group, net, givers } = await served('flood', 1, {
+      messages: { perSecond: 40, burst: 20 },
+      calls: { perSecond: 10, burst: 5 },
+    });
+    const { uri } = await group.clock.finish(net.serve({ echo: { get: (value) => value } }));
+    const caller = lullOf(group, givers[0]!);
+    const values = Array.from({ length: 50 }, (_, n) => n);
+    const replies = values.map((value) => caller.request(`${uri}/echo`, 'get', value));
+    expect(await group.clock.finish(Promise.all(replies))).toEqual(values);
+  });
+
   it('stops waiting for its jobs when the connection ends', async () => {
     const { group, net } = await served('disconnect', 0);
     const start = () => net.map('export default (n) => n', { range: [0, 3] });

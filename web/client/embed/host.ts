@@ -37,6 +37,8 @@ import { membershipContract } from '../../kernel/protocol/contracts/membership.t
 import { groupsContract } from '../../kernel/protocol/contracts/groups.ts';
 import type { KernelHost } from '../sdk/host/kernel-host.ts';
 import { isSoleCopy } from '../sdk/storage/is-sole-copy.ts';
+import { serviceBackend } from '../sdk/services/service-backend.ts';
+import { PageServices } from './page-services.ts';
 
 export interface EmbedHostOptions {
   readonly lull: LocalLull;
@@ -69,6 +71,8 @@ const costly = new Set<string>([
   'host',
   'findApps',
   'findJobs',
+  'findPeers',
+  'services',
 ]);
 const appHandlesMax = 256;
 const methods = [...Object.keys(jobMethods), ...netMethods, ...portFeatures];
@@ -81,6 +85,7 @@ export class EmbedHost {
   readonly #clock: Clock;
   readonly #limits: EmbedLimits;
   readonly #jobs: OwnJobs;
+  readonly #services: PageServices;
   readonly #mirror: StateMirror;
   /** The jobs that may have changed since the last push. */
   #touched = new Set<Job>();
@@ -114,6 +119,13 @@ export class EmbedHost {
     this.#messages = new TokenBucket(this.#limits.messages, nowMs);
     this.#callRate = new TokenBucket(this.#limits.calls, nowMs);
     this.#costlyRate = new TokenBucket(this.#limits.costly, nowMs);
+    const requestRate = new TokenBucket(this.#limits.calls, nowMs);
+    this.#services = new PageServices(
+      options.lull[serviceBackend],
+      this.#clock,
+      () => this.#throttle(requestRate),
+      (message) => this.#send(message),
+    );
     this.#puts = callSemaphore(this.#limits.putsAtOnceMax);
     options.port.addEventListener('message', ({ data }) => this.#onMessage(data));
     options.port.addEventListener('messageerror', () => this.#onMessage(undefined));
@@ -140,6 +152,7 @@ export class EmbedHost {
     for (const stream of this.#streams.values()) void stream.close();
     this.#streams.clear();
     this.#lists.clear();
+    this.#services.close();
     this.#port.close();
   }
 
@@ -198,6 +211,8 @@ export class EmbedHost {
         return this.#reportingFaults(null, () => this.#watch(frame.job, frame.on));
       case 'omit-ids':
         return void (this.#mirror.sendsIds = false);
+      case 'reply':
+        return this.#services.settle(frame.id, frame.reply);
       case 'ping':
         return this.#send({ t: 'pong', n: frame.n });
     }
@@ -250,6 +265,16 @@ export class EmbedHost {
       case 'findJobs':
         // The jobs themselves are sent as state, ahead of the response.
         return void (await this.#lull.findJobs());
+      case 'findPeers':
+        return this.#lull.findPeers();
+      case 'services':
+        return this.#lull.services(...argsOf(method, args));
+      case 'request':
+        return this.#lull[serviceBackend].request(...argsOf(method, args));
+      case 'serve':
+        return this.#services.add(...argsOf(method, args));
+      case 'removeService':
+        return this.#services.remove(...argsOf(method, args));
       case 'host': {
         const [code, options] = argsOf(method, args);
         const app = await this.#lull.host(code as AppSource, {

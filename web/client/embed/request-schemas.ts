@@ -7,13 +7,26 @@ import { invalidInputsMessage } from '../api/data.ts';
 import { jobMethods, type JobMethod } from '../api/job-methods.ts';
 import { pageItemsMax } from '../api/method.ts';
 import { isObject, strictOptions, type Options } from '../api/option.ts';
-import { listOf, natural, objectIdSchema, positive, text } from '../../kernel/protocol/schemas.ts';
+import {
+  bytes,
+  listOf,
+  natural,
+  objectIdSchema,
+  peerIdSchema,
+  positive,
+  text,
+} from '../../kernel/protocol/schemas.ts';
 import { netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
 import { tableOptionsEntries } from '../sdk/inputs/table-input.ts';
-import { codeBytesMax } from '../../kernel/limits.ts';
+import { callTimeoutMsMax, codeBytesMax, userValueBytesMax } from '../../kernel/limits.ts';
 import { badInput } from '../sdk/errors.ts';
+import { publicResourcesSchema } from '../../kernel/protocol/contracts/kernel.ts';
+import { requestVerbs } from '../../kernel/protocol/transport/request-verbs.ts';
+import { uriCharsMax } from '../../kernel/protocol/transport/uri.ts';
+import { handlerCodes, handlerMessageCharsMax } from '../sdk/services/service-backend.ts';
 
 const id = positive;
+const userValue = bytes(userValueBytesMax);
 const jobKey = v.union([positive, v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))]);
 
 const frameSchema = v.variant('t', [
@@ -39,6 +52,17 @@ const frameSchema = v.variant('t', [
   v.strictObject({ t: v.literal('shut'), id }),
   v.strictObject({ t: v.literal('watch'), job: jobKey, on: v.boolean() }),
   v.strictObject({ t: v.literal('omit-ids') }),
+  v.strictObject({
+    t: v.literal('reply'),
+    id,
+    reply: v.union([
+      v.strictObject({ value: userValue }),
+      v.strictObject({
+        code: v.picklist([...handlerCodes, 'unreachable']),
+        message: text(handlerMessageCharsMax),
+      }),
+    ]),
+  }),
   v.strictObject({ t: v.literal('ping'), n: natural }),
 ]);
 export type EmbedFrame = v.InferOutput<typeof frameSchema>;
@@ -155,6 +179,20 @@ const argsSchemas = {
   'app.upgrade': appImage,
   'app.configure': v.strictTuple([namesOf(appSettings)]),
   exportIdentity: nothing,
+  services: v.strictTuple([v.union([v.literal('self'), peerIdSchema])]),
+  request: v.strictTuple([
+    v.strictObject({
+      uri: text(uriCharsMax),
+      verb: v.picklist(requestVerbs),
+      timeoutMs: v.pipe(v.number(), v.minValue(1), v.maxValue(callTimeoutMsMax)),
+    }),
+    v.optional(userValue),
+  ]),
+  serve: v.strictTuple([
+    id,
+    v.strictObject({ name: v.optional(text(64)), resources: publicResourcesSchema }),
+  ]),
+  removeService: v.strictTuple([id]),
 } as const;
 export type ArgsOf<Method extends keyof typeof argsSchemas> = v.InferOutput<
   (typeof argsSchemas)[Method]

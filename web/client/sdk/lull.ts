@@ -36,6 +36,9 @@ import { Preflight } from './functions/preflight.ts';
 import { noticeUnknown, optionNames, refuseUnknown } from './option-names.ts';
 import { jobFeed, type LocalLull } from './jobs/job-feed.ts';
 import { findRetentionRecords } from './release/retention-records.ts';
+import { kernelBackend } from './services/kernel-backend.ts';
+import { serviceBackend } from './services/service-backend.ts';
+import { createServices } from './services/services-api.ts';
 
 const searchTimeoutMs = 30_000;
 /** A setting is written to disk before the reply, which takes a while on a busy machine. */
@@ -97,8 +100,11 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
     return jobs.handleOf(summary);
   };
 
+  const backend = kernelBackend(host, waitForMembers);
   const lull: LocalLull = {
     [jobFeed]: jobs,
+    [serviceBackend]: backend,
+    ...createServices(backend, () => lull.self),
     ...createApps(host, preflight),
     ready,
     get self() {

@@ -1,6 +1,7 @@
 // Lets a port's host follow the jobs one change at a time. It is not part of the public API.
 import type { Cancel } from '../../../kernel/platform.ts';
 import type { Job, Lull } from '../../api/types.ts';
+import type { serviceBackend, ServiceBackend } from '../services/service-backend.ts';
 
 export interface JobFeed {
   /** Reports each job whose snapshot or listing may have changed. */
@@ -13,4 +14,5 @@ export const jobFeed = Symbol('jobFeed');
 
 export interface LocalLull extends Lull {
   readonly [jobFeed]: JobFeed;
+  readonly [serviceBackend]: ServiceBackend;
 }

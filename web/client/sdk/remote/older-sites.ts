@@ -26,6 +26,11 @@ export const laterMethods: readonly string[] = [
   'item-pieces',
   'timing',
   'withdraw',
+  'findPeers',
+  'services',
+  'request',
+  'serve',
+  'removeService',
 ];
 
 /** Such a site sends only a message. Node must recognise an audit, or it would never start one. */

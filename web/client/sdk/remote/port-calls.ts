@@ -19,6 +19,8 @@ import {
 } from './port-protocol.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { laterMethods } from './older-sites.ts';
+import type { UserRequest } from '../../../kernel/protocol/contracts/kernel.ts';
+import type { HandlerReply } from '../services/service-backend.ts';
 
 /** The subset of MessagePort that is used. */
 export interface Port {
@@ -34,6 +36,8 @@ export interface Port {
 export interface PortListener {
   state(state: StateUpdate): void;
   up(persistent: boolean): void;
+  /** Answers a request to one of the page's services. */
+  request(service: number, request: UserRequest): Promise<HandlerReply>;
   /** The connection has ended; called once. */
   ended(error: LullError): void;
 }
@@ -221,9 +225,16 @@ export class PortCalls {
         return this.#pending.get(message.id)?.options.onProgress?.(message.done, message.all);
       case 'status':
         return this.#pending.get(message.id)?.options.onStatus?.(message.sentence);
+      case 'request':
+        return void this.#reply(message);
       case 'pong':
         return undefined;
     }
+  }
+
+  async #reply({ id, service, request }: Extract<ToPage, { t: 'request' }>): Promise<void> {
+    const reply = await this.listener.request(service, request);
+    if (this.#endError === undefined) this.#send({ t: 'reply', id, reply });
   }
 
   #take(id: number): PendingCall | undefined {

@@ -14,6 +14,8 @@ import type { JobMethod } from '../../api/job-methods.ts';
 import type { AppInfo } from '../../api/app-types.ts';
 import type { LullErrorCode } from '../errors.ts';
 import type { GroupInfo, Lull, Metrics, PeerInfo, JobSnapshot, Result } from '../../api/types.ts';
+import type { UserRequest } from '../../../kernel/protocol/contracts/kernel.ts';
+import type { HandlerReply } from '../services/service-backend.ts';
 
 export const portVersion = 1;
 
@@ -68,6 +70,11 @@ export const netMethods = [
   'findApps',
   'findJobs',
   'exportIdentity',
+  'findPeers',
+  'services',
+  'request',
+  'serve',
+  'removeService',
 ] as const;
 export type NetMethod = (typeof netMethods)[number];
 /** A frame lists these among its methods. */
@@ -97,6 +104,7 @@ export type ToHost =
   | { readonly t: 'watch'; readonly job: JobKey; readonly on: boolean }
   /** The page follows `SentJob.isListed`, and needs no `StateUpdate.ids`. */
   | { readonly t: 'omit-ids' }
+  | { readonly t: 'reply'; readonly id: number; readonly reply: HandlerReply }
   | { readonly t: 'ping'; readonly n: number };
 
 export interface WireFault {
@@ -148,4 +156,11 @@ export type ToPage =
   | { readonly t: 'progress'; readonly id: number; readonly done: number; readonly all: number }
   | { readonly t: 'status'; readonly id: number; readonly sentence: string }
   | { readonly t: 'state'; readonly state: StateUpdate }
+  /** For a service of the page, which sends a 'reply'. */
+  | {
+      readonly t: 'request';
+      readonly id: number;
+      readonly service: number;
+      readonly request: UserRequest;
+    }
   | { readonly t: 'pong'; readonly n: number };

@@ -28,6 +28,8 @@ import { listOf } from '../inputs/input-forms.ts';
 import { withLaterFields } from './older-sites.ts';
 import { SoleCopies } from './sole-copies.ts';
 import { jobLifeMsDefault } from '../../../kernel/limits.ts';
+import { createServices } from '../services/services-api.ts';
+import { remoteServices } from './remote-services.ts';
 
 /** How many lists the site's frame may buffer while it waits for the calls that use them. */
 const concurrentListsMax = 32;
@@ -76,7 +78,9 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   const { promise: up, resolve, reject } = deferred<void>();
   up.catch(() => undefined);
 
+  const services = remoteServices(request);
   const calls = new PortCalls(port, {
+    request: services.answer,
     up: (isPersistent) => {
       persistent = isPersistent;
       resolve();
@@ -235,6 +239,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   const end = (error: LullError) => calls.end(error);
   const net: Net = {
     ...apps,
+    ...createServices(services.backend, () => net.self),
     site,
     get encodedValues() {
       return calls.supports('encodedInputs');

@@ -173,3 +173,23 @@ test('an app wakes a keeper, which stays until the app ends', async () => {
   await net.settle(app.end());
   await untilDormant(net.tabs);
 });
+
+test('a request wakes a donor but no visitor, and a tab with a service stays online', async () => {
+  const { net, tabs, isDormant, untilDormant, pause } = await open('services', { viewers: 2 });
+  const [server, visitor, donor] = tabs;
+  const timeOf = ({ kernel }: Tab) =>
+    net.settle(server.lull.request(`lull://self/${kernel.self.peer}/clock/time`));
+  const service = await net.settle(server.lull.serve({ it: { get: () => 1 } }));
+  await pause([donor]);
+  await untilDormant([visitor, donor]);
+  await net.clock.advance(twoMinutes);
+  expect(isDormant(server)).toBe(false);
+  for (let ms = 0; ms < twoMinutes; ms += 5_000) {
+    expect(await timeOf(donor)).toBeGreaterThan(0);
+    await net.clock.advance(5_000);
+    expect(isDormant(donor)).toBe(false);
+  }
+  await expect(timeOf(visitor)).rejects.toMatchObject({ code: 'unreachable' });
+  await net.settle(service.remove());
+  await untilDormant(tabs);
+});

@@ -1,0 +1,73 @@
+// The part of the public API that lists, requests and registers services by their URIs.
+import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
+import type { RequestVerb } from '../../kernel/protocol/transport/request-verbs.ts';
+import type { PeerInfo } from './network-types.ts';
+
+export interface FoundPeer extends PeerInfo {
+  readonly group: string;
+  /** `lull://<group>/<peer>`, with which the URIs of its services begin. */
+  readonly uri: string;
+}
+
+export interface ServiceInfo {
+  readonly name: string;
+  readonly uri: string;
+  /** The verbs that you may use, by resource. Empty for a service that is internal to Lull. */
+  readonly resources: Readonly<Record<string, readonly RequestVerb[]>>;
+}
+
+export interface RequestOptions {
+  /** How long to wait for the reply once the request is sent. Default: 30 000. */
+  readonly timeoutMs?: number;
+  /** Ends the wait. A handler that has started continues. */
+  readonly signal?: AbortSignal;
+}
+
+/** What a handler knows of a request besides its value. */
+export interface ServiceRequest {
+  readonly peer: PeerId;
+  /** The caller has proved that it is this identity. */
+  readonly identity: IdentityId;
+  /** What follows the resource in the URI. */
+  readonly path: readonly string[];
+}
+
+/** By resource and verb. Any peer of the network may send any value, so check it. */
+export type ServiceHandlers = Readonly<
+  Record<
+    string,
+    { readonly [V in RequestVerb]?: (value: unknown, request: ServiceRequest) => unknown }
+  >
+>;
+
+export interface ServeOptions {
+  /** Lower-case letters, digits and hyphens, starting with a letter. Default: a generated name. */
+  readonly name?: string;
+}
+
+export interface RegisteredService {
+  readonly name: string;
+  /** Changes with this tab's peer id. */
+  readonly uri: string;
+  /** Frees the name. Handlers that have started still reply. */
+  remove(): Promise<void>;
+}
+
+export interface Services {
+  /** Like `peers`, for every group that responds. This tab comes first. */
+  findPeers(): Promise<FoundPeer[]>;
+  /** The services of a peer, given by its id or URI. Default: this tab. */
+  services(peer?: string): Promise<ServiceInfo[]>;
+  /**
+   * Sends a request to `lull://<group>/<peer>/<service>/<resource>`, at most once, and resolves with
+   * the reply. The default verb is 'get'.
+   */
+  request<Reply = unknown>(
+    uri: string,
+    verb?: RequestVerb,
+    value?: unknown,
+    options?: RequestOptions,
+  ): Promise<Reply>;
+  /** Registers a service, whose handlers run in this program until it ends. */
+  serve(handlers: ServiceHandlers, options?: ServeOptions): Promise<RegisteredService>;
+}

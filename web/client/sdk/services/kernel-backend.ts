@@ -1,0 +1,98 @@
+// The backend of the services API on this page's kernel.
+import { kernelClient } from '../../../kernel/clients/kernel.ts';
+import { networkClient } from '../../../kernel/clients/network.ts';
+import { trackerClient } from '../../../kernel/clients/tracker.ts';
+import { isPeerId, peerId } from '../../../kernel/lib/ids.ts';
+import { FaultError } from '../../../kernel/lib/outcome.ts';
+import { userRequestTimeoutMs } from '../../../kernel/limits.ts';
+import type { Clock } from '../../../kernel/platform.ts';
+import type { RequestOf } from '../../../kernel/protocol/contract.ts';
+import { peerKey } from '../../../kernel/protocol/contracts/dormancy.ts';
+import type { kernelContract, UserListener } from '../../../kernel/protocol/contracts/kernel.ts';
+import { makeUri, parseUri } from '../../../kernel/protocol/transport/uri.ts';
+import { Semaphore } from '../../../kernel/runtime/semaphore.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { valueOf } from '../errors.ts';
+import type { KernelHost } from '../host/kernel-host.ts';
+import { wakeTabs } from '../host/waking-bus.ts';
+import { findPeers } from './find-peers.ts';
+import type { HandlerReply, RequestListener, ServiceBackend } from './service-backend.ts';
+
+/** Requests that one service of this page has yet to answer. */
+export const pendingRequestsMax = 256;
+
+/** @param joined resolves once a kernel runs, and has met its group */
+export function kernelBackend(host: KernelHost, joined: () => Promise<void>): ServiceBackend {
+  const registered = new Map<string, RequestOf<typeof kernelContract, 'services', 'create'>>();
+  /** Unlike `host.bus()`, it does not repeat a request after a restart. */
+  let bus: Bus;
+  host.onKernel((next) => {
+    bus = next;
+    for (const service of registered.values()) void kernelClient.registerService(bus, service);
+  });
+
+  /** A peer without a link may be a dormant donor. */
+  async function wake(peer = 'self'): Promise<void> {
+    await host.started;
+    const reply = await networkClient.listLinks(host.bus());
+    if (!reply.ok || !isPeerId(peer) || peer === bus.self.peer) return;
+    if (reply.value.body.links.every((link) => link.peer !== peer))
+      await wakeTabs(bus, [peerKey(peer)]);
+  }
+
+  return {
+    findPeers: () => joined().then(() => findPeers(host.bus())),
+    async services(id) {
+      await wake(id);
+      const peer = id === 'self' ? bus.self.peer : peerId(id);
+      const options = { peer, timeoutMs: userRequestTimeoutMs };
+      const [services, status] = await Promise.all([
+        kernelClient.listServices(bus, {}, options),
+        trackerClient.getGroupStatus(bus, {}, options),
+      ]);
+      const context = `The services of ${peer} could not be listed`;
+      const { group } = valueOf(status, context).body;
+      return valueOf(services, context).body.map(({ name, resources }) => ({
+        name,
+        uri: makeUri(group, peer, name),
+        resources,
+      }));
+    },
+    async request(target, value) {
+      const buffers = value === undefined ? [] : [value];
+      await wake(parseUri(target.uri)?.peer);
+      const context = `${target.verb} ${target.uri}`;
+      return valueOf(await kernelClient.requestAsUser(bus, target, { buffers }), context);
+    },
+    async serve(description, listener) {
+      await joined();
+      const service = { ...description, listener: boundedListener(listener, host.clock) };
+      const reply = await kernelClient.registerService(bus, service);
+      const { name } = valueOf(reply, 'The service could not be registered').body;
+      registered.set(name, { ...service, name });
+      return {
+        name,
+        async remove() {
+          registered.delete(name);
+          await kernelClient.removeService(bus, { name });
+        },
+      };
+    },
+  };
+}
+
+/** A handler that hangs holds its request only for as long as the caller waits. */
+function boundedListener(listener: RequestListener, clock: Clock): UserListener {
+  const pending = new Semaphore(pendingRequestsMax, 0);
+  return (request) =>
+    pending.run(async () => {
+      const reply = await new Promise<HandlerReply>((resolve, reject) => {
+        const cancel = clock.after(request.timeoutMs, () =>
+          reject(new FaultError('too-late', 'The handler did not reply in time.')),
+        );
+        void listener(request).then(resolve, reject).finally(cancel);
+      });
+      if ('code' in reply) throw new FaultError(reply.code, reply.message);
+      return reply.value;
+    });
+}

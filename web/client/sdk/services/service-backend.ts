@@ -1,0 +1,42 @@
+// What the services API needs from a kernel, which is in this page or behind a port. Values are
+// encoded here.
+import type { PublicResources, UserRequest } from '../../../kernel/protocol/contracts/kernel.ts';
+import type { Answer } from '../../../kernel/protocol/transport/message.ts';
+import type { RequestVerb } from '../../../kernel/protocol/transport/request-verbs.ts';
+import type { RegisteredService, Services } from '../../api/service-types.ts';
+
+/** The codes with which a handler may fail. The others describe the way to it. */
+export const handlerCodes = [
+  'refused',
+  'not-found',
+  'conflict',
+  'malformed',
+  'too-large',
+  'overloaded',
+  'storage',
+  'internal',
+] as const;
+export const handlerMessageCharsMax = 500;
+
+export type HandlerReply =
+  | { readonly value: Uint8Array }
+  | { readonly code: (typeof handlerCodes)[number] | 'unreachable'; readonly message: string };
+
+/** Never rejects, but may never resolve. */
+export type RequestListener = (request: UserRequest) => Promise<HandlerReply>;
+
+/** Its methods reject with a LullError. */
+export interface ServiceBackend extends Pick<Services, 'findPeers'> {
+  services(peer: string): ReturnType<Services['services']>;
+  request(
+    target: { readonly uri: string; readonly verb: RequestVerb; readonly timeoutMs: number },
+    value: Uint8Array | undefined,
+  ): Promise<Answer>;
+  serve(
+    service: { readonly name?: string | undefined; readonly resources: PublicResources },
+    listener: RequestListener,
+  ): Promise<Omit<RegisteredService, 'uri'>>;
+}
+
+/** Gives a port's host the backend of a page's API. It is not part of the public API. */
+export const serviceBackend = Symbol('serviceBackend');

@@ -1,0 +1,26 @@
+// The values of requests and replies. They are encoded at once, even within one tab, so that a
+// service behaves the same wherever its caller is, and a queued value cannot change.
+import { decodeUnconverted, encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
+import { userValueBytesMax } from '../../../kernel/limits.ts';
+import { cannotSend, LullError, messageOf } from '../errors.ts';
+
+/** @throws LullError 'too-large', 'bad-input' */
+export async function encodeUserValue(value: unknown, subject: string): Promise<Uint8Array> {
+  try {
+    const bytes = await encodeWithFiles(value, userValueBytesMax);
+    if (bytes.length <= userValueBytesMax) return bytes;
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw cannotSend(subject, error);
+  }
+  throw new LullError('too-large', `${subject} exceeds ${userValueBytesMax} bytes when encoded.`);
+}
+
+/** @throws LullError 'malformed' */
+export function decodeUserValue(bytes: Uint8Array, subject: string): unknown {
+  try {
+    // Decoded arrays are views, and the bytes may be those that this tab stores.
+    return decodeUnconverted(new Uint8Array(bytes));
+  } catch (error) {
+    throw new LullError('malformed', `${subject} cannot be decoded: ${messageOf(error)}`);
+  }
+}
