@@ -144,6 +144,10 @@ async function dispatch(command: Command, context: CommandContext): Promise<numb
     case 'call':
     case 'apps':
       return (await import('./handlers/apps.ts')).runAppCommand(command, context);
+    case 'peers':
+    case 'services':
+    case 'request':
+      return (await import('./handlers/services.ts')).runPeerCommand(command, context);
     case 'check-packages':
       return (await import('./handlers/check-packages.ts')).checkPackages(command, context);
     case 'usage':

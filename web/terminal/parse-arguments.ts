@@ -12,6 +12,7 @@ import { jobCommands } from './commands/jobs.ts';
 import { parallelFlags } from './commands/parallel-flags.ts';
 import { prepare } from './commands/prepare.ts';
 import { rows } from './commands/rows.ts';
+import { peerCommands } from './commands/services.ts';
 import { operator, start } from './commands/site.ts';
 import { storageCommands } from './commands/storage.ts';
 import { backup, newLink } from './commands/store-maintenance.ts';
@@ -27,6 +28,7 @@ import { noticeUnknown } from '../client/sdk/option-names.ts';
 const sections = {
   Jobs: [map, run, ...jobCommands, open, ...storageCommands, usage, prepare, rows],
   Apps: appCommands,
+  Peers: peerCommands,
   Services: [start, doctor, store, backup, newLink, donors, gateway, operator, checkPackages],
 };
 export const definitions = Object.values(sections).flat();
@@ -46,7 +48,7 @@ Exit codes:
   0    success
   1    the job, an item, a call or a check failed
   2    invalid arguments or input
-  3    the site or the browser cannot be reached
+  3    the site, the browser or a peer cannot be reached
   4    standard output cannot be written; the job is kept
   130  Ctrl-C; the job is cancelled, or paused if results remain unwritten
   141  broken pipe; the job is paused
