@@ -49,6 +49,7 @@ test('a peer of the neighbouring group is asked what it runs and stores', async 
   const card = page.part('region', 'Selected peer');
   await card.shows(name);
   await card.shows('nothing now');
+  await card.shows('clock/time get');
   await card.stopsShowing('loading');
 });
 

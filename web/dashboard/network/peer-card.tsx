@@ -10,6 +10,7 @@ import { bytes, count, formatItemRange, plural, rate } from '../../data/text/for
 import type { PeerActivity, LinkDetails } from '../sources/network-source.ts';
 import { JobLink } from './job-link.tsx';
 import { PeerRecord } from './peer-record.tsx';
+import { PeerServices } from './peer-services.tsx';
 import { routeLabels } from './connectivity-messages.ts';
 import {
   activeParts,
@@ -51,6 +52,7 @@ export function PeerCard({
       .map(({ name }) => name)
       .join(', '),
   );
+  const group = useSnapshot((snapshot) => snapshot.groups?.value.group ?? 'self');
   const { offer } = member;
   return (
     <Card
@@ -116,10 +118,12 @@ export function PeerCard({
                     ? ''
                     : `, ${bytes(way.bytesIn)} in, ${bytes(way.bytesOut)} out`}
                 </dd>
+                {way?.binding === 'soap' ? <dd>SOAP binding</dd> : null}
               </>
             )}
           </div>
         )}
+        <PeerServices key={member.peer} group={group} peer={member.peer} />
       </dl>
     </Card>
   );
@@ -168,6 +172,7 @@ export function RemotePeerCard({
               <dd>{routeLabels[way.route]}</dd>
             </div>
           )}
+          <PeerServices key={peer.peer} group={neighbour.group} peer={peer.peer} />
         </dl>
       ) : null}
     </Card>

@@ -21,6 +21,8 @@ import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { PublicationOf } from '../../kernel/protocol/contract.ts';
 import type { LinkRoute, Obstacle } from '../../kernel/protocol/contracts/network.ts';
 import type { Bus } from '../../kernel/service.ts';
+import { kernelClient } from '../../kernel/clients/kernel.ts';
+import type { ListedService } from '../../kernel/protocol/contracts/kernel.ts';
 
 export interface PeerActivity {
   /** null until the peer has responded. */
@@ -32,6 +34,7 @@ export interface PeerActivity {
 export interface LinkDetails {
   /** null until it is known. */
   readonly route: LinkRoute | null;
+  readonly binding: string;
   readonly bytesIn: number;
   readonly bytesOut: number;
 }
@@ -58,6 +61,8 @@ export interface NetworkSource {
   stayOnline(): void;
   /** Subscribes to what a peer runs and stores. */
   watchPeer(peer: string, listen: (activity: PeerActivity) => void): () => void;
+  /** Unlike `lull.services`, it wakes no dormant donor. Rejects if the peer does not respond. */
+  servicesOf(peer: string): Promise<readonly ListedService[]>;
   /** Subscribes to how a member's ledgers compare with other groups'. */
   watchRelations(
     member: string,
@@ -126,6 +131,8 @@ export function networkSource(bus: () => Bus): NetworkSource {
         for (const cancel of cancels) cancel();
       };
     },
+    servicesOf: async (peer) =>
+      unwrap(await kernelClient.listServices(bus(), {}, { peer: peerId(peer) })).body,
     watchRelations: (member, listen) =>
       bus().watch(ledgerContract, 'relations', ({ relations }) => listen(relations), {
         peer: peerId(member),
@@ -161,8 +168,8 @@ export function networkSource(bus: () => Bus): NetworkSource {
       const { routes, obstacle } = unwrap(ways).body;
       const by = new Map(routes.map(({ peer, route }) => [peer, route]));
       const open = unwrap(links).body.links.map(
-        ({ peer, bytesIn, bytesOut }) =>
-          [peer, { route: by.get(peer) ?? null, bytesIn, bytesOut }] as const,
+        ({ peer, binding, bytesIn, bytesOut }) =>
+          [peer, { route: by.get(peer) ?? null, binding, bytesIn, bytesOut }] as const,
       );
       return { links: new Map(open), obstacle, unreached: unwrap(others).body.peers };
     },
