@@ -23,6 +23,8 @@ describe('the environment', () => {
     [{ PYTHON_MIRROR: 'wheels' }, 'PYTHON_MIRROR must be'],
     [{ PYTHON_MIRROR: 'http://me:secret@127.0.0.1/' }, 'PYTHON_MIRROR must be'],
     [{ SITE_NAME: 'x'.repeat(101) }, 'SITE_NAME may have at most 100 characters.'],
+    [{ BOOT_DOCUMENT: '/nowhere/boot.xml' }, 'BOOT_DOCUMENT: cannot read'],
+    [{ BOOT_DOCUMENT: import.meta.filename }, 'BOOT_DOCUMENT: Invalid boot document at line'],
     [{ TLS_CERT: '/x' }, 'HTTPS requires both TLS_CERT and TLS_KEY'],
     [
       { TLS_CERT: '/nowhere/c.pem', TLS_KEY: '/nowhere/k.pem' },

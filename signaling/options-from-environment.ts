@@ -14,6 +14,7 @@ import type { ServerOptions } from './server.ts';
 import * as v from 'valibot';
 import { ratesSchema, type Rates } from '../web/kernel/protocol/operator/price-schema.ts';
 import type { SiteDescription } from '../web/kernel/protocol/operator/site-description.ts';
+import { parseBootDocument, siteVocabulary } from '../web/kernel/boot-loader.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -70,6 +71,7 @@ export function optionsFromEnvironment(
     packagesMirror: packagesMirror(environment),
     broker: broker(environment),
     region: environment.REGION ?? '',
+    bootDocument: bootDocument(environment),
     rates: rates(environment),
     description: description(environment),
     limits: {
@@ -137,6 +139,18 @@ function broker({ REDIS_URL }: Environment): ClusterBroker | null {
   }
 }
 
+/** Checked here, because a mistake would stop every tab of the site. */
+function bootDocument({ BOOT_DOCUMENT }: Environment): string | undefined {
+  if (!BOOT_DOCUMENT) return undefined;
+  const text = readText('BOOT_DOCUMENT', BOOT_DOCUMENT);
+  const plan = parseBootDocument(text, siteVocabulary);
+  if (!plan.ok) throw new Error(`BOOT_DOCUMENT: ${plan.fault.message}`);
+  const missing = siteVocabulary.services.filter((name) => !plan.value.services.includes(name));
+  if (missing.length > 0)
+    throw new Error(`BOOT_DOCUMENT: these services must be listed too: ${missing.join(', ')}.`);
+  return text;
+}
+
 function rates({ RATES }: Environment): Rates | undefined {
   if (!RATES) return undefined;
   try {
@@ -165,11 +179,11 @@ function tls({ TLS_CERT, TLS_KEY }: Environment): ServerOptions['tls'] {
   if (!TLS_CERT && !TLS_KEY) return null;
   if (!TLS_CERT || !TLS_KEY)
     throw new Error('HTTPS requires both TLS_CERT and TLS_KEY, each the path of a PEM file.');
-  const read = () => ({ cert: readPem('TLS_CERT', TLS_CERT), key: readPem('TLS_KEY', TLS_KEY) });
+  const read = () => ({ cert: readText('TLS_CERT', TLS_CERT), key: readText('TLS_KEY', TLS_KEY) });
   return { ...read(), reread: read };
 }
 
-function readPem(name: string, path: string): string {
+function readText(name: string, path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {

@@ -25,7 +25,7 @@ import { RequestHandler } from './http/request-handler.ts';
 import { openNpmPackage } from './http/npm-package.ts';
 import { packageVersionOf } from './http/package-paths.ts';
 import { selfSignedFingerprint } from './http/self-signed.ts';
-import { loadSite, withPreviousSites } from './http/site-files.ts';
+import { loadSite, withBootDocument, withPreviousSites } from './http/site-files.ts';
 import { redirectHttpToHttps } from './http/https-redirect.ts';
 import { SocketGate } from './http/socket-gate.ts';
 import {
@@ -55,6 +55,8 @@ export interface ServerOptions extends PackageSources {
   /** The certificate of the site's own CA in PEM, for visitors to install. */
   readonly authority?: string | undefined;
   readonly siteDirectory: string;
+  /** Replaces the site's own /boot.xml. */
+  readonly bootDocument?: string | undefined;
   /** Holds a copy of each earlier site whose tabs may still be open. */
   readonly previousSitesDirectory?: string;
   /** The clone or installed package to serve as the npm package. */
@@ -116,7 +118,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const startedAt = performance.now();
   const nowMs = () => performance.now();
   const metrics = new ServerMetrics();
-  const current = await loadSite(options.siteDirectory, limits.siteBytesMax);
+  const built = await loadSite(options.siteDirectory, limits.siteBytesMax);
+  const current = withBootDocument(built, options.bootDocument);
   const { previousSitesDirectory: previous } = options;
   const site =
     previous === undefined

@@ -35,6 +35,7 @@ export const settingHelp: Readonly<Record<string, string>> = {
   PYTHON_PACKAGES: 'A folder of Python wheels to serve.',
   PYTHON_MIRROR: 'The source of other Python packages, or `off`. Default: `cdn.jsdelivr.net`.',
   CACHE_DIRECTORY: 'The download cache. Default: `~/.cache/lull`.',
+  BOOT_DOCUMENT: 'A file to serve as `/boot.xml`, such as one with the SOAP binding.',
   SITE_DIRECTORY: 'The built site. Default: `dist/site`.',
 };
 

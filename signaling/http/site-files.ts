@@ -85,6 +85,13 @@ export async function loadSite(directory: string, bytesMax: number): Promise<Bui
   return { files, version: siteHash.digest('hex').slice(0, 16) };
 }
 
+/** The version stays, because peers with different bindings work together. */
+export function withBootDocument(site: BuiltSite, text: string | undefined): BuiltSite {
+  if (text === undefined) return site;
+  const path = '/boot.xml';
+  return { ...site, files: new Map(site.files).set(path, siteFileOf(path, Buffer.from(text))) };
+}
+
 /**
  * Adds the hashed files of each earlier site in `directory`, which tabs and gateways of those
  * versions load on demand.
