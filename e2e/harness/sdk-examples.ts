@@ -13,6 +13,7 @@ export const sdkExamples: readonly SdkExample[] = [
   'reference/programs',
   'reference/cli',
   'reference/http',
+  'reference/services',
 ].flatMap((page) =>
   examplesOf(new URL(`../../docs/${page}.md`, import.meta.url)).map((example) => ({
     ...example,
