@@ -35,13 +35,13 @@ export function makePrivateFolder(path: string): void {
  */
 export async function writeFileAtomically(
   path: string,
-  text: string,
+  content: string | Uint8Array,
   mode = 0o644,
   publish = rename,
 ): Promise<void> {
   const temporary = `${path}.${randomBytes(8).toString('hex')}`;
   try {
-    await writeFile(temporary, text, { flag: 'wx', mode, flush: true });
+    await writeFile(temporary, content, { flag: 'wx', mode, flush: true });
     inheritOwner(temporary);
     await publish(temporary, path);
   } finally {

@@ -7,11 +7,16 @@ import { optionsFromEnvironment } from './options-from-environment.ts';
 import { lanAddresses } from './lan/lan-address.ts';
 import { defaultCertificateFile } from './lan/lan-certificate.ts';
 import { setUpLan, formatLanInstructions } from './lan/lan-setup.ts';
+import { rateFiles, recordRates } from './rate-history.ts';
+import type { RateHistory } from '../web/kernel/protocol/operator/price-schema.ts';
 import { startServer, type RunningServer, type ServerOptions } from './server.ts';
 import { checkSettingNames } from './setting-names.ts';
 
 type ServeOptions = Omit<Extract<ServerCommand, { kind: 'start' }>, 'kind'> &
-  Pick<ServerOptions, 'identity' | 'invite' | 'storeStates'>;
+  Pick<ServerOptions, 'identity' | 'invite' | 'storeStates' | 'storeIdentities'> & {
+    /** The folder of a site with a store, which may depend on its address. */
+    readonly folderAt?: (url: string) => Promise<string>;
+  };
 
 /**
  * `distDirectory` contains site/ and previous/. `onListening` is called before the address is
@@ -19,10 +24,10 @@ type ServeOptions = Omit<Extract<ServerCommand, { kind: 'start' }>, 'kind'> &
  * @throws Error with a one-line message for the user
  */
 export async function serve(
-  { environment, lan: isForLan, ...overrides }: ServeOptions,
+  { environment, lan: isForLan, folderAt, ...overrides }: ServeOptions,
   distDirectory: string,
   onListening: (server: RunningServer) => void = () => undefined,
-): Promise<RunningServer & { readonly printedUrl: string }> {
+): Promise<RunningServer & { readonly printedUrl: string; readonly folder: string | undefined }> {
   const siteDirectory = resolve(environment.SITE_DIRECTORY || join(distDirectory, 'site'));
   const previousSitesDirectory = resolve(
     environment.PREVIOUS_SITES || join(distDirectory, 'previous'),
@@ -43,7 +48,9 @@ export async function serve(
         Date.now(),
       )
     : undefined;
+  let setRateHistory!: (history: RateHistory) => void;
   const server = await startServer({
+    rateHistory: new Promise((set) => (setRateHistory = set)),
     ...options,
     ...overrides,
     ...lan?.options,
@@ -53,9 +60,15 @@ export async function serve(
     report,
   });
   onListening(server);
+  const folder = await folderAt?.(server.url);
+  const rates = options.rates ?? null;
+  // A site on a random port does not return, so it needs no record of having been free.
+  const isPassing = options.port === 0 && rates === null && folder === undefined;
+  const files = rateFiles(folder, server.port, environment);
+  setRateHistory(isPassing ? [] : await recordRates(files, rates, Date.now(), report));
   const url = lan === undefined ? server.url : `https://${lan.address}:${server.port}`;
   console.log(`Lull is at ${url}`);
-  const served = { ...server, printedUrl: url };
+  const served = { ...server, printedUrl: url, folder };
   if (lan === undefined) return served;
   if (lan.error !== '') report(lan.error);
   console.log(await formatLanInstructions(lan, url, process.stdout.isTTY));

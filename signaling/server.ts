@@ -37,7 +37,7 @@ import {
 import { TokenBuckets } from '../web/kernel/lib/async/token-bucket.ts';
 import { protocolVersion } from '../web/kernel/limits.ts';
 import { turnCredentials, type TurnOptions } from './webrtc/turn-credentials.ts';
-import type { Rates } from '../web/kernel/protocol/operator/price-schema.ts';
+import type { RateHistory, Rates } from '../web/kernel/protocol/operator/price-schema.ts';
 import type { SiteDescription } from '../web/kernel/protocol/operator/site-description.ts';
 
 const directoryPath = '/directory';
@@ -80,6 +80,10 @@ export interface ServerOptions extends PackageSources {
   readonly region?: string;
   /** The prices on usage statements. */
   readonly rates?: Rates | undefined;
+  /** Requests for /config.json wait for it, and it must not reject. */
+  readonly rateHistory?: Promise<RateHistory>;
+  /** Of the stores that run beside this server. Tabs believe their usage statements. */
+  readonly storeIdentities?: ReadonlySet<string>;
   readonly description?: SiteDescription | undefined;
   /** Exceptions to the pages' Permissions-Policy. They never apply to the sandbox. */
   readonly allowedFeatures?: readonly string[];
@@ -197,6 +201,10 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       identity: options.identity,
       invite: await options.invite,
       rates: options.rates,
+      billing: options.rateHistory && {
+        rateHistory: await options.rateHistory,
+        stores: [...(options.storeIdentities ?? [])],
+      },
       description: options.description,
       fingerprint,
       stunPort: stun === undefined ? null : (options.stun?.publicPort ?? stun.port),

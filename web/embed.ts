@@ -13,7 +13,7 @@ import { missingFeature } from './adapters/browser/feature-check.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { isLinkReplaced } from './adapters/server/replaced-link.ts';
-import { loadSite } from './adapters/server/site-config.ts';
+import { billingLoader, loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import {
   identityOfSeed,
@@ -83,7 +83,7 @@ async function serve({
       runsCode: false,
       rewrite: rewriteProgram,
       signerOf: signerOfSeed,
-      rates: site.ok ? site.value.rates : null,
+      ...(site.ok && { billing: billingLoader(site.value) }),
     }),
   );
   const partition = partitionFor(

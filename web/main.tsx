@@ -14,7 +14,7 @@ import { sessionStorageIfAllowed, tabChannel } from './adapters/storage/site-dat
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { isLinkReplaced } from './adapters/server/replaced-link.ts';
-import { loadSite } from './adapters/server/site-config.ts';
+import { billingLoader, loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import { openIdentity, signerOfSeed } from './adapters/profile/web-crypto.ts';
 import { mountDashboard, renderErrorPage } from './dashboard/mount.tsx';
@@ -131,7 +131,7 @@ async function run(): Promise<void> {
     identityPersistent: identity.value.persistent,
     firstVisit: identity.value.isNew === true,
   });
-  Object.assign(host, { rates: site.value.rates });
+  Object.assign(host, { billing: billingLoader(site.value) });
   snapshots.setState({ siteFingerprint: site.value.fingerprint });
   const starter = kernelParts.then(([{ kernelStarter }, { browserMachine }, { workerSandbox }]) =>
     kernelStarter({

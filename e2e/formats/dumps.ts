@@ -49,6 +49,7 @@ export const since = {
   withdrawals: 17,
   reusedResults: 18,
   storedValues: 19,
+  signedStatements: 19,
 } as const;
 
 /** Longer than one segment. */

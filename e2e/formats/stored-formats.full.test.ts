@@ -31,6 +31,10 @@ async function expectFileAndJobs(lull: Lull, dump: Dump): Promise<void> {
   expect(await unfinished.done).toBe('done');
 }
 
+async function expectStatementOfDeletedJob(lull: Lull, { deleted }: Dump): Promise<void> {
+  expect((await lull.usage({ of: deleted! })).total.calls).toBe(1);
+}
+
 test.each([...formats.keys()])(
   "a browser's database of format %i opens, and its work continues",
   async (format) => {
@@ -51,6 +55,7 @@ test.each([...formats.keys()])(
     expect((await lull.find(id)).state).toBe('cancelled');
     if (format < since.statements) return;
     expect((await lull.usage({ of: id })).total.calls).toBe(calls);
+    if (format >= since.signedStatements) await expectStatementOfDeletedJob(lull, dump);
   },
 );
 
@@ -63,6 +68,7 @@ test.each([...formats.keys()].filter((format) => format >= since.storeNodes))(
     await site.net.eventually(() => lull.peers().length === 2);
     runClock(site.net);
     await expectFileAndJobs(lull, dump);
+    if (format >= since.signedStatements) await expectStatementOfDeletedJob(lull, dump);
   },
 );
 

@@ -24,7 +24,11 @@ import { queueContract } from '../kernel/protocol/contracts/queue.ts';
 import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import { trackerContract } from '../kernel/protocol/contracts/tracker.ts';
-import { finalStatementsTopic, usageContract } from '../kernel/protocol/contracts/usage.ts';
+import {
+  statementRecordSchema,
+  statementsTopic,
+  usageContract,
+} from '../kernel/protocol/contracts/usage.ts';
 import type { Contract } from '../kernel/protocol/contract.ts';
 import * as denyList from '../kernel/protocol/operator/deny-list.ts';
 import * as event from '../kernel/protocol/jobs/ledger-event.ts';
@@ -591,7 +595,7 @@ test('the wire schemas match their recorded hashes', () => {
       ...schemasOf(object),
       ...schemasOf(record),
     },
-    gossip: [listsTopic, namesTopic, finalStatementsTopic],
+    gossip: [listsTopic, namesTopic, statementsTopic, statementRecordSchema],
     directory: schemasOf(directoryProtocol),
     tracker: { ...schemasOf(trackerProtocol), ...remoteOf(trackerContract) },
   };

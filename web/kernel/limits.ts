@@ -259,6 +259,10 @@ export const jobsMax = 10_000;
 /** Finished jobs that stay in memory. Others are archived once they have been unused for a while. */
 export const recentJobsMax = 32;
 export const archiveAfterMs = 10_000;
+/** What one store keeps of usage statements. */
+export const statementsMax = 20_000;
+export const statementsBytesMax = 64 * 1024 * 1024;
+export const statementRetentionMs = 400 * 86_400_000;
 export const jobItemsMax = 10_000_000;
 /** Files that all items of a job may read. */
 export const sharedFilesMax = 100_000;

@@ -1,9 +1,12 @@
 // Usage statements match for donors and submitter, on the pages and the command line.
 import { readFile } from 'node:fs/promises';
-import { test, type Page } from '@playwright/test';
+import type { Page } from '@playwright/test';
 import type { Usage, UsageOptions } from '../../../web/client/api/usage-types.ts';
 import { expect, openCluster, type Cluster } from '../../harness/cluster.ts';
 import { examplesOf, documentedOutputOf } from '../../harness/markdown-examples.ts';
+import { donate } from '../../harness/profile.ts';
+import { portIn } from '../../harness/server.ts';
+import { lull, test } from '../../harness/shell.ts';
 
 let cluster: Cluster;
 let close: () => Promise<void>;
@@ -19,6 +22,16 @@ test.afterAll(() => close());
 
 const usageAt = (page: Page, options: UsageOptions): Promise<Usage> =>
   page.evaluate((arg) => globalThis.lull.usage(arg), options);
+
+async function savedCsv(page: Page): Promise<string> {
+  await page.getByRole('link', { name: 'Thanks' }).click();
+  await page.getByText('Usage statements').click();
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: 'Save as CSV' }).click(),
+  ]);
+  return readFile(await download.path(), 'utf8');
+}
 
 test("the manual's examples print the documented output", async () => {
   const code = examplesOf(new URL('../../../docs/reference/usage.md', import.meta.url))
@@ -76,15 +89,7 @@ test('donors and submitter have the same statement for a compiled program, and c
   await expect(submitterPage.getByRole('group', { name: 'Usage by file' })).toContainText(
     '/primates.fasta',
   );
-  await submitterPage.getByRole('link', { name: 'Thanks' }).click();
-  await submitterPage.getByText('Usage statements').click();
-  const [download] = await Promise.all([
-    submitterPage.waitForEvent('download'),
-    submitterPage.getByRole('button', { name: 'Save as CSV' }).click(),
-  ]);
-  expect(await readFile(await download.path(), 'utf8')).toContain(
-    `${of},'=trees,40,${taken.total.cpuMs},`,
-  );
+  expect(await savedCsv(submitterPage)).toContain(`${of},'=trees,40,${taken.total.cpuMs},`);
 });
 
 test("Python's memory is measured, and its files are not", async () => {
@@ -97,4 +102,36 @@ test("Python's memory is measured, and its files are not", async () => {
   });
   expect(total.memoryPeakBytes).toBeGreaterThan(100e6);
   expect(total.readBytes).toBeNull();
+});
+
+test('a statement outlives its job and every tab, and keeps the rates of its time', async ({
+  shell,
+}) => {
+  const startSite = async (port: number, thousandCalls: number) => {
+    const RATES = JSON.stringify({ unit: 'EUR', thousandCalls });
+    const site = shell.start(lull('start', '--port', String(port)), { RATES });
+    await site.prints('Lull is at');
+    return { ...site, port: portIn(site.output.stdout)! };
+  };
+  const run = async (...args: string[]) => {
+    const output = await shell.run(lull(...args));
+    expect(output).toMatchObject({ code: 0 });
+    return output.stdout;
+  };
+  await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
+  const site = await startSite(0, 1);
+  shell.env['LULL_URL'] = `http://localhost:${site.port}`;
+  const donor = await (await cluster.profile()).tab(shell.env['LULL_URL']);
+  await donate(donor);
+  await run('map', 'square.mjs', '--range', '0..40');
+  await run('delete', '--finished');
+
+  site.child.kill();
+  await site.ended;
+  await startSite(site.port, 5);
+  await run('map', 'square.mjs', '--range', '0..10');
+  const credits = await savedCsv(donor);
+  await donor.close();
+  expect(await run('usage', '--csv')).toBe(credits);
+  expect(await run('usage')).toMatch(/^Total +0\.09 +50 /m);
 });

@@ -6,7 +6,12 @@ import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
 import { thisPagesSite, type SiteAccess } from './site-access.ts';
 import * as v from 'valibot';
-import { ratesSchema, type Rates } from '../../kernel/protocol/operator/price-schema.ts';
+import {
+  billingSchema,
+  flatBilling,
+  ratesSchema,
+  type Billing,
+} from '../../kernel/protocol/operator/price-schema.ts';
 import {
   siteDescriptionSchema,
   type SiteDescription,
@@ -29,6 +34,7 @@ const configSchema = v.object({
   turn: v.optional(v.boolean(), false),
   relay: v.optional(v.boolean(), false),
   rates: v.fallback(v.nullable(ratesSchema), null),
+  billing: v.fallback(v.nullable(billingSchema), null),
   fingerprint: v.nullish(v.string(), null),
   description: v.fallback(v.nullable(siteDescriptionSchema), null),
   invite: v.fallback(v.nullable(v.object({ lineage: v.string(), key: v.string() })), null),
@@ -42,7 +48,7 @@ export interface Site {
   readonly operator: IdentityId | null;
   readonly iceServers: RTCIceServer[];
   readonly turn: boolean;
-  readonly rates: Rates | null;
+  readonly billing: Billing;
   readonly description: SiteDescription | null;
   /** Of the site's certificate, if that is self-signed. */
   readonly fingerprint: string | null;
@@ -53,6 +59,26 @@ export interface Site {
   /** Of the key of `lull start --invite`. */
   readonly invite: KeyFingerprint | null;
   readonly bootDocument: string;
+}
+
+const billingMsMax = 3_000;
+const lastChangeIn = ({ rateHistory }: Billing) => rateHistory.at(-1)?.since ?? 0;
+
+/** A page outlives restarts of its server, so this asks each time. Offline, the last answer stands. */
+export function billingLoader(
+  { billing }: Site,
+  { fetch }: SiteAccess = thisPagesSite(),
+): () => Promise<Billing> {
+  return async () => {
+    const config = await fetch('/config.json', { signal: AbortSignal.timeout(billingMsMax) })
+      .then((response): Promise<unknown> => response.json())
+      .catch(() => undefined);
+    const parsed = v.safeParse(v.object({ billing: billingSchema }), config);
+    // The service worker may answer with an old copy.
+    if (parsed.success && lastChangeIn(parsed.output.billing) >= lastChangeIn(billing))
+      ({ billing } = parsed.output);
+    return billing;
+  };
 }
 
 /** Faults: 'unreachable' and 'malformed', with a message for the user. */
@@ -91,7 +117,7 @@ export async function loadSite(
       turn,
       hasTurn,
       relay: parsed.output.relay,
-      rates,
+      billing: parsed.output.billing ?? flatBilling(rates),
       fingerprint,
       description: parsed.output.description,
       invite: parsed.output.invite,

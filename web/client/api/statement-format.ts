@@ -1,12 +1,14 @@
 // Formats a usage statement, for the dashboard and the command line.
 import { resources } from '../../kernel/lib/usage/resource-usage.ts';
-import type { Amounts, Usage } from './usage-types.ts';
+import type { Amounts, Usage, UsageRow } from './usage-types.ts';
 import { csvLine } from '../../data/text/csv/write-csv.ts';
 import { bytes, count, duration, formatSignificant, plural } from '../../data/text/format.ts';
 
 interface Column {
   readonly title: string;
-  readonly field: keyof Amounts;
+  readonly field: Exclude<keyof Amounts, 'otherCosts'>;
+  /** For a cost in an earlier unit. */
+  readonly unit?: string;
   readonly format: (amount: number) => string;
 }
 
@@ -47,15 +49,23 @@ export function usageColumnsOf({ total, rates }: Usage): Column[] {
   const format = (cost: number) =>
     formatSignificant(cost, Math.min(21, Math.max(3, Math.floor(Math.log10(cost)) + 3)));
   const cost: Column = { title: `Cost (${rates?.unit})`, field: 'cost', format };
-  return [cost, ...allColumns].filter(({ field }) => total[field] !== null);
+  const others = Object.keys(total.otherCosts ?? {})
+    .toSorted()
+    .map((unit) => ({ ...cost, title: `Cost (${unit})`, unit }));
+  return [cost, ...others, ...allColumns].filter(({ field }) => total[field] !== null);
 }
 
-export const formatUsageCell = ({ field, format }: Column, { [field]: amount }: Amounts): string =>
-  amount === null ? '–' : format(amount);
+export function formatUsageCell({ field, unit, format }: Column, amounts: Amounts): string {
+  const amount = unit === undefined ? amounts[field] : (amounts.otherCosts?.[unit] ?? 0);
+  return amount === null ? '–' : format(amount);
+}
+
+const utcMinute = (ms: number) =>
+  `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
 /** Footnotes: what the figures omit, and the rates. */
 export function usageNotesOf(usage: Usage): string[] {
-  const { total, rows, rates, complete } = usage;
+  const { total, rows, rates, complete, earlierRates = [], unconfirmed } = usage;
   const absent = allColumns
     .filter(({ field }) => total[field] === null)
     .map(({ title }) => title.toLowerCase());
@@ -67,9 +77,16 @@ export function usageNotesOf(usage: Usage): string[] {
     hasGaps && 'A dash means not measured.',
     Boolean(total.unmetered) && `Only the time is known for ${plural(total.unmetered!, 'item')}.`,
     !complete && 'Some measurements could not be fetched.',
-    rates !== null && formatRates(rates),
+    unconfirmed !== undefined && unconfirmedNote(unconfirmed),
+    rates !== null && `Rates ${formatRates(rates)}`,
+    ...earlierRates
+      .toReversed()
+      .map((each) => `Until ${utcMinute(each.until)}, ${formatRates(each)}`),
   ].filter((note) => note !== false);
 }
+
+export const unconfirmedNote = (jobs: readonly string[]): string =>
+  `The figures of ${plural(jobs.length, 'job')} are unconfirmed: only donors have reported them.`;
 
 function formatRates({
   unit,
@@ -89,16 +106,27 @@ function formatRates({
   const set = prices
     .filter(([price]) => price > 0)
     .map(([price, what]) => `${formatSignificant(price, 6)} per ${what}`);
-  return `Rates in ${unit}: ${set.join(', ') || 'none'}.`;
+  return `in ${unit}: ${set.join(', ') || 'none'}.`;
 }
 
-/** With exact figures. An unmeasured amount is an empty cell. */
+/**
+ * With exact figures. An unmeasured amount is an empty cell. A row with costs in several units has
+ * a line for each, and its amounts in the first.
+ */
 export function usageCsv({ by, rows, rates }: Usage): string {
-  const fields = ['name', ...resources, 'cost'] as const;
-  return [
-    [by, ...fields, 'unit'],
-    ...rows.map((row) => [row.id, ...fields.map((field) => row[field]), rates?.unit]),
-  ]
+  const linesOf = (row: UsageRow) => {
+    const others = Object.entries(row.otherCosts ?? {});
+    const costs =
+      others.length > 0 && row.cost === 0 ? others : [[rates?.unit, row.cost], ...others];
+    return costs.map(([unit, cost], index) => [
+      row.id,
+      row.name,
+      ...resources.map((field) => (index === 0 ? row[field] : null)),
+      cost,
+      unit,
+    ]);
+  };
+  return [[by, 'name', ...resources, 'cost', 'unit'], ...rows.flatMap(linesOf)]
     .map((row) => csvLine(row))
     .join('');
 }

@@ -1,7 +1,7 @@
 // The public types of usage statements and findings.
 
 export interface UsageOptions {
-  /** The id of one job or app. Default: all that this browser has known. */
+  /** The id of one job or app. Default: all. */
   readonly of?: string | undefined;
   /**
    * What to group the rows by. Default: by donor with `of`, otherwise 'job', which includes apps.
@@ -47,6 +47,8 @@ export interface Amounts {
   readonly unmetered: number | null;
   /** In `rates.unit`, of what was measured. Null without rates. */
   readonly cost: number | null;
+  /** Only if the operator has changed the unit: the further costs in earlier units. */
+  readonly otherCosts?: Readonly<Record<string, number>>;
 }
 
 export interface UsageRow extends Amounts {
@@ -70,13 +72,17 @@ export interface Usage {
     readonly readBytes: number;
     readonly writtenBytes: number;
   }[];
-  /** The prices that the site's operator has set. */
+  /** The latest prices that apply to the rows. Without rows, the site's current ones. */
   readonly rates: Readonly<
     { unit: string } & Record<
       'cpuHour' | 'memoryGiBHour' | 'transferGiB' | 'fileGiB' | 'thousandCalls',
       number
     >
   > | null;
+  /** Other prices that apply, the oldest first. `until` is in ms since 1970. */
+  readonly earlierRates?: readonly (NonNullable<Usage['rates']> & { readonly until: number })[];
+  /** Jobs that went before their submitter signed a statement. Their figures are a peer's word. */
+  readonly unconfirmed?: readonly string[];
   /** False if some measurements could not be fetched. A later call may get them. */
   readonly complete: boolean;
 }

@@ -7,6 +7,8 @@ import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import { TokenBucket } from '../../kernel/lib/async/token-bucket.ts';
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 import type { App, AppSource, HostOptions } from '../api/app-types.ts';
+import { statementsTrackerKey } from '../../kernel/protocol/contracts/usage.ts';
+import { wakeTabs } from '../sdk/host/waking-bus.ts';
 import { LullError } from '../sdk/errors.ts';
 import {
   netMethods,
@@ -326,6 +328,9 @@ export class EmbedHost {
         const [{ taker = identity, ...options }] = argsOf(method, args);
         if (taker !== identity || (options.submitter ?? identity) !== identity)
           throw new LullError('refused', 'This client cannot read the usage of other identities.');
+        // The client may be new here, while its jobs are in other groups or on dormant tabs.
+        await this.#lull.findJobs();
+        await wakeTabs(this.options.kernel.bus(), [statementsTrackerKey(identity)]);
         return this.#lull.usage({ ...options, taker: identity });
       }
       case 'exportIdentity':

@@ -6,11 +6,13 @@ import type { ConnectOptions, Net } from '../api/connection-types.ts';
 import { createPortConnection, type Connection } from '../sdk/remote/remote-net.ts';
 import type { JobSpec } from '../api/types.ts';
 import { auditLocally } from './auditing.ts';
+import { statementsFolder } from './folders.ts';
 import { handoverOf, withoutHandover, type Handover } from './handover.ts';
 import { defaultIdentityFile, readOrCreateIdentity } from './identity-file.ts';
 import type { LocalDonors } from './local-donors.ts';
 import { bundleModuleFile } from './module-files.ts';
 import type { ModuleMethods } from './module-types.ts';
+import { findNetworkFolder } from './network-folder.ts';
 import { openChannel } from './open-channel.ts';
 import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
 import { reduceRunner } from './reduce.ts';
@@ -110,7 +112,11 @@ async function open(
   const { env } = process;
   const identity = options.identity ?? (await readOrCreateIdentity(defaultIdentityFile(env)));
   const { embedded, ...opened } = await findSite(url, options, cleanups);
-  const channel = await openChannel(opened, identity, env);
+  // An embedded site's network ends with it, or has a store.
+  const statements = embedded
+    ? undefined
+    : await findNetworkFolder(statementsFolder(env), opened.address, undefined);
+  const channel = await openChannel(opened, identity, env, statements);
   cleanups.push(() => channel.close());
 
   let ensureDonors: (spec: Pick<JobSpec, 'redundancy'>) => Promise<void> = () => Promise.resolve();

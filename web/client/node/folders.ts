@@ -14,3 +14,5 @@ export const dataFolder = (env: Environment): string =>
   join(env['XDG_DATA_HOME'] || env['LOCALAPPDATA'] || join(homedir(), '.local', 'share'), 'lull');
 
 export const storesFolder = (env: Environment): string => join(dataFolder(env), 'stores');
+
+export const statementsFolder = (env: Environment): string => join(dataFolder(env), 'statements');

@@ -14,12 +14,13 @@ export async function openChannel(
   opened: OpenedSite,
   identity: string,
   env: Environment,
+  statementsFolder?: string,
 ): Promise<Channel> {
   const fallbackReason = await browserFallbackReason(opened, env);
   if (fallbackReason === undefined) {
     const { startPeer } = await import('./peer/peer.ts');
     const { openPeerChannel } = await import('./peer/peer-channel.ts');
-    return openPeerChannel(await startPeer({ ...opened, identity }), identity);
+    return openPeerChannel(await startPeer({ ...opened, identity, statementsFolder }), identity);
   }
   if (env['LULL_DEBUG'])
     console.error(`lull: ${fallbackReason}, so Lull is falling back to a browser.`);

@@ -208,7 +208,8 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       const isNew = isNewPage();
       await waitForMembers();
       if (isNew) await loadHistory(bus(), { unfinished: true });
-      return (await import('./status/usage.ts')).usageOf(bus(), host.rates ?? null, options);
+      const billing = (await host.billing?.()) ?? null;
+      return (await import('./status/usage.ts')).usageOf(bus(), billing, options);
     },
     peers: () =>
       kernel.members.map((member) => ({

@@ -90,7 +90,8 @@ const exposed: Record<string, readonly Topic[]> = {
   'shards offers: query': ['submissions'],
   'storage values: delete get query replace': ['machine', 'state', 'work'],
   'tracker status: get': ['identity', 'connection', 'work', ...offer],
-  'usage gossip: get insert': ['work', 'submissions'],
+  'usage gossip: insert': ['work', 'submissions'],
+  'usage records: get query': ['identity', 'work', 'submissions'],
 };
 
 const contracts = Object.values(

@@ -27,7 +27,7 @@ export const StatementCard = ({ of }: { of: string }) => (
   </CollapsibleCard>
 );
 
-/** The usage of all jobs and apps that this browser has seen. */
+/** The usage of all jobs and apps. */
 export const OverallUsageCard = () => (
   <CollapsibleCard resets title="Usage statements" note="by job, person, team and month">
     <Statement of={undefined} />

@@ -33,7 +33,7 @@ export function UsageTable({ usage }: { usage: Usage }) {
   const columns = usageColumnsOf(usage);
   const cells = (amounts: Amounts) =>
     columns.map((column) => (
-      <td key={column.field} className="num">
+      <td key={column.title} className="num">
         {formatUsageCell(column, amounts)}
       </td>
     ));

@@ -4,7 +4,10 @@ import { createClient } from './create-client.ts';
 
 export const usageClient = createClient(usageContract, {
   listStatements: ['statements', 'query'],
+  readBundles: ['statements', 'update'],
   settleJob: ['statements', 'submit'],
+  listRecords: ['records', 'query'],
+  getRecords: ['records', 'get'],
   listUsedFiles: ['files', 'query'],
   getContributions: ['contributions', 'get'],
   listTeamContributions: ['teams', 'query'],

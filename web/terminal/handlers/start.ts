@@ -32,8 +32,17 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
   // The key is in a folder that may depend on the server's port.
   const invite = deferred<KeyFingerprint | undefined>();
   if (!store?.networks.includes('private')) invite.resolve(undefined);
+  const storeIdentities = new Set<string>();
   const server = await serve(
-    { environment, lan, identity, invite: invite.promise, storeStates: () => states },
+    {
+      environment,
+      lan,
+      identity,
+      invite: invite.promise,
+      storeStates: () => states,
+      storeIdentities,
+      ...(store && { folderAt: async (url) => site?.directory ?? folderAt(url) }),
+    },
     builtFile('.'),
   ).catch((error: Error) => console.error(error.message));
   if (server === undefined) return exitCodes.failed;
@@ -45,7 +54,7 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
   let stores: Promise<void>[] = [];
   try {
     if (store !== undefined) {
-      const folder = site?.directory ?? (await folderAt(server.url));
+      const folder = server.folder!;
       if (store.directory === undefined) await copySiteKey(folder, env);
       // The server's own certificate is valid only for the public name.
       const address = parseSiteUrl(site?.isBehindProxy === false ? publicUrl! : server.url);
@@ -66,6 +75,7 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
             await labelFolder(folder, address, identity?.id);
             await recordOperatorFolder(folder, operator);
           },
+          onJoined: (joined: string) => storeIdentities.add(joined),
           onState: (state: string) => (states[network] = state),
         };
         await superviseStore(opened, options, storeContext);

@@ -32,6 +32,7 @@ interface StoreOptions {
   readonly publicUrl?: string | undefined;
   /** Called when the store has locked its folder. Until then, another site could adopt it. */
   readonly onLocked: () => Promise<void>;
+  readonly onJoined?: (identity: string) => void;
   readonly onState?: (state: StoreStatus['state']) => void;
 }
 
@@ -59,7 +60,14 @@ export async function runStore(
  */
 export async function superviseStore(
   opened: OpenedSite,
-  { folder, quotaMiB, publicUrl = opened.address.origin, onLocked, onState }: StoreOptions,
+  {
+    folder,
+    quotaMiB,
+    publicUrl = opened.address.origin,
+    onLocked,
+    onJoined,
+    onState,
+  }: StoreOptions,
   context: CommandContext,
 ): Promise<void> {
   const { signal } = context;
@@ -93,10 +101,12 @@ export async function superviseStore(
     if (event.kind === 'opened') void onLocked();
     else if (event.kind === 'status') update(event.status);
     else if (event.kind === 'warning') report(event.message);
-    else
+    else {
+      onJoined?.(event.identity);
       console.log(
         `The store ${event.name} keeps up to ${quotaMiB} MiB for ${network} in ${folder}`,
       );
+    }
   };
 
   for (let attempt = 1; !signal.aborted; attempt++) {

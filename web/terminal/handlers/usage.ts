@@ -2,6 +2,7 @@
 // CSV or JSON.
 import {
   formatUsageCell,
+  unconfirmedNote,
   usageColumnsOf,
   usageNotesOf,
   usageRowTitles,
@@ -24,13 +25,18 @@ export function printUsage(command: UsageCommand, context: CommandContext): Prom
       context.stderr.write(
         'lull: Some usage records could not be fetched, so the figures are incomplete.\n',
       );
+    if (usage.unconfirmed && command.form === 'csv')
+      context.stderr.write(`lull: ${unconfirmedNote(usage.unconfirmed)}\n`);
     return exitCodes.success;
   });
 }
 
 function usageText(usage: Usage): string {
   const { by, rows, total, files = [] } = usage;
-  if (rows.length === 0) return 'No usage has been recorded for this identity.\n';
+  if (rows.length === 0)
+    return usage.complete
+      ? 'No usage has been recorded for this identity.\n'
+      : 'No peer with these figures is responding.\n';
   const columns = usageColumnsOf(usage);
   const amounts = [...rows, { ...total, name: 'Total' }].map((row) => [
     row.name,

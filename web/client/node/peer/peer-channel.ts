@@ -1,5 +1,7 @@
 // Serves the API from a peer in this process. Messages pass by reference, because Node cannot clone
 // a file that is on disk.
+import type { Bus } from '../../../kernel/service.ts';
+import { settleUsage } from '../../sdk/status/usage.ts';
 import { EmbedHost } from '../../embed/host.ts';
 import type { Port } from '../../sdk/remote/port-calls.ts';
 import { PortEvents, type Channel } from '../channel.ts';
@@ -39,11 +41,14 @@ export function openPeerChannel(
     readsAnyJob: true,
     allowances: { messages: unlimited, calls: unlimited, costly: unlimited },
   });
+  let bus: Bus | undefined;
+  peer.kernel.onKernel((started) => (bus = started));
   return {
     port,
-    close() {
+    async close() {
       host.stop();
-      return peer.stop();
+      if (bus !== undefined) await settleUsage(bus);
+      await peer.stop();
     },
   };
 }

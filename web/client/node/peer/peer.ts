@@ -9,7 +9,7 @@ import { countLines } from '../../../../worker/codec/count-lines.ts';
 import { browserClock } from '../../../adapters/browser/browser-clock.ts';
 import { browserRandom } from '../../../adapters/browser/browser-random.ts';
 import { fetchSiteTime } from '../../../adapters/browser/clock-skew.ts';
-import type { Site } from '../../../adapters/server/site-config.ts';
+import { billingLoader, type Site } from '../../../adapters/server/site-config.ts';
 import { signerOfSeed, webDigest } from '../../../adapters/profile/web-crypto.ts';
 import { workerCoder } from '../../../adapters/workers/worker-erasure-coder.ts';
 import { stubMachine, noSandbox } from '../../embed/stub-ports.ts';
@@ -30,6 +30,7 @@ import { siteFetch, type SiteAddress } from '../site.ts';
 import { inThread, threadFile } from './in-thread.ts';
 import { cachedRewrite } from './rewrite-cache.ts';
 import { scratchStorage } from './scratch-storage.ts';
+import { withStatementFiles } from './statement-files.ts';
 import type { LocalLull } from '../../sdk/jobs/job-feed.ts';
 
 export interface PeerOptions {
@@ -39,6 +40,8 @@ export interface PeerOptions {
   readonly identity: string;
   /** Default: a temporary one. The peer does not close it. */
   readonly storage?: Storage;
+  /** Where a peer with temporary storage keeps its usage statements. */
+  readonly statementsFolder?: string | undefined;
   /** A 'store' peer stores the data of every group. */
   readonly role?: 'leader' | 'store';
 }
@@ -74,6 +77,7 @@ export async function startPeer({
   site,
   identity,
   storage,
+  statementsFolder,
   role = 'leader',
 }: PeerOptions): Promise<Peer> {
   const access = { url: new URL(address.origin), fetch: siteFetch(address) };
@@ -102,7 +106,7 @@ export async function startPeer({
       runsCode: false,
       rewrite: cached,
       signerOf: signerOfSeed,
-      rates: site.rates,
+      billing: billingLoader(site, access),
       fetch: access.fetch,
     }),
   );
@@ -123,12 +127,19 @@ export async function startPeer({
     onOutdated: kernel.markOutdated,
   });
   const store = storage ?? scratchStorage(random);
-  void kernel.run(() => start(store, role));
+  const withFiles =
+    statementsFolder === undefined
+      ? undefined
+      : withStatementFiles(store, join(statementsFolder, signer.identity), (message) =>
+          report('warning', message),
+        );
+  void kernel.run(() => start(withFiles ?? store, role));
   return {
     lull,
     kernel,
     async stop() {
       await kernel.stop();
+      await withFiles?.flush();
       clock.stop();
       if (storage === undefined) store.close();
     },

@@ -41,8 +41,8 @@ async function serve({ folder, address, site, quotaMiB }: ServeTask): Promise<vo
   try {
     await send({ kind: 'opened' });
     const proxy = address.proxy === undefined ? undefined : new URL(address.proxy);
-    const name = await store.join({ address: { ...address, proxy }, site }, quotaMiB);
-    void send({ kind: 'joined', name });
+    const { name, identity } = await store.join({ address: { ...address, proxy }, site }, quotaMiB);
+    void send({ kind: 'joined', name, identity });
     const ending = await Promise.race([once(process, 'message'), store.outdated]);
     if (ending === 'link-replaced') throw new LullError('refused', replacedLinkMessage);
   } finally {

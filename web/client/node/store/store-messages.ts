@@ -22,7 +22,7 @@ export type StoreTask =
 export type StoreEvent =
   /** The whole database has been read. */
   | { readonly kind: 'opened' }
-  | { readonly kind: 'joined'; readonly name: string }
+  | { readonly kind: 'joined'; readonly name: string; readonly identity: string }
   | { readonly kind: 'status'; readonly status: StoreStatus }
   | { readonly kind: 'warning'; readonly message: string };
 

@@ -50,19 +50,19 @@ export class StoreNode {
     }
   }
 
-  /** Resolves with the peer's name once it has joined. @throws StoreError, LullError */
-  async join(opened: OpenedSite, quotaMiB: number): Promise<string> {
-    const name = await this.#startPeer(opened, quotaMiB).catch((error: unknown) => {
+  /** Resolves with the peer's name and identity once it has joined. @throws StoreError, LullError */
+  async join(opened: OpenedSite, quotaMiB: number): Promise<Peer['lull']['self']> {
+    const self = await this.#startPeer(opened, quotaMiB).catch((error: unknown) => {
       const status = this.#storage.status();
       throw 'reason' in status ? new StoreError(status.state, status.reason) : error;
     });
     const report = () => this.emit({ kind: 'status', status: this.#status() });
     this.#statusTimer = setInterval(report, statusEveryMs);
     report();
-    return name;
+    return self;
   }
 
-  async #startPeer(opened: OpenedSite, quotaMiB: number): Promise<string> {
+  async #startPeer(opened: OpenedSite, quotaMiB: number): Promise<Peer['lull']['self']> {
     await this.#bindTo(opened.address);
     const identity = await this.#getOrSave(identityEntry, randomBytes(32).toString('hex'));
     const peer = await startPeer({ ...opened, identity, storage: this.#storage, role: 'store' });
@@ -91,7 +91,7 @@ export class StoreNode {
           );
       },
     );
-    return peer.lull.self.name;
+    return peer.lull.self;
   }
 
   /** Resolves if the site's peers no longer meet this store. */

@@ -1,7 +1,7 @@
 // What the SDK needs from its environment, in a page, an embedded frame or Node.
 import type { OutdatedCause } from '../../../kernel/lib/jobs/activity.ts';
 import type { Cancel, Clock, Random, Signer } from '../../../kernel/platform.ts';
-import type { Rates } from '../../../kernel/protocol/operator/price-schema.ts';
+import type { Billing } from '../../../kernel/protocol/operator/price-schema.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import type { InputCodec } from '../inputs/upload-inputs.ts';
 import type { ProgramRewriter } from '../runtimes/make-programs-stoppable.ts';
@@ -24,6 +24,6 @@ export interface KernelHost {
   readonly fetch?: (path: string, init?: RequestInit) => Promise<Response>;
   /** Derives a key pair from a secret of 32 bytes, for app credentials. */
   readonly signerOf?: (seed: Uint8Array<ArrayBuffer>) => Promise<Signer>;
-  /** The site's prices, known once the kernel has started. */
-  readonly rates?: Rates | null;
+  /** The site's prices and stores, known once the kernel has started. */
+  readonly billing?: () => Promise<Billing>;
 }

@@ -1,6 +1,7 @@
 // Releases what a program has received of its own job, unless it chose how long to keep the job.
 import { RangeSet, type Span } from '../../../kernel/lib/collections/range-map.ts';
 import { union } from '../../../kernel/lib/collections/range-list.ts';
+import { usageClient } from '../../../kernel/clients/usage.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { isAudited } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -80,7 +81,14 @@ export class AutoRelease {
 
   async #update(change: RetentionChange): Promise<void> {
     const job = this.job();
-    if (job.manifest.autoRelease && job.manifest.submitter === this.host.bus().self.identity)
-      await this.#inOrder.run(() => releaseJob(this.host.bus(), job, change));
+    const bus = this.host.bus();
+    if (!job.manifest.autoRelease || job.manifest.submitter !== bus.self.identity) return;
+    // Only its bundle says who computed a shard, and stores drop that with the results.
+    const reading =
+      change.received && job.sharding && usageClient.readBundles(bus, { job: job.id });
+    await this.#inOrder.run(async () => {
+      await reading;
+      await releaseJob(bus, job, change);
+    });
   }
 }

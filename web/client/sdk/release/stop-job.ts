@@ -9,6 +9,9 @@ import { callSemaphore } from '../lib/call-semaphore.ts';
 import { settleUsage } from '../status/usage.ts';
 import { findRetentionRecord, releaseJob } from './retention-records.ts';
 
+/** What has not been read before a deletion is missing from the statement for good. */
+const lastStatementMsMax = 300_000;
+
 const isStopped = (release: RetentionRecord | undefined): boolean =>
   (release?.state ?? 'kept') !== 'kept';
 
@@ -18,7 +21,7 @@ export async function stopJob(
   job: JobSummary,
   state: 'cancelled' | 'deleted',
 ): Promise<void> {
-  await settleUsage(bus, job.id);
+  await settleUsage(bus, job.id, state === 'deleted' ? lastStatementMsMax : undefined);
   await releaseJob(bus, job, { state });
 }
 

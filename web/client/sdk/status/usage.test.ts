@@ -6,17 +6,13 @@ import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { teamFragment, teamMarkOf } from '../../../kernel/lib/identity/team-link-and-mark.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import { decodeWire, encodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
+import { encodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
 import { leaseMs } from '../../../kernel/limits.ts';
 import { executorContract } from '../../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
-import {
-  usageContract,
-  type FinalStatement,
-  type Statement,
-} from '../../../kernel/protocol/contracts/usage.ts';
+import { flatBilling } from '../../../kernel/protocol/operator/price-schema.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../../kernel/testing/test-group.ts';
 import { jobFindings } from './anomaly-findings.ts';
 import type { UsageOptions } from '../../api/usage-types.ts';
@@ -46,7 +42,7 @@ async function groupOf(seed: string, ofBob: StartOptions = {}, ofAll: StartOptio
   for (const donor of [ann, bob]) await group.donate(donor);
   await group.joined([submitter, ann, bob], 2);
   const usage = (peer: TestPeer, options: UsageOptions = {}) =>
-    group.clock.finish(usageOf(peer.kernel.bus, rates, options));
+    group.clock.finish(usageOf(peer.kernel.bus, flatBilling(rates), options));
   const run = async (items: number, changes: Parameters<TestGroup['submit']>[4] = {}) => {
     const job = await group.submit(submitter, items, undefined, true, changes);
     for (const peer of [submitter, ann, bob]) await group.ended(peer, job, 120_000);
@@ -239,7 +235,7 @@ test('each donor of an item that moved is credited, also by a newcomer who saw o
     expect((await usage(donor, { donor: donor.kernel.self.identity })).rows).toEqual([taken[i]]);
 });
 
-test("after a cancel all peers have the submitter's statement, and only the submitter can sign it", async () => {
+test("after a cancel all peers have the submitter's statement", async () => {
   const { group, submitter, ann, bob, usage, run } = await groupOf('cancel');
   const other = await run(1);
   const of = await group.submit(submitter, 200);
@@ -265,28 +261,6 @@ test("after a cancel all peers have the submitter's statement, and only the subm
   await group.ended(back, of, 30_000);
   await group.clock.advance(11_000);
   for (const donor of [ann, back]) expect(await usage(donor, { of })).toEqual(taken);
-
-  const { bus } = back.kernel;
-  const { peer } = ann.kernel.self;
-  const { body } = unwrap(
-    await group.clock.finish(
-      bus.ask(usageContract, 'gossip', 'get', { key: of, version: [] }, { peer }),
-    ),
-  );
-  const [signed] = decodeWire(body.records as Uint8Array) as [FinalStatement];
-  const send = (job: JobId, bytes: Uint8Array) => {
-    const records = encodeWire([{ ...signed, job, bytes }]);
-    return group.clock.finish(bus.ask(usageContract, 'gossip', 'insert', { records }, { peer }));
-  };
-  const statement = decodeWire(signed.bytes) as Statement;
-  const inflated = encodeWire({ ...statement, lines: [...statement.lines, ...statement.lines] });
-  expect(await send(of, inflated)).toMatchObject({
-    fault: { message: expect.stringContaining('not signed') },
-  });
-  expect(await send(other, signed.bytes)).toMatchObject({
-    fault: { message: expect.stringContaining('names another job') },
-  });
-  expect(await usage(ann, { of })).toEqual(taken);
 });
 
 test('a slow donor is named, and the job does not wait for its last part', async () => {
@@ -318,7 +292,7 @@ test('an app has a line for each caller, and its owner keeps the statement when 
   for (const each of [app, app, lullOf(group, keeper).app(app.id)])
     await clock.finish(each.call(1));
   const usage = (peer: TestPeer) =>
-    clock.finish(usageOf(peer.kernel.bus, rates, { of: app.id, by: 'submitter' }));
+    clock.finish(usageOf(peer.kernel.bus, flatBilling(rates), { of: app.id, by: 'submitter' }));
   const contributed = await usage(keeper);
   expect(contributed).toMatchObject({ total: { calls: 3, users: 2 }, complete: true });
   expect(contributed.rows).toContainEqual(
@@ -373,7 +347,7 @@ test("an app's calls are charged to their callers, alike in every tab", async ()
   for (const { lull } of [owner, ...donors]) await done(lull.app(app.id).call('all'));
   const perCall = { ...rates, cpuHour: 0, memoryGiBHour: 0, transferGiB: 0, thousandCalls: 500 };
   const usage = ({ kernel }: TestPeer) =>
-    done(usageOf(kernel.bus, perCall, { of: app.id, by: 'submitter' }));
+    done(usageOf(kernel.bus, flatBilling(perCall), { of: app.id, by: 'submitter' }));
   const taken = await usage(owner);
   expect(taken.rows.map(({ calls }) => calls!).toSorted((a, b) => a - b)).toEqual([1, 1, 2]);
   expect(taken.total).toMatchObject({ users: 3, cost: 2 });

@@ -9,25 +9,20 @@ import {
   teamMarkOf,
   type Team,
 } from '../../../kernel/lib/identity/team-link-and-mark.ts';
-import {
-  addUsed,
-  resources,
-  type Resource,
-  type ResourceUsage,
-} from '../../../kernel/lib/usage/resource-usage.ts';
 import { usageClient } from '../../../kernel/clients/usage.ts';
 import type { Statement } from '../../../kernel/protocol/contracts/usage.ts';
-import type { Rates } from '../../../kernel/protocol/operator/price-schema.ts';
+import type { Billing } from '../../../kernel/protocol/operator/price-schema.ts';
 import { hashSchema, identityIdSchema, listOf } from '../../../kernel/protocol/schemas.ts';
 import type { UsageLine } from '../../../kernel/protocol/usage-schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
-import type { Amounts, Usage, UsageOptions, UsageRow } from '../../api/usage-types.ts';
+import type { Usage, UsageOptions, UsageRow } from '../../api/usage-types.ts';
 import { refuseUnknown } from '../option-names.ts';
+import { PricedSum, ratesOf } from './priced-sum.ts';
 
 const timeoutMs = 120_000;
 const settleMsMax = 2_000;
-const hourMs = 3_600_000;
+const sendMsMax = 2_000;
 
 const optionsSchema = v.strictObject({
   of: v.optional(hashSchema),
@@ -50,7 +45,7 @@ type Label = Pick<UsageRow, 'id' | 'name'>;
 
 export async function usageOf(
   bus: Bus,
-  rates: Rates | null,
+  billing: Billing | null,
   options: UsageOptions,
 ): Promise<Usage> {
   refuseUnknown(options, Object.keys(optionsSchema.entries));
@@ -66,10 +61,10 @@ export async function usageOf(
   const teams = parsed.output.teams.map(teamIn);
   const reply = await usageClient.listStatements(
     bus,
-    { of, party: donor ?? submitter },
+    { of, party: donor ?? submitter, submitter, siteStores: billing?.stores },
     { timeoutMs },
   );
-  const { statements } = valueOf(reply, 'The usage could not be computed').body;
+  const { statements, more } = valueOf(reply, 'The usage could not be computed').body;
   if (of !== undefined && statements.length === 0)
     throw new LullError('not-found', 'No job or app with this id was found.');
 
@@ -77,29 +72,51 @@ export async function usageOf(
     (month ?? line.month) === line.month &&
     (donor ?? line.giver) === line.giver &&
     (submitter ?? line.taker) === line.taker;
-  const sums = new Map<string, Label & { used: ResourceUsage }>();
-  let total: ResourceUsage = { calls: 0, cpuMs: 0, unmetered: 0 };
+  const history = billing?.rateHistory ?? [];
+  const sums = new Map<string, Label & { sum: PricedSum }>();
+  const total = new PricedSum({ calls: 0, cpuMs: 0, unmetered: 0 });
+  const unconfirmed = new Set<string>();
   let complete =
-    of === undefined || statements.every(({ pending, lines }) => pending === 0 || lines.length > 0);
+    !more &&
+    (of === undefined ||
+      statements.every(({ pending, lines }) => pending === 0 || lines.length > 0));
   // Unread bundles may contain any donor.
-  const mayMatch = (lines: readonly UsageLine[]) =>
-    lines.length === 0 ||
-    lines.some((line) => matchesFilter({ ...line, giver: donor ?? line.giver }));
-  if (statements.some(({ unread, lines }) => unread !== undefined && mayMatch(lines)))
+  const mayMatch = ({ lines, submitter: owner = submitter }: Statement) =>
+    lines.length === 0
+      ? (submitter ?? owner) === owner
+      : lines.some((line) => matchesFilter({ ...line, giver: donor ?? line.giver }));
+  if (statements.some((statement) => statement.unread !== undefined && mayMatch(statement)))
     complete = false;
   for (const statement of statements)
     for (const line of statement.lines.filter(matchesFilter)) {
       const { id, name } = by === 'team' ? teamOf(line, teams) : labelOf(by, statement, line);
-      sums.set(id, { id, name, used: addUsed(sums.get(id)?.used ?? { unmetered: 0 }, line.used) });
-      total = addUsed(total, line.used);
+      if (!sums.has(id)) sums.set(id, { id, name, sum: new PricedSum({ unmetered: 0 }) });
+      for (const sum of [total, sums.get(id)!.sum])
+        sum.add(line.used, ratesOf(history, statement, line));
+      if (statement.unconfirmed) unconfirmed.add(statement.id);
       if (statement.pending > 0 && line.used.unmetered !== 0) complete = false;
     }
+  const applied = history.flatMap(({ rates }, index) =>
+    rates !== null && total.uses(rates) ? [{ rates, until: history[index + 1]?.since }] : [],
+  );
+  const rates = (sums.size === 0 ? history : applied).at(-1)?.rates ?? null;
+  const earlierRates = applied
+    .slice(0, -1)
+    .map((period) => ({ ...period.rates, until: period.until! }));
   const rows = [...sums.values()]
-    .map(({ used, ...label }) => ({ ...label, ...amountsOf(used, rates) }))
+    .map(({ sum, ...label }) => ({ ...label, ...sum.amounts(rates?.unit) }))
     .toSorted(
       (a, b) => (by === 'month' ? 0 : (b.cpuMs ?? 0) - (a.cpuMs ?? 0)) || (a.id < b.id ? 1 : -1),
     );
-  const usage: Usage = { by, rows, total: amountsOf(total, rates), rates, complete };
+  const usage: Usage = {
+    by,
+    rows,
+    total: total.amounts(rates?.unit),
+    rates,
+    complete,
+    ...(earlierRates.length > 0 && { earlierRates }),
+    ...(unconfirmed.size > 0 && { unconfirmed: [...unconfirmed] }),
+  };
   if (of === undefined || !parsed.output.files) return usage;
   // Apps and expired jobs have no results to read them from.
   const read =
@@ -113,12 +130,10 @@ export async function usageOf(
   return { ...usage, files: mostFirst, complete: complete && pending === 0 };
 }
 
-/**
- * Gives the final statement of a job that was just cancelled, or is about to be deleted, a moment to
- * reach its donors: the caller may be about to exit.
- */
-export async function settleUsage(bus: Bus, of: string): Promise<void> {
-  await usageClient.settleJob(bus, { job: jobId(of) }, { timeoutMs: settleMsMax });
+/** Signs and sends the statement of a job, or of all own jobs: the caller may be about to exit. */
+export async function settleUsage(bus: Bus, of?: string, waitMs = settleMsMax): Promise<void> {
+  const job = of === undefined ? undefined : jobId(of);
+  await usageClient.settleJob(bus, { job, waitMs }, { timeoutMs: waitMs + sendMsMax });
 }
 
 function labelOf(by: Exclude<Usage['by'], 'team'>, statement: Statement, line: UsageLine): Label {
@@ -140,30 +155,4 @@ function teamOf({ giver, team: mark }: UsageLine, teams: readonly Team[]): Label
     if (mark !== undefined && mark === teamMarkOf(bytesOfHex(key), giver))
       return { id: String(index), name: name || `Team ${index + 1}` };
   return { id: '', name: 'Everybody else' };
-}
-
-function amountsOf(used: ResourceUsage, rates: Rates | null): Amounts {
-  const amounts = Object.fromEntries(
-    resources.map((resource) => [resource, used[resource] ?? null]),
-  ) as Record<Resource, number | null>;
-  return { ...amounts, cost: rates && costOf(used, rates) };
-}
-
-function costOf(used: ResourceUsage, rates: Rates): number {
-  const {
-    calls = 0,
-    cpuMs = 0,
-    memoryMiBMs = 0,
-    inputBytes = 0,
-    outputBytes = 0,
-    readBytes = 0,
-    writtenBytes = 0,
-  } = used;
-  const cost =
-    (rates.cpuHour * cpuMs) / hourMs +
-    (rates.memoryGiBHour * memoryMiBMs) / 1_024 / hourMs +
-    (rates.transferGiB * (inputBytes + outputBytes)) / 2 ** 30 +
-    (rates.fileGiB * (readBytes + writtenBytes)) / 2 ** 30 +
-    (rates.thousandCalls * calls) / 1_000;
-  return Number(cost.toFixed(9));
 }

@@ -1,5 +1,5 @@
 // Contract of the usage service: the resource usage of jobs and apps, and anomalies in it. Every
-// tab computes this itself, except for the final statement of a cancelled job.
+// tab derives them from the ledger. Once a job is gone, the statement that its submitter signed stands.
 import * as v from 'valibot';
 import { contract, operation } from '../contract.ts';
 import { gossipOperations, type Topic } from '../gossip.ts';
@@ -10,8 +10,10 @@ import {
   hashSchema,
   identityIdSchema,
   jobIdSchema,
+  listOf,
   natural,
   rangeSchema,
+  text,
 } from '../schemas.ts';
 import { usageLineSchema } from '../usage-schemas.ts';
 import { findingsSchema } from '../jobs/votes.ts';
@@ -21,6 +23,13 @@ export const statementSchema = v.object({
   /** The id of the job or app. */
   id: hashSchema,
   name: v.string(),
+  /** Only for a job. */
+  submitter: v.optional(identityIdSchema),
+  /** That of the job or app. It selects the rates. Absent before format 19. */
+  createdAt: v.optional(amount),
+  /** How many of the job's events it was made from, and whether the job had ended by then. */
+  events: v.optional(natural),
+  ended: v.optional(v.literal(true)),
   lines: v.array(usageLineSchema),
   /**
    * Parts whose measurements could not be fetched. Until they can, their items count as unmetered.
@@ -37,20 +46,50 @@ export const statementSchema = v.object({
 });
 export type Statement = v.InferOutput<typeof statementSchema>;
 
-const statementBytesMax = 4 * 1024 * 1024;
+/** As a peer may send it: it debits nobody but the submitter. */
+export const jobStatementSchema = v.pipe(
+  v.object({ ...statementSchema.entries, name: text(200), submitter: identityIdSchema }),
+  v.check(({ lines, submitter }) => lines.every(({ taker }) => taker === submitter)),
+);
+
+/** Where a store has its statements, in the table `meta`. */
+export const statementKeyPrefix = 'usage/';
+/** What the holders of a submitter's statements, or of any, announce. */
+export const statementsTrackerKey = (submitter = 'any'): string => `usage ${submitter}`;
+
+export const statementBytesMax = 4 * 1024 * 1024;
 export const signedStatementSchema = v.object({
   bytes: bytes(statementBytesMax),
   signature: bytes(64),
 });
 export type SignedStatement = v.InferOutput<typeof signedStatementSchema>;
 
-const finalStatementSchema = v.strictObject({ job: jobIdSchema, ...signedStatementSchema.entries });
-export type FinalStatement = v.InferOutput<typeof finalStatementSchema>;
-export const finalStatementsTopic: Topic<FinalStatement> = {
+export const statementsTopic: Topic<SignedStatement> = {
   service: 'usage',
-  record: finalStatementSchema,
+  record: signedStatementSchema,
   payloadBytesMax: statementBytesMax + 256,
 };
+
+/** `report`: the holder's own statement, if that differs from the signed one. */
+export const statementRecordSchema = v.strictObject({
+  signed: v.optional(signedStatementSchema),
+  report: v.optional(jobStatementSchema),
+});
+
+const selectionSchema = v.strictObject({
+  job: v.optional(jobIdSchema),
+  submitter: v.optional(identityIdSchema),
+});
+export type StatementSelection = v.InferOutput<typeof selectionSchema>;
+
+const listedSchema = v.strictObject({
+  job: hashSchema,
+  submitter: identityIdSchema,
+  digest: text(32),
+});
+export type ListedStatement = v.InferOutput<typeof listedSchema>;
+export const statementsListedMax = 512;
+export const statementsPerReplyMax = 64;
 
 export const measures = ['time', 'calls', 'memory', 'output'] as const;
 export type Measure = (typeof measures)[number];
@@ -106,20 +145,57 @@ export const usageContract = contract({
   name: 'usage',
   resources: {
     /**
-     * For one job or app, or for all that this store has seen. With `party`, only the measurements
-     * that concern that identity are fetched.
+     * For one job or app, or for all that this store and its peers hold. With `party`, only the
+     * measurements that concern that identity are fetched, and with `submitter` only its jobs.
      */
     statements: {
       query: operation(
         'local',
-        v.strictObject({ of: v.optional(hashSchema), party: v.optional(identityIdSchema) }),
-        v.strictObject({ statements: v.array(statementSchema) }),
+        v.strictObject({
+          of: v.optional(hashSchema),
+          party: v.optional(identityIdSchema),
+          submitter: v.optional(identityIdSchema),
+          /** The store nodes that the site runs itself. */
+          siteStores: v.optional(v.array(identityIdSchema)),
+        }),
+        v.strictObject({
+          /** `unconfirmed`: the lines rest on the word of a peer. */
+          statements: v.array(
+            v.object({ ...statementSchema.entries, unconfirmed: v.optional(v.literal(true)) }),
+          ),
+          /** Statements are still being fetched. */
+          more: v.boolean(),
+        }),
       ),
-      /** Sends the final statement of an own job that has ended, before its data is dropped. */
-      submit: operation('local', ofJob, empty),
+      /** Adds the job's new shard bundles to its statement. Precedes their release. */
+      update: operation('local', ofJob, empty),
+      /**
+       * Signs and sends the statement of an own job before its data is dropped, or of all before
+       * this peer exits. Reads measurements for up to `waitMs`.
+       */
+      submit: operation(
+        'local',
+        v.strictObject({ job: v.optional(jobIdSchema), waitMs: amount }),
+        empty,
+      ),
     },
-    /** The final statements of cancelled or deleted jobs. */
-    gossip: { insert: gossipOperations.insert, get: gossipOperations.get },
+    /** Signed statements. */
+    gossip: { insert: gossipOperations.insert },
+    /** The statements of jobs that are held here. */
+    records: {
+      /** In the order of their last changes. Repeat with `after` set to `next`. */
+      query: operation(
+        'member',
+        v.strictObject({ ...selectionSchema.entries, after: natural }),
+        v.strictObject({ records: listOf(listedSchema, statementsListedMax), next: natural }),
+      ),
+      /** One buffer with a `statementRecordSchema` for each, or for as many of the first as fit. */
+      get: operation(
+        'member',
+        v.strictObject({ records: listOf(listedSchema, statementsPerReplyMax) }),
+        empty,
+      ),
+    },
     /** The files that a job has used. This reads results, which statements do not. */
     files: {
       query: operation(

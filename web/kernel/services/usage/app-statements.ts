@@ -41,22 +41,30 @@ export class AppStatements {
   async refresh(app: AppView): Promise<void> {
     const {
       id,
-      manifest: { name },
+      manifest: { name, createdAt },
       history,
     } = app;
     const store = await this.openStore();
     const ended = history.members.length === 0;
     const lines = await this.sample(app);
-    const before = store.entries.get(id)?.statement;
+    const before = store.get(id)?.statement;
     const fresh = lines
       ? {
           id,
           name,
+          createdAt,
           lines: lines.map((line) => ({ ...line, used: roundUsed(line.used) })),
           pending: 0,
         }
-      : { id, name, lines: before?.lines ?? [], pending: ended ? (before?.pending ?? 1) : 1 };
-    if (JSON.stringify(fresh) !== JSON.stringify(before)) await store.put(fresh, 0);
+      : {
+          id,
+          name,
+          createdAt,
+          lines: before?.lines ?? [],
+          pending: ended ? (before?.pending ?? 1) : 1,
+        };
+    if (JSON.stringify(fresh) !== JSON.stringify(before))
+      await store.put({ statement: fresh, events: 0 });
   }
 
   /** Polls the counters for the anomaly detector, and returns them; undefined without a response. */

@@ -8,9 +8,9 @@ import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
 import {
   addUsed,
-  resources,
   monthOf,
   roundUsed,
+  type Resource,
   type ResourceUsage,
 } from '../../lib/usage/resource-usage.ts';
 import { computeTimeByDonor, type Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
@@ -174,10 +174,16 @@ export function withEarlierAmounts(statement: Statement, earlier: Statement): St
   const before = new Map(earlier.lines.map((line) => [keyOf(line), line.used]));
   const lines = statement.lines.map((line) => {
     const used = { ...line.used };
-    for (const resource of resources) {
-      const amount = before.get(keyOf(line))?.[resource] ?? 0;
-      if (resource !== 'unmetered' && amount > (used[resource] ?? 0)) used[resource] = amount;
-    }
+    const {
+      calls = 0,
+      cpuMs: _cpuMs,
+      unmetered: _unmetered,
+      ...measured
+    } = before.get(keyOf(line)) ?? {};
+    // A line that has lost items to another donor must lose their amounts too.
+    if (!used.unmetered || calls > (used.calls ?? 0)) return line;
+    for (const [resource, amount = 0] of Object.entries(measured) as [Resource, number?][])
+      if (amount > (used[resource] ?? 0)) used[resource] = amount;
     return { ...line, used };
   });
   return { ...statement, lines };

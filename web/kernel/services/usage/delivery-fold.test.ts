@@ -18,8 +18,8 @@ function setUp(termOf: (items: number) => DeliveryTerm<number> | undefined) {
     new Promise<DeliveryTerm<number> | undefined>(
       (resolve) => void clock.after(1_000, () => resolve(termOf(countItems(ranges)))),
     );
-  const fold = new DeliveryFold(clock, read, (values) => values.reduce((a, b) => a + b, 0));
-  return { clock, sum: (waitMs: number) => fold.sum(deliveries, clock.now() + waitMs) };
+  const fold = new DeliveryFold(clock, read, (values) => values.reduce((a, b) => a + b, 0), 2);
+  return { clock, sum: (waitMs: number, of = deliveries) => fold.sum(of, clock.now() + waitMs) };
 }
 
 test('each bundle is read once, across deadlines and concurrent calls', async () => {
@@ -46,4 +46,12 @@ test('unreachable and provisional terms are replaced later', async () => {
     await clock.advance(10_000);
   }
   expect(sums).toEqual([0, 10, 10, 100]);
+});
+
+test('a recent delivery can stop counting when the other bundles are gone', async () => {
+  let isReleased = false;
+  const { clock, sum } = setUp((value) => (isReleased ? undefined : { value }));
+  await clock.finish(sum(5_000));
+  isReleased = true;
+  expect(await clock.finish(sum(5_000, deliveries.slice(0, 9)))).toEqual({ value: 90, unread: 0 });
 });

@@ -17,6 +17,8 @@ export interface DeliveryTerm<T> {
 
 export class DeliveryFold<T> {
   #values: T[] = [];
+  /** The latest terms, which are not in `#values` yet. */
+  readonly #separate = new Map<string, T>();
   readonly #summed = new Set<string>();
   readonly #incomplete = new Map<
     string,
@@ -29,6 +31,8 @@ export class DeliveryFold<T> {
     /** Undefined if the bundle is unreachable. */
     private readonly read: (delivery: CountedDelivery) => Promise<DeliveryTerm<T> | undefined>,
     private readonly merge: (values: readonly T[]) => T,
+    /** So many of the latest deliveries may change without all bundles being read again. */
+    private readonly separateMax = 0,
   ) {}
 
   /** Reads new deliveries until the time `until`. `unread` counts the items that the sum lacks. */
@@ -40,9 +44,15 @@ export class DeliveryFold<T> {
     const current = new Map(
       deliveries.map((delivery) => [[delivery.event, delivery.ranges].join(), delivery]),
     );
+    for (const key of this.#separate.keys())
+      if (!current.has(key)) {
+        this.#separate.delete(key);
+        this.#summed.delete(key);
+      }
     // A retry or a healed partition has changed what counts, and a sum cannot be taken apart.
     if ([...this.#summed].some((key) => !current.has(key))) {
       this.#summed.clear();
+      this.#separate.clear();
       this.#values = [];
     }
     const missing = () => [...current].filter(([key]) => !this.#summed.has(key));
@@ -61,7 +71,7 @@ export class DeliveryFold<T> {
         Promise.all(Array.from({ length: concurrency }, work)).then(() => undefined),
       );
     if (this.#values.length > 1) this.#values = [this.merge(this.#values)];
-    const values = [...this.#values];
+    const values = [...this.#values, ...this.#separate.values()];
     let unread = 0;
     for (const [key, { ranges }] of missing()) {
       const provisional = this.#incomplete.get(key)?.value;
@@ -82,6 +92,10 @@ export class DeliveryFold<T> {
     }
     this.#incomplete.delete(key);
     this.#summed.add(key);
-    this.#values.push(term.value);
+    for (const [oldest, value] of this.#separate.set(key, term.value)) {
+      if (this.#separate.size <= this.separateMax) break;
+      this.#separate.delete(oldest);
+      this.#values.push(value);
+    }
   }
 }

@@ -1,5 +1,6 @@
 // Keeps the saved statements of jobs up to date: on request, when a job goes quiet, and when it
 // ends, because it may then be archived or removed.
+import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
@@ -7,21 +8,32 @@ import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, ignoreFault, unwrap } from '../../lib/outcome.ts';
 import { recentJobsMax } from '../../limits.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
+import { membershipClient } from '../../clients/membership.ts';
+import { storesForOthers } from '../../protocol/contracts/membership.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Statement, usageContract } from '../../protocol/contracts/usage.ts';
+import { Reconciler } from '../../runtime/reconciler.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { ServiceContext } from '../../service.ts';
 import { binMs } from './anomalies/binned-history.ts';
-import { callsIn, withEarlierAmounts } from './compute-statement.ts';
-import { FinalStatements } from './final-statements.ts';
 import type { AnomalyHistoryStore } from './history-store.ts';
 import { JobUsage } from './job-usage.ts';
+import { signedStatementIn, type SignedStatements } from './signed-statements.ts';
+import type { StatementExchange } from './statement-exchange.ts';
+import { contentOf, isComplete, revised } from './statement-order.ts';
 import type { StatementStore } from './statement-store.ts';
 
 /** How long one request waits for measurements. The next one continues where it stopped. */
 const fetchMsMax = 8_000;
+/** For an ended job whose measurements are out of reach. */
+const retryPolicy = { retryMs: 60_000, retryMsMax: 86_400_000, repeatMs: 0, keysMax: 1_000 };
+/** A member that has just left must not hold up a deletion or an exit. */
+const pushMsMax = 1_000;
 const endedBatchMs = 200;
+/** A statement costs time for each event of its job, and traffic for each of its lines. */
+const releasedBatchMs = (events: number, lines: number) => 1_000 + events / 2 + 200 * lines;
+const concurrentJobsMax = 8;
 export const jobsInMemoryMax = 32;
 
 /** A job may be removed while its statement is being made. */
@@ -29,28 +41,40 @@ function ignoreRemoved(error: unknown): void {
   if (!(error instanceof FaultError && error.code === 'not-found')) throw error;
 }
 
+const headerOf = (job: JobSummary) => ({
+  id: job.id,
+  name: job.manifest.name,
+  submitter: job.manifest.submitter,
+  createdAt: job.manifest.createdAt,
+  events: job.events,
+  ...(hasEnded(job) && { ended: true as const }),
+});
+
+const hasWork = ({ committed, failed }: JobSummary): boolean => committed + failed > 0;
+
 export class JobStatements {
-  readonly finals: FinalStatements;
   readonly #inMemory = new Map<JobId, JobUsage>();
+  /** Their sums cannot be read again, so they stay for as long as their jobs are listed. */
+  readonly #releasing = new Map<JobId, JobUsage>();
   readonly #lookups = new Semaphore(4, 64);
-  /**
-   * Own jobs that were cancelled while this page was open, so that it still has their events in
-   * memory.
-   */
-  readonly #cancelledHere = new Set<JobId>();
-  #live = new Set<JobId>();
-  /** The listed jobs that have ended, with their numbers of events. */
-  #ended = new Map<JobId, number>();
+  /** The listed jobs, with their numbers of events when they were last due. */
+  #listed = new Map<JobId, number | undefined>();
   readonly #due = new Map<JobId, JobSummary>();
   readonly #dueTimer: Timer;
   readonly #duePasses = new Semaphore(1);
+  readonly #pushes = new Set<Promise<void>>();
+  readonly #retries: Reconciler<string>;
+  readonly #startedAt: number;
 
   constructor(
     private readonly context: ServiceContext<typeof usageContract>,
     private readonly openStore: () => Promise<StatementStore>,
     private readonly histories: AnomalyHistoryStore,
+    private readonly signed: SignedStatements,
+    private readonly exchange: StatementExchange,
   ) {
-    this.finals = new FinalStatements(context, openStore, (job) => this.#summaryOf(job));
+    this.#startedAt = context.scope.wall();
+    this.#retries = new Reconciler(context.scope, retryPolicy);
     this.#dueTimer = new Timer(
       context.scope,
       () => void this.#duePasses.run(() => this.#saveDue()),
@@ -61,73 +85,117 @@ export class JobStatements {
     return this.context.scope.now() + fetchMsMax;
   }
 
-  /** Brings the store up to date for these jobs, within the time of one request. */
-  async refresh(filter: (job: JobSummary) => boolean, party?: IdentityId): Promise<void> {
+  /** Brings the store up to date for these jobs, within the time of one request. Returns them. */
+  async refresh(filter: (job: JobSummary) => boolean, party?: IdentityId): Promise<JobSummary[]> {
     const jobs = await this.completeJobs(filter);
     const until = this.deadline();
-    for (const job of jobs) await this.#update(job, party, until).catch(ignoreRemoved);
-    await this.#pullFinals(jobs.filter(({ id }) => !this.#cancelledHere.has(id)));
-  }
-
-  async settle(id: JobId): Promise<void> {
-    const job = await this.#summaryOf(id);
-    if (job?.manifest.submitter !== this.context.self.identity || !hasEnded(job)) return;
-    await this.refresh((each) => each.id === id);
-    const entry = (await this.openStore()).entries.get(id);
-    if (job.state !== 'cancelled' && entry !== undefined && entry.statement.lines.length > 0)
-      await this.finals.issue(job, entry.statement);
-  }
-
-  /** A job whose calls are being released cannot wait, because their measurements may be evicted. */
-  saveQuietJobs(): void {
-    void this.#saveJobs(
-      ({ events, isAdvancing, release }, savedEvents) =>
-        (!isAdvancing || release?.received !== undefined) && events !== savedEvents,
+    await forEachConcurrently(jobs, concurrentJobsMax, (job) =>
+      this.#update(job, party, until).catch(ignoreRemoved),
     );
+    return jobs;
+  }
+
+  /** Signs and sends the statement of an own job, or by default of all that this tab attends. */
+  async settle(id: JobId | undefined, waitMs: number): Promise<void> {
+    const { context } = this;
+    const until = context.scope.now() + waitMs;
+    const { jobs } = unwrap(await ledgerClient.listJobs(context, { job: id })).body;
+    const own = jobs.filter((job) => (id === undefined ? this.#attends(job) : this.#isOwn(job)));
+    await forEachConcurrently(own, concurrentJobsMax, (job) =>
+      this.#saveInFull(job, until).catch(ignoreRemoved),
+    );
+    await waitAtMost(
+      context.scope,
+      pushMsMax,
+      Promise.all(this.#pushes).then(() => undefined),
+    );
+  }
+
+  /** Reads the bundles of an own job before they are released, and signs their sum soon after. */
+  async readBundles(id: JobId): Promise<void> {
+    const [job] = unwrap(await ledgerClient.listJobs(this.context, { job: id })).body.jobs;
+    if (job === undefined) return;
+    const usage = this.usageOf(id);
+    this.#releasing.set(id, usage);
+    const { value } = await usage.shards.lines(job.manifest, undefined, this.deadline());
+    if (!this.#due.has(id)) this.#due.set(id, job);
+    this.#dueTimer.startWithin(releasedBatchMs(job.events, value.lines.length));
+  }
+
+  /** @throws FaultError if the kernel stops */
+  async saveQuietJobs(): Promise<void> {
+    const store = await this.openStore();
+    for (const job of await this.#allJobs()) {
+      const { id, manifest, state, events, isAdvancing, release } = job;
+      // A job whose calls are being released cannot wait, because their measurements may be evicted.
+      const isQuiet = !isAdvancing || release?.received !== undefined;
+      if (hasWork(job) && isQuiet && events !== store.get(id)?.events)
+        await this.#save(job).catch(ignoreRemoved);
+      if (hasWork(job) && hasEnded(job)) await this.#retries.attempt(id, () => this.#complete(job));
+      // Only a long-running job has a cycle to learn.
+      if (
+        state === 'running' &&
+        this.#isOwn(job) &&
+        this.context.scope.wall() - manifest.createdAt > binMs
+      )
+        await this.usageOf(id).sample(this.deadline()).catch(ignoreRemoved);
+    }
   }
 
   onJobs(jobs: readonly JobSummary[]): void {
-    // The events of a job that was just cancelled are only in memory, so this cannot wait.
-    const cancelled = new Set(
-      jobs
-        .filter(({ id, state }) => state === 'cancelled' && this.#live.has(id))
-        .map(({ id }) => id),
-    );
-    this.#live = new Set(jobs.filter(({ state }) => state !== 'cancelled').map(({ id }) => id));
-    for (const { id, manifest } of jobs)
-      if (cancelled.has(id) && manifest.submitter === this.context.self.identity)
-        this.#cancelledHere.add(id);
-    evictOldest(this.#cancelledHere, 1_000);
-    if (cancelled.size > 0) void this.#saveJobs(({ id }) => cancelled.has(id));
-    this.#scheduleEnded(jobs);
+    const before = this.#listed;
+    this.#listed = new Map();
+    for (const job of jobs) {
+      const isOwn = this.#isOwn(job);
+      if (isOwn && !before.has(job.id) && !hasEnded(job)) void this.#begin(job);
+      const mayWait = isOwn ? !this.#attends(job) && jobs.length <= recentJobsMax : !hasWork(job);
+      const isDue = hasEnded(job) && !job.archived && !mayWait;
+      const isNews = isDue && before.get(job.id) !== job.events;
+      if (isNews || this.#due.has(job.id)) this.#due.set(job.id, job);
+      if (isNews) this.#dueTimer.startWithin(endedBatchMs);
+      this.#listed.set(job.id, isDue ? job.events : undefined);
+    }
+    for (const id of this.#releasing.keys()) if (!this.#listed.has(id)) this.#releasing.delete(id);
   }
 
-  /** A submitter fetches measurements, so it waits unless the job may be about to go. */
-  #scheduleEnded(jobs: readonly JobSummary[]): void {
-    const mayGo = ({ manifest, release }: JobSummary) =>
-      manifest.submitter !== this.context.self.identity ||
-      release !== undefined ||
-      jobs.length > recentJobsMax;
-    const ended = jobs.filter(
-      (job) => hasEnded(job) && job.state !== 'cancelled' && !job.archived && mayGo(job),
-    );
-    for (const job of ended)
-      if (this.#ended.get(job.id) !== job.events && job.committed + job.failed > 0)
-        this.#due.set(job.id, job);
-    this.#ended = new Map(ended.map(({ id, events }) => [id, events]));
-    if (this.#due.size > 0) this.#dueTimer.start(endedBatchMs);
+  /** A donor in another group, or one that was offline, may first hear of the end from a removal. */
+  async onRemoved(job: JobSummary): Promise<void> {
+    this.signed.onRemoved(job);
+    const saved = (await this.openStore()).get(job.id)?.statement;
+    if (!saved?.ended || !isComplete(saved)) await this.#lookUpAll([job], () => this.#pull(job));
+  }
+
+  #isOwn({ manifest }: JobSummary): boolean {
+    return manifest.submitter === this.context.self.identity;
+  }
+
+  #isSubmittedHere(job: JobSummary): boolean {
+    return this.#isOwn(job) && job.manifest.createdAt >= this.#startedAt;
+  }
+
+  /** Merely listing an own job must not download its bundles. */
+  #attends(job: JobSummary): boolean {
+    const isCheap = job.sharding === undefined || job.release !== undefined;
+    return this.#isOwn(job) && (this.#isSubmittedHere(job) || (hasEnded(job) && isCheap));
+  }
+
+  /** Records that the job exists, in case this peer does not return before it is gone. */
+  async #begin(job: JobSummary): Promise<void> {
+    const store = await this.openStore();
+    const statement = { ...headerOf(job), events: 0, lines: [], pending: 0 };
+    if (store.get(job.id) === undefined) await store.put({ statement, events: 0 });
   }
 
   async #saveDue(): Promise<void> {
-    const { entries } = await this.openStore();
     for (const [id, job] of this.#due) {
       this.#due.delete(id);
-      if (entries.get(id)?.events !== job.events) await this.#saveJob(job).catch(ignoreFault);
+      await this.#save(job).catch(ignoreFault);
     }
   }
 
   usageOf(job: JobId): JobUsage {
     const usage =
+      this.#releasing.get(job) ??
       this.#inMemory.get(job) ??
       new JobUsage(this.context, this.context.platform, job, this.histories);
     this.#inMemory.delete(job);
@@ -148,67 +216,52 @@ export class JobStatements {
     return (await this.#allJobs()).filter(filter);
   }
 
-  /** Brings the job's statement in the store up to date. */
+  /** Brings the job's statement in the store up to date, and signs it if the job is an own one. */
   async #update(
     job: JobSummary,
     party: IdentityId | undefined,
     until: number,
     readsBundles = true,
   ): Promise<void> {
-    const { id, manifest, events, state, partial } = job;
+    const { id, manifest, events, partial } = job;
     const store = await this.openStore();
-    if (this.#cancelledHere.has(id) && !partial) {
-      // The first statement does not wait for measurements, in case the page is about to close.
-      if (!store.entries.get(id)?.signed)
-        void this.finals.issue(
-          job,
-          await this.usageOf(id).statement(manifest, undefined, 0, false),
-        );
-      return this.finals.issue(
-        job,
-        await this.usageOf(id).statement(manifest, undefined, until, true),
-      );
-    }
-    const before = store.entries.get(id);
-    if (before?.signed) return;
-    const cancelled = state === 'cancelled';
-    if (
+    const [isOwn, isCancelled] = [this.#isOwn(job), job.state === 'cancelled'];
+    const before = store.get(id);
+    const isCurrent =
       before?.events === events &&
-      before.statement.pending === 0 &&
-      !before.statement.unread &&
-      !cancelled
-    )
-      return;
-    const fresh = {
-      ...(partial && { unread: 1 }),
-      ...(await this.usageOf(id).statement(manifest, party, until, readsBundles)),
-    };
-    const stored = store.entries.get(id);
-    // Before format 12 a cancel dropped the events, and measurements leave with their holders.
-    // Neither may shrink the saved statement.
-    if (stored !== undefined && (cancelled || stored.events === events)) {
-      const more = callsIn(fresh) - callsIn(stored.statement);
-      if (
-        more < 0 ||
-        (more === 0 &&
-          fresh.pending >= stored.statement.pending &&
-          fresh.unread === stored.statement.unread)
-      )
-        return;
+      before.statement.createdAt !== undefined &&
+      isComplete(before.statement) &&
+      (!isCancelled || before.statement.final);
+    if (!isCurrent) {
+      // A search for released data would only run into the deadline.
+      const isSettled = before?.statement.ended && isComplete(before.statement);
+      if (isSettled && job.release?.received && !this.#isSubmittedHere(job)) until = 0;
+      const fresh: Statement = {
+        ...headerOf(job),
+        ...(partial && { unread: 1 }),
+        ...(await this.usageOf(id).statement(manifest, party, until, readsBundles)),
+        ...(isOwn && isCancelled && !partial && { final: true }),
+      };
+      const saved = store.get(id, manifest.submitter);
+      const final = [saved?.statement, signedStatementIn(saved)].find((one) => one?.final);
+      const statement =
+        final && isCancelled && !fresh.final
+          ? { ...final, createdAt: manifest.createdAt }
+          : revised(saved?.statement ?? fresh, fresh, isCancelled);
+      const isSame =
+        saved?.events === events &&
+        saved.statement.createdAt === statement.createdAt &&
+        contentOf(saved.statement) === contentOf(statement);
+      if (!isSame) await store.put({ statement, events, signed: saved?.signed });
     }
-    // After a reload the bundles are read again. Until that has caught up, the earlier lines stand.
-    const isBehind =
-      stored !== undefined &&
-      fresh.unread !== undefined &&
-      callsIn(fresh) < callsIn(stored.statement);
-    const mayBeEvicted = stored !== undefined && job.release !== undefined && fresh.pending > 0;
-    const latest = mayBeEvicted ? withEarlierAmounts(fresh, stored.statement) : fresh;
-    await store.put(isBehind ? { ...stored.statement, unread: fresh.unread } : latest, events);
+    const record = isOwn && !partial ? await this.signed.sign(id) : undefined;
+    if (record === undefined) return;
+    const push = this.exchange.push(record, job.home).finally(() => this.#pushes.delete(push));
+    this.#pushes.add(push);
   }
 
-  #pullFinals(jobs: readonly JobSummary[]): Promise<void> {
-    const cancelled = jobs.filter(({ state }) => state === 'cancelled');
-    return this.#lookUpAll(cancelled, (job) => this.finals.pull(job));
+  #pull({ id, home }: JobSummary): Promise<boolean> {
+    return this.exchange.pull({ job: id }, fetchMsMax, { home });
   }
 
   #lookUpAll(jobs: readonly JobSummary[], lookUp: (job: JobSummary) => Promise<unknown>) {
@@ -220,55 +273,44 @@ export class JobStatements {
     );
   }
 
-  /**
-   * In the background only the submitter reads bundles, and continues while that makes progress.
-   */
-  async #saveJob(job: JobSummary): Promise<void> {
-    const isOwn = job.manifest.submitter === this.context.self.identity;
-    for (let before = Infinity; !this.context.scope.isClosed;) {
-      await this.#update(job, this.context.self.identity, this.deadline(), isOwn);
-      const unread = (await this.openStore()).entries.get(job.id)?.statement.unread;
-      if (!isOwn || unread === undefined || unread >= before) return;
-      before = unread;
+  /** A donor fetches only its own measurements, because the submitter will send the rest. */
+  #save(job: JobSummary): Promise<void> {
+    const { platform, self } = this.context;
+    return this.#isOwn(job) || platform.profileRole === 'store'
+      ? this.#saveInFull(job)
+      : this.#update(job, self.identity, this.deadline(), false);
+  }
+
+  /** Reads bundles and measurements for as long as that makes progress. */
+  async #saveInFull(job: JobSummary, until = Infinity): Promise<void> {
+    const { scope } = this.context;
+    const store = await this.openStore();
+    for (let before = Infinity; !scope.isClosed;) {
+      await this.#update(job, undefined, Math.min(until, this.deadline()));
+      const { unread = 0, pending = 0 } = store.get(job.id)?.statement ?? {};
+      const missing = unread + pending;
+      if (missing === 0 || missing >= before || scope.now() >= until) return;
+      before = missing;
     }
   }
 
-  /**
-   * Runs in the background, so it fetches only the measurements of work that this identity donated
-   * or submitted.
-   */
-  async #saveJobs(
-    filter: (job: JobSummary, savedEvents: number | undefined) => boolean,
-  ): Promise<void> {
-    try {
-      const { entries } = await this.openStore();
-      const jobs = await this.#allJobs();
-      for (const job of jobs)
-        if (
-          (job.committed + job.failed > 0 || this.#cancelledHere.has(job.id)) &&
-          filter(job, entries.get(job.id)?.events)
-        )
-          await this.#saveJob(job).catch(ignoreRemoved);
-      // Only a long-running job has a cycle to learn.
-      for (const { id, manifest, state } of jobs)
-        if (
-          state === 'running' &&
-          manifest.submitter === this.context.self.identity &&
-          this.context.scope.wall() - manifest.createdAt > binMs
-        )
-          await this.usageOf(id).sample(this.deadline());
-      const isOpen = (statement?: Statement) =>
-        statement?.lines.some(({ giver }) => giver === this.context.self.identity) &&
-        (!statement.final || statement.pending > 0 || statement.unread);
-      await this.#pullFinals(jobs.filter(({ id }) => isOpen(entries.get(id)?.statement)));
-    } catch (error) {
-      // A job has expired meanwhile, or the kernel stops.
-      if (!(error instanceof FaultError)) throw error;
-    }
-  }
-
-  async #summaryOf(job: JobId): Promise<JobSummary | undefined> {
-    return unwrap(await ledgerClient.listJobs(this.context, { job })).body.jobs[0];
+  /** If the submitter has sent no whole statement of an ended job, its home makes one. */
+  async #complete(job: JobSummary): Promise<boolean> {
+    const { platform, self } = this.context;
+    const store = await this.openStore();
+    const saved = () => store.get(job.id)?.statement;
+    const isSettled = (statement = saved()) =>
+      statement === undefined ||
+      (isComplete(statement) && (job.state !== 'cancelled' || statement.final === true));
+    if (isSettled()) return true;
+    await this.#pull(job);
+    const isParty = this.#isOwn(job) || saved()?.lines.some(({ giver }) => giver === self.identity);
+    const view = await membershipClient.getView(this.context);
+    const keepsJob =
+      !job.away && view.ok && view.value.body.members.slice(0, 1).some(storesForOthers);
+    if (!isSettled() && (isParty || keepsJob || platform.profileRole === 'store'))
+      await this.#saveInFull(job).catch(ignoreFault);
+    return isSettled();
   }
 
   async #allJobs(): Promise<JobSummary[]> {

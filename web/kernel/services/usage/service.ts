@@ -1,12 +1,13 @@
 // The usage service: builds statements on request, and saves those of apps and of jobs that have
 // gone quiet.
 import { jobId, type JobId } from '../../lib/ids.ts';
-import { unwrap } from '../../lib/outcome.ts';
+import { ignoreFault, unwrap } from '../../lib/outcome.ts';
 import { loadHistory } from '../../load-history.ts';
 import { appsClient } from '../../clients/apps.ts';
 import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { usageContract } from '../../protocol/contracts/usage.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
@@ -14,9 +15,16 @@ import { AppStatements } from './app-statements.ts';
 import { AnomalyHistoryStore } from './history-store.ts';
 import { JobStatements, jobsInMemoryMax } from './job-statements.ts';
 import { PrimaryMonitor } from './primary-monitor.ts';
+import { SignedStatements } from './signed-statements.ts';
+import { StatementExchange } from './statement-exchange.ts';
+import { StatementReports } from './statement-reports.ts';
 import { StatementStore } from './statement-store.ts';
 
 const saveEveryMs = 60_000;
+const announceAfterMs = 500;
+const catchUpAfterMs = 5_000;
+/** The next request continues where this one stopped. */
+const pullMsMax = 15_000;
 
 export const usageService: ServiceFactory<typeof usageContract> = (
   context,
@@ -25,17 +33,25 @@ export const usageService: ServiceFactory<typeof usageContract> = (
   let opening: Promise<StatementStore> | undefined;
   let apps: readonly AppView[] = [];
   const saveTimer = new Timer(scope, saveQuietWork);
+  const announceTimer = new Timer(scope, () => void exchange.announce());
+  const catchUpTimer = new Timer(scope, () => void exchange.pull({}, pullMsMax));
 
-  const openStore = () => (opening ??= StatementStore.open(platform));
+  const announceSoon = () => {
+    if (platform.storage.durable) announceTimer.start(announceAfterMs);
+  };
+  const openStore = () => (opening ??= StatementStore.open(context, announceSoon));
+  const signed = new SignedStatements(context, openStore);
+  const reports = new StatementReports(openStore);
+  const exchange: StatementExchange = new StatementExchange(context, openStore, signed, reports);
   const histories = new AnomalyHistoryStore(platform);
-  const jobStatements = new JobStatements(context, openStore, histories);
+  const jobStatements = new JobStatements(context, openStore, histories, signed, exchange);
   const appStatements = new AppStatements(context, openStore, histories);
   const primaryMonitor = new PrimaryMonitor(context, appStatements);
   const usageOf = (job: JobId) => jobStatements.usageOf(job);
   const refreshApp = (app: AppView) => appStatements.refresh(app);
 
   function saveQuietWork(): void {
-    jobStatements.saveQuietJobs();
+    jobStatements.saveQuietJobs().catch(ignoreFault);
     const own = apps.filter(
       ({ here, manifest, history }) =>
         history.members.length > 0 && (here || manifest.owner === self.identity),
@@ -48,27 +64,50 @@ export const usageService: ServiceFactory<typeof usageContract> = (
     contract: usageContract,
     handlers: {
       statements: {
-        query: async ({ of, party }) => {
+        query: async ({ of, party, submitter, siteStores = [] }) => {
           const isRequested = ({ id }: { id: string }) => of === undefined || id === of;
-          if (of === undefined) await loadHistory(context, {});
-          else if (!apps.some(isRequested)) await loadHistory(context, { job: jobId(of) });
-          await jobStatements.refresh(isRequested, party);
+          const selection = of === undefined ? { submitter } : { job: jobId(of) };
+          const isApp = of !== undefined && apps.some(isRequested);
+          const [isPulled] = await Promise.all([
+            isApp || exchange.pull(selection, pullMsMax, { siteStores }),
+            isApp || loadHistory(context, selection),
+          ]);
+          const jobs = await jobStatements.refresh(
+            (job) =>
+              isRequested(job) &&
+              (selection.submitter ?? job.manifest.submitter) === job.manifest.submitter,
+            party,
+          );
+          const store = await openStore();
           // It may be an app that this tab does not know yet. Requesting its usage registers it.
-          if (of !== undefined && !(await openStore()).entries.has(of) && !apps.some(isRequested))
+          if (
+            of !== undefined &&
+            store.get(of)?.statement.submitter === undefined &&
+            !apps.some(isRequested)
+          )
             await appsClient.getUsage(context, { app: of });
           await Promise.all(apps.filter(isRequested).map(refreshApp));
-          return {
-            statements: [...(await openStore()).entries.values()]
-              .map(({ statement }) => statement)
-              .filter(isRequested),
-          };
+          const inLedger = new Set<string>(jobs.map(({ id }) => id));
+          const statements = store
+            .list()
+            .map(({ entry }) => entry.statement)
+            .filter(isRequested)
+            .map((statement) =>
+              inLedger.has(statement.id) ? statement : reports.continued(statement),
+            );
+          return { statements, more: !isPulled };
         },
-        submit: async ({ job }) => {
-          await jobStatements.settle(job);
+        update: async ({ job }) => {
+          await jobStatements.readBundles(job);
+          return {};
+        },
+        submit: async ({ job, waitMs }) => {
+          await jobStatements.settle(job, waitMs);
           return {};
         },
       },
-      gossip: jobStatements.finals.gossip.handlers,
+      gossip: exchange.gossip.handlers,
+      records: exchange.handlers,
       files: { query: ({ job }) => usageOf(job).files(jobStatements.deadline()) },
       contributions: { get: ({ job, waitMs }) => usageOf(job).contributions(scope.now() + waitMs) },
       teams: {
@@ -110,13 +149,21 @@ export const usageService: ServiceFactory<typeof usageContract> = (
       },
     },
     start: () => {
+      announceSoon();
+      // New members may have what was signed while this store was down, or after its backup.
+      let known = new Set<string>();
+      if (platform.profileRole === 'store')
+        context.watch(membershipContract, 'view', ({ members }) => {
+          if (members.some(({ peer }) => !known.has(peer))) catchUpTimer.start(catchUpAfterMs);
+          known = new Set(members.map(({ peer }) => peer));
+        });
       context.watch(appsContract, 'apps', (publication) => {
         apps = publication.apps;
         primaryMonitor.onApps(apps);
         if (apps.length > 0) saveTimer.start(saveEveryMs);
       });
       context.watch(ledgerContract, 'removed', ({ last }) => {
-        if (last?.release?.state === 'deleted') void jobStatements.finals.onDeleted(last);
+        if (last !== undefined) void jobStatements.onRemoved(last);
       });
       context.watch(ledgerContract, 'jobs', ({ jobs }) => {
         jobStatements.onJobs(jobs);

@@ -28,6 +28,8 @@ import {
 
 const measurementsMsMax = 60_000;
 const donorsMax = 3;
+/** Duplicates and withdrawals change recent deliveries, when a pool has released the others. */
+const changingDeliveriesMax = 512;
 const lookBackDeliveries = 32;
 
 export class ShardUsage {
@@ -63,7 +65,8 @@ export class ShardUsage {
         donor,
         platform.clock.now() + measurementsMsMax,
       );
-    const fold = this.#lines.get(donor) ?? this.#fold(read, mergeLines);
+    const fold = this.#lines.get(donor) ?? this.#fold(read, mergeLines, changingDeliveriesMax);
+    this.#lines.delete(donor);
     this.#lines.set(donor, fold);
     evictOldest(this.#lines, donorsMax);
     return this.#sum(fold, until);
@@ -105,11 +108,13 @@ export class ShardUsage {
   #fold<T>(
     termOf: (contents: BundleContents) => DeliveryTerm<T> | Promise<DeliveryTerm<T>>,
     merge: (values: readonly T[]) => T,
+    separateMax?: number,
   ): DeliveryFold<T> {
     return new DeliveryFold(
       this.platform.clock,
       (delivery) => this.#open(delivery).then((contents) => contents && termOf(contents)),
       merge,
+      separateMax,
     );
   }
 

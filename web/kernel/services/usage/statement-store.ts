@@ -1,71 +1,155 @@
 // Stores usage statements beyond the life of their jobs: a job is gone after two weeks, but monthly
 // totals are needed later than that.
 import * as v from 'valibot';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
+import type { IdentityId } from '../../lib/ids.ts';
+import { statementRetentionMs, statementsBytesMax, statementsMax } from '../../limits.ts';
 import type { Platform, WriteOp } from '../../platform.ts';
 import {
   signedStatementSchema,
+  statementKeyPrefix,
   statementSchema,
-  type SignedStatement,
+  type Statement,
 } from '../../protocol/contracts/usage.ts';
 import { amount, natural } from '../../protocol/schemas.ts';
+import type { ExpiryClock } from '../../runtime/expiry-clock.ts';
 
-const prefix = 'usage/';
-const retentionMs = 400 * 86_400_000;
-const statementsMax = 20_000;
+/** Eviction ranks all statements, so it makes room for more than one. */
+const fillAfterEviction = 0.95;
 
-/**
- * `events`: how many the job had when the statement was made. `signed`: a final statement in its
- * wire form.
- */
 const entrySchema = v.object({
   statement: statementSchema,
+  /** How many the job had here when the statement was last compared with them. */
   events: natural,
   at: amount,
+  /** The submitter's latest statement. `statement` may be ahead of it. */
   signed: v.optional(signedStatementSchema),
+  /** This tab never saw the job, so only the signer says that the id is its own. */
+  unwitnessed: v.optional(v.literal(true)),
 });
-type StoredStatement = v.InferOutput<typeof entrySchema>;
+export type StoredStatement = v.InferOutput<typeof entrySchema>;
+
+interface Slot {
+  readonly entry: StoredStatement;
+  readonly bytes: number;
+  readonly sequence: number;
+}
+
+interface StoreContext {
+  readonly platform: Pick<Platform, 'clock' | 'storage' | 'report'>;
+  readonly self: { readonly identity: IdentityId };
+  readonly expiryClock: Pick<ExpiryClock, 'time'>;
+}
+
+/** Includes the signer, so that nobody can occupy the id of another's job. */
+const unwitnessedKey = ({ id, submitter }: Pick<Statement, 'id' | 'submitter'>) =>
+  `${id}-${submitter}`;
+const keyOf = ({ statement, unwitnessed }: StoredStatement): string =>
+  unwitnessed ? unwitnessedKey(statement) : statement.id;
+
+/** Before format 19, a job's statement did not name its submitter, nor a signature its network. */
+function upgraded(entry: StoredStatement): StoredStatement {
+  const { statement, events, at } = entry;
+  if (statement.submitter !== undefined || events === 0) return entry;
+  return { statement: { ...statement, submitter: statement.lines[0]?.taker, events }, events, at };
+}
 
 export class StatementStore {
+  /** In the order of their last changes. */
+  readonly #slots = new Map<string, Slot>();
+  #bytes = 0;
+  #sequence = 0;
+
   private constructor(
-    private readonly platform: Platform,
-    /** The oldest first. */
-    readonly entries: Map<string, StoredStatement>,
+    private readonly context: StoreContext,
+    private readonly onChange: () => void,
   ) {}
 
-  static async open(platform: Platform): Promise<StatementStore> {
-    const stored = await platform.storage.entries('meta', prefix);
+  static async open(context: StoreContext, onChange: () => void): Promise<StatementStore> {
+    const { storage, report } = context.platform;
+    const stored = await storage.entries('meta', statementKeyPrefix);
     if (!stored.ok)
-      platform.report(
-        'warning',
-        `Earlier usage statements could not be read: ${stored.fault.message}`,
-      );
+      report('warning', `Earlier usage statements could not be read: ${stored.fault.message}`);
     const entries = (stored.ok ? stored.value : []).flatMap(([, entry]) =>
-      v.is(entrySchema, entry) ? [entry] : [],
+      v.is(entrySchema, entry) ? [upgraded(entry)] : [],
     );
-    return new StatementStore(
-      platform,
-      new Map(entries.toSorted((a, b) => a.at - b.at).map((entry) => [entry.statement.id, entry])),
+    const store = new StatementStore(context, onChange);
+    for (const entry of entries.toSorted((a, b) => a.at - b.at)) store.#add(entry);
+    return store;
+  }
+
+  /** With `submitter`, it may be an unwitnessed one. */
+  get(id: string, submitter?: IdentityId): StoredStatement | undefined {
+    return (this.#slots.get(id) ?? this.#slots.get(unwitnessedKey({ id, submitter })))?.entry;
+  }
+
+  /** Those that have changed since the sequence number `after`, the oldest first. */
+  list(after = 0): Slot[] {
+    return [...this.#slots.values()].filter(
+      ({ entry, sequence }) =>
+        sequence > after && !(entry.unwitnessed && this.#slots.has(entry.statement.id)),
     );
   }
 
-  async put(
-    statement: StoredStatement['statement'],
-    events: number,
-    signed?: SignedStatement,
-  ): Promise<void> {
-    if (signed === undefined && this.entries.get(statement.id)?.signed !== undefined) return;
-    const { clock, storage, report } = this.platform;
-    const entry = { statement, events, at: clock.wall(), ...(signed && { signed }) };
-    this.entries.delete(statement.id);
-    this.entries.set(statement.id, entry);
-    const writes: WriteOp[] = [{ table: 'meta', key: prefix + statement.id, value: entry }];
-    for (const [id, { at }] of this.entries) {
-      if (this.entries.size <= statementsMax && entry.at - at <= retentionMs) break;
-      this.entries.delete(id);
-      writes.push({ table: 'meta', key: prefix + id, delete: true });
-    }
+  /** Takes effect at once, and resolves when it is on disk. */
+  async put(fields: Omit<StoredStatement, 'at'>): Promise<void> {
+    const { clock, storage, report } = this.context.platform;
+    const entry = { ...fields, at: clock.wall() };
+    const writes = entry.unwitnessed ? [] : this.#remove(unwitnessedKey(entry.statement));
+    this.#add(entry);
+    if (storage.durable || this.#isOwn(entry))
+      writes.push({ table: 'meta', key: statementKeyPrefix + keyOf(entry), value: entry });
+    writes.push(...this.#expire(), ...this.#evict());
+    this.onChange();
     const written = await storage.write(writes);
     if (!written.ok)
       report('warning', `A usage statement could not be saved: ${written.fault.message}`);
+  }
+
+  #isOwn({ statement: { submitter, lines } }: StoredStatement): boolean {
+    const { identity } = this.context.self;
+    return submitter === identity || lines.some(({ taker }) => taker === identity);
+  }
+
+  #add(entry: StoredStatement): void {
+    const bytes = encodeWire(entry).length;
+    this.#remove(keyOf(entry));
+    this.#slots.set(keyOf(entry), { entry, bytes, sequence: ++this.#sequence });
+    this.#bytes += bytes;
+  }
+
+  #remove(key: string): WriteOp[] {
+    this.#bytes -= this.#slots.get(key)?.bytes ?? 0;
+    return this.#slots.delete(key)
+      ? [{ table: 'meta', key: statementKeyPrefix + key, delete: true }]
+      : [];
+  }
+
+  *#expire(): Generator<WriteOp> {
+    const oldest = this.context.expiryClock.time() - statementRetentionMs;
+    for (const [key, { entry }] of this.#slots) {
+      if (entry.at >= oldest) return;
+      yield* this.#remove(key);
+    }
+  }
+
+  /**
+   * Anybody can sign statements, so unwitnessed ones go first, and this identity's last. Within
+   * each class, the submitter that takes the most room loses its oldest.
+   */
+  *#evict(): Generator<WriteOp> {
+    const fill = () => Math.max(this.#slots.size / statementsMax, this.#bytes / statementsBytesMax);
+    if (fill() <= 1) return;
+    const shares = new Map<string, number>();
+    const ranked = [...this.#slots].toReversed().map(([key, { entry, bytes, sequence }]) => {
+      const { id, submitter = id } = entry.statement;
+      const worth = entry.unwitnessed ? 0 : submitter === this.context.self.identity ? 2 : 1;
+      const share =
+        (shares.get(submitter) ?? 0) + Math.max(1 / statementsMax, bytes / statementsBytesMax);
+      shares.set(submitter, share);
+      return { key, worth, share, sequence };
+    });
+    ranked.sort((a, b) => a.worth - b.worth || b.share - a.share || a.sequence - b.sequence);
+    for (const { key } of ranked) if (fill() > fillAfterEviction) yield* this.#remove(key);
   }
 }
