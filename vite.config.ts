@@ -52,6 +52,7 @@ const isolated = [
   'web/client/sdk/scenarios/job-history.test.ts',
   'web/client/sdk/scenarios/ledger-limits.full.test.ts',
   'web/client/node/old-jobs.full.test.ts',
+  'web/kernel/services/usage/statement-store.full.test.ts',
 ];
 
 /**
