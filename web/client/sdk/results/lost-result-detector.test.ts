@@ -14,7 +14,8 @@ async function abandonedJob(open: boolean, { transient = false, itemMs = 1_000 }
     size: 24,
     script: tripleIn(itemMs),
   });
-  const submitter = await net.join('submitter', false);
+  // Small results arrive with their manifests, which it would fetch for the job's statement.
+  const submitter = await net.join('submitter', false, { without: ['usage'] });
   for (const name of donors) await net.join(name, true);
   await net.clock.advance(10_000);
   const job = await net.map(20, { open, transient }, submitter);
