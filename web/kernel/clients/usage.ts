@@ -4,7 +4,7 @@ import { createClient } from './create-client.ts';
 
 export const usageClient = createClient(usageContract, {
   listStatements: ['statements', 'query'],
-  readBundles: ['statements', 'update'],
+  signBundles: ['statements', 'update'],
   settleJob: ['statements', 'submit'],
   listRecords: ['records', 'query'],
   getRecords: ['records', 'get'],

@@ -1,6 +1,6 @@
 // Releases what a program has received of its own job, unless it chose how long to keep the job.
 import { RangeSet, type Span } from '../../../kernel/lib/collections/range-map.ts';
-import { union } from '../../../kernel/lib/collections/range-list.ts';
+import { countItems, union } from '../../../kernel/lib/collections/range-list.ts';
 import { usageClient } from '../../../kernel/clients/usage.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { isAudited } from '../../../kernel/protocol/jobs/job-manifest.ts';
@@ -18,6 +18,7 @@ export class AutoRelease {
   readonly #inOrder = callSemaphore(1);
   #renewAt: number | undefined;
   #isClosed = false;
+  #isSigning = false;
 
   constructor(
     private readonly host: { bus(): Bus; wall(): number },
@@ -67,28 +68,57 @@ export class AutoRelease {
     return this.#inOrder.run(() => retainJob(this.host.bus(), this.job()));
   }
 
-  #publish(): Promise<void> {
+  async #publish(): Promise<void> {
     const now = this.host.wall();
     this.#renewAt = now + renewEveryMs;
+    const evictableAt = this.#isLeased ? now + leaseMs : now;
     // The other kinds of checks may compute an item again after its result was delivered.
-    const { manifest } = this.job();
+    const { manifest, sharding } = this.job();
     const isFinal = typeof manifest.redundancy === 'number' || isAudited(manifest);
-    return this.#update({
-      ...(isFinal && { received: union(this.received) }),
-      evictableAt: this.#isLeased ? now + leaseMs : now,
-    });
+    if (!isFinal) return this.#update({ evictableAt });
+    if (!sharding || !this.#isLeased)
+      return this.#update(
+        { received: union(this.received), evictableAt },
+        sharding && this.#signBundles(false),
+      );
+    // The next release or renewal makes up for a failure.
+    this.#releaseInBatches().catch(() => undefined);
+    return this.#update({ evictableAt });
   }
 
-  async #update(change: RetentionChange): Promise<void> {
+  /** A signature takes too long for the caller to wait for it. */
+  async #releaseInBatches(): Promise<void> {
+    if (this.#isSigning) return;
+    this.#isSigning = true;
+    try {
+      let received: Span[] = [];
+      while (countItems(received) < countItems(this.received)) {
+        ({ received } = this);
+        await this.#signBundles(true);
+        await this.#update({ received: union(received) });
+      }
+    } finally {
+      this.#isSigning = false;
+    }
+  }
+
+  /** Only its bundle says who computed a shard, and stores drop that with the results. */
+  async #signBundles(mayWait: boolean): Promise<void> {
+    if (this.#applies)
+      await usageClient.signBundles(this.host.bus(), { job: this.job().id, mayWait });
+  }
+
+  get #applies(): boolean {
+    const { autoRelease, submitter } = this.job().manifest;
+    return autoRelease === true && submitter === this.host.bus().self.identity;
+  }
+
+  async #update(change: RetentionChange, after?: Promise<void>): Promise<void> {
     const job = this.job();
-    const bus = this.host.bus();
-    if (!job.manifest.autoRelease || job.manifest.submitter !== bus.self.identity) return;
-    // Only its bundle says who computed a shard, and stores drop that with the results.
-    const reading =
-      change.received && job.sharding && usageClient.readBundles(bus, { job: job.id });
+    if (!this.#applies) return;
     await this.#inOrder.run(async () => {
-      await reading;
-      await releaseJob(bus, job, change);
+      await after;
+      await releaseJob(this.host.bus(), job, change);
     });
   }
 }

@@ -114,24 +114,32 @@ test.each([1, 2])(
   },
 );
 
-test('a sharded pool that releases its results is counted in full, though it never ends', async () => {
-  const { net, user, donors, usage, rejoin } = await openSite({ groups: 2 });
-  const job = await net.map(100, { open: true, transient: true });
-  const receive = async () => {
-    let count = 0;
-    for await (const { index } of job) {
-      await job.release([[index, index + 1]]);
-      if (++count === 100) return;
-    }
-  };
-  await net.settle(receive());
-  await net.clock.advance(3_000);
-  await net.kill([user, donors[0]!]);
-  const debits = await usage(await rejoin('laptop'));
-  expect(debits).toMatchObject({ complete: true, total: { calls: 100, unmetered: 0 } });
-  expect(debits.rows).toHaveLength(donors.length);
-  expect(await usage(donors.at(-1)!)).toEqual(debits);
-});
+test.each([60, 100])(
+  'a sharded pool that is killed after releasing %i results is counted in full',
+  async (released) => {
+    const { net, user, donors, usage, rejoin } = await openSite({ groups: 2 });
+    const job = await net.map(100, { open: true, transient: true });
+    const receive = async () => {
+      let count = 0;
+      for await (const { index } of job) {
+        await job.release([[index, index + 1]]);
+        if (++count === released) return;
+      }
+    };
+    await net.settle(receive());
+    const summary = async () =>
+      unwrap(await ledgerClient.listJobs(donors[1]!.kernel.bus, { job: jobId(job.id) })).body
+        .jobs[0]!;
+    expect((await summary()).release?.received?.length).toBeGreaterThan(0);
+    await net.kill([user]);
+    await net.clock.advance(120_000);
+    await net.kill([donors[0]!]);
+    const debits = await usage(await rejoin('laptop'));
+    expect(debits).toMatchObject({ complete: true, total: { calls: 100, unmetered: 0 } });
+    expect(debits.rows).toHaveLength(donors.length);
+    expect(await usage(donors.at(-1)!)).toEqual(debits);
+  },
+);
 
 test('a store catches up on what was deleted while it was down', async () => {
   const { net, user, donors, usage, rejoin, startStore } = await openSite();

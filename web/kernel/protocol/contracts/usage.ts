@@ -19,6 +19,13 @@ import { usageLineSchema } from '../usage-schemas.ts';
 import { findingsSchema } from '../jobs/votes.ts';
 import { contributorSchema, teamContributionSchema } from './ledger.ts';
 
+const shardSumSchema = v.object({
+  ranges: v.array(rangeSchema),
+  lines: v.array(usageLineSchema),
+  pending: natural,
+});
+export type ShardSum = v.InferOutput<typeof shardSumSchema>;
+
 export const statementSchema = v.object({
   /** The id of the job or app. */
   id: hashSchema,
@@ -41,6 +48,8 @@ export const statementSchema = v.object({
    * the job's ledger is incomplete.
    */
   unread: v.optional(natural),
+  /** What the shards of an open job add to `lines`. Others continue from it once bundles are gone. */
+  shards: v.optional(shardSumSchema),
   /** Set for a cancelled job's statement that its submitter has signed. */
   final: v.optional(v.literal(true)),
 });
@@ -49,7 +58,9 @@ export type Statement = v.InferOutput<typeof statementSchema>;
 /** As a peer may send it: it debits nobody but the submitter. */
 export const jobStatementSchema = v.pipe(
   v.object({ ...statementSchema.entries, name: text(200), submitter: identityIdSchema }),
-  v.check(({ lines, submitter }) => lines.every(({ taker }) => taker === submitter)),
+  v.check(({ lines, shards, submitter }) =>
+    [...lines, ...(shards?.lines ?? [])].every(({ taker }) => taker === submitter),
+  ),
 );
 
 /** Where a store has its statements, in the table `meta`. */
@@ -167,8 +178,8 @@ export const usageContract = contract({
           more: v.boolean(),
         }),
       ),
-      /** Adds the job's new shard bundles to its statement. Precedes their release. */
-      update: operation('local', ofJob, empty),
+      /** Signs for the job's shard bundles before their release. It `mayWait` for more of them. */
+      update: operation('local', v.strictObject({ job: jobIdSchema, mayWait: v.boolean() }), empty),
       /**
        * Signs and sends the statement of an own job before its data is dropped, or of all before
        * this peer exits. Reads measurements for up to `waitMs`.

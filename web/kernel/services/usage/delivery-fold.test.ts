@@ -19,7 +19,11 @@ function setUp(termOf: (items: number) => DeliveryTerm<number> | undefined) {
       (resolve) => void clock.after(1_000, () => resolve(termOf(countItems(ranges)))),
     );
   const fold = new DeliveryFold(clock, read, (values) => values.reduce((a, b) => a + b, 0), 2);
-  return { clock, sum: (waitMs: number, of = deliveries) => fold.sum(of, clock.now() + waitMs) };
+  return {
+    clock,
+    sum: (waitMs: number, of = deliveries) =>
+      fold.sum(of, clock.now() + waitMs).then(({ value, unread }) => ({ value, unread })),
+  };
 }
 
 test('each bundle is read once, across deadlines and concurrent calls', async () => {

@@ -1,7 +1,7 @@
 // Sums something over a job's bundles, a few at a time. Only the sum is retained, not the events
 // behind it.
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
-import { countItems } from '../../lib/collections/range-list.ts';
+import { countItems, type RangeList } from '../../lib/collections/range-list.ts';
 import { singleFlight } from '../../lib/async/single-flight.ts';
 import type { Clock } from '../../platform.ts';
 import type { CountedDelivery } from '../../protocol/contracts/ledger.ts';
@@ -13,6 +13,14 @@ export interface DeliveryTerm<T> {
   readonly value: T;
   /** Some data was unreachable, so the value counts only until a later read replaces it. */
   readonly isProvisional?: boolean;
+}
+
+export interface DeliverySum<T> {
+  readonly value: T;
+  /** The items that `value` covers, in any order. */
+  readonly ranges: RangeList;
+  /** How many items it lacks. */
+  readonly unread: number;
 }
 
 export class DeliveryFold<T> {
@@ -35,11 +43,8 @@ export class DeliveryFold<T> {
     private readonly separateMax = 0,
   ) {}
 
-  /** Reads new deliveries until the time `until`. `unread` counts the items that the sum lacks. */
-  async sum(
-    deliveries: readonly CountedDelivery[],
-    until: number,
-  ): Promise<{ value: T; unread: number }> {
+  /** Reads new deliveries until the time `until`. */
+  async sum(deliveries: readonly CountedDelivery[], until: number): Promise<DeliverySum<T>> {
     const { clock } = this;
     const current = new Map(
       deliveries.map((delivery) => [[delivery.event, delivery.ranges].join(), delivery]),
@@ -73,12 +78,14 @@ export class DeliveryFold<T> {
     if (this.#values.length > 1) this.#values = [this.merge(this.#values)];
     const values = [...this.#values, ...this.#separate.values()];
     let unread = 0;
-    for (const [key, { ranges }] of missing()) {
+    const covered: RangeList = [];
+    for (const [key, { ranges }] of current) {
       const provisional = this.#incomplete.get(key)?.value;
-      if (provisional === undefined) unread += countItems(ranges);
-      else values.push(provisional);
+      if (provisional !== undefined) values.push(provisional);
+      if (provisional !== undefined || this.#summed.has(key)) covered.push(...ranges);
+      else unread += countItems(ranges);
     }
-    return { value: this.merge(values), unread };
+    return { value: this.merge(values), ranges: covered, unread };
   }
 
   async #add(key: string, delivery: CountedDelivery): Promise<void> {

@@ -32,7 +32,8 @@ const retryPolicy = { retryMs: 60_000, retryMsMax: 86_400_000, repeatMs: 0, keys
 const pushMsMax = 1_000;
 const endedBatchMs = 200;
 /** A statement costs time for each event of its job, and traffic for each of its lines. */
-const releasedBatchMs = (events: number, lines: number) => 1_000 + events / 2 + 200 * lines;
+const releasedBatchMs = (events: number, lines: number) =>
+  Math.min(60_000, 1_000 + events / 2 + 200 * lines);
 const concurrentJobsMax = 8;
 export const jobsInMemoryMax = 32;
 
@@ -111,15 +112,12 @@ export class JobStatements {
     );
   }
 
-  /** Reads the bundles of an own job before they are released, and signs their sum soon after. */
-  async readBundles(id: JobId): Promise<void> {
-    const [job] = unwrap(await ledgerClient.listJobs(this.context, { job: id })).body.jobs;
-    if (job === undefined) return;
-    const usage = this.usageOf(id);
-    this.#releasing.set(id, usage);
-    const { value } = await usage.shards.lines(job.manifest, undefined, this.deadline());
-    if (!this.#due.has(id)) this.#due.set(id, job);
-    this.#dueTimer.startWithin(releasedBatchMs(job.events, value.lines.length));
+  /** Signs what an own job's bundles say, before they are released. */
+  async signBundles(id: JobId, mayWait: boolean): Promise<void> {
+    this.#releasing.set(id, this.usageOf(id));
+    const saved = (await this.openStore()).get(id);
+    const delayMs = releasedBatchMs(saved?.events ?? 0, saved?.statement.lines.length ?? 0);
+    if (!mayWait || (await this.context.scope.sleep(delayMs))) await this.settle(id, fetchMsMax);
   }
 
   /** @throws FaultError if the kernel stops */
@@ -233,13 +231,15 @@ export class JobStatements {
       isComplete(before.statement) &&
       (!isCancelled || before.statement.final);
     if (!isCurrent) {
+      const lacksBundles = job.release?.received && !this.#isSubmittedHere(job);
       // A search for released data would only run into the deadline.
       const isSettled = before?.statement.ended && isComplete(before.statement);
-      if (isSettled && job.release?.received && !this.#isSubmittedHere(job)) until = 0;
+      if (isSettled && lacksBundles) until = 0;
+      const shards = lacksBundles ? signedStatementIn(before)?.shards : undefined;
       const fresh: Statement = {
         ...headerOf(job),
         ...(partial && { unread: 1 }),
-        ...(await this.usageOf(id).statement(manifest, party, until, readsBundles)),
+        ...(await this.usageOf(id).statement(manifest, party, until, readsBundles, shards)),
         ...(isOwn && isCancelled && !partial && { final: true }),
       };
       const saved = store.get(id, manifest.submitter);

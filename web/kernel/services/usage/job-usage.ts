@@ -13,6 +13,7 @@ import {
   measures,
   type Contributions,
   type Finding,
+  type ShardSum,
   type Statement,
 } from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
@@ -71,16 +72,18 @@ export class JobUsage {
     party: IdentityId | undefined,
     until: number,
     readsBundles: boolean,
+    signed?: ShardSum,
   ): Promise<Statement> {
     const donor = party === manifest.submitter ? undefined : party;
-    const [direct, { value, unread }] = await Promise.all([
+    const [direct, { sum, unread }] = await Promise.all([
       this.#meters.lines(manifest, await this.#credits(), donor, until),
-      this.shards.lines(manifest, donor, readsBundles ? until : 0),
+      this.shards.lines(manifest, donor, readsBundles ? until : 0, signed),
     ]);
     return {
       id: this.job,
       name: manifest.name,
-      ...mergeLines([direct.value, value]),
+      ...mergeLines([direct.value, sum]),
+      ...(manifest.open && sum.ranges.length > 0 && { shards: sum }),
       ...(unread > 0 && { unread }),
     };
   }

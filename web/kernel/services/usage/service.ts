@@ -97,8 +97,8 @@ export const usageService: ServiceFactory<typeof usageContract> = (
             );
           return { statements, more: !isPulled };
         },
-        update: async ({ job }) => {
-          await jobStatements.readBundles(job);
+        update: async ({ job, mayWait }) => {
+          await jobStatements.signBundles(job, mayWait);
           return {};
         },
         submit: async ({ job, waitMs }) => {

@@ -1,6 +1,7 @@
 // Gathers the parts of a job that were computed in shards, from the bundles of deliveries.
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import { subtract, union } from '../../lib/collections/range-list.ts';
 import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
@@ -8,9 +9,10 @@ import { slowTransferMsMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
 import type { ComputedPart, CountedDelivery } from '../../protocol/contracts/ledger.ts';
+import type { ShardSum } from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../service.ts';
-import { DeliveryFold, type DeliveryTerm } from './delivery-fold.ts';
+import { DeliveryFold, type DeliverySum, type DeliveryTerm } from './delivery-fold.ts';
 import {
   mergeFiles,
   mergeLines,
@@ -31,6 +33,7 @@ const donorsMax = 3;
 /** Duplicates and withdrawals change recent deliveries, when a pool has released the others. */
 const changingDeliveriesMax = 512;
 const lookBackDeliveries = 32;
+const emptySum: ShardSum = { ranges: [], lines: [], pending: 0 };
 
 export class ShardUsage {
   readonly #lines = new Map<IdentityId | undefined, DeliveryFold<UsageLinesResult>>();
@@ -56,7 +59,13 @@ export class ShardUsage {
     this.#tally = this.#fold((contents) => ({ value: tallyOf(contents) }), mergeTallies);
   }
 
-  lines(manifest: JobManifest, donor: IdentityId | undefined, until: number) {
+  /** `signed` stands for the bundles that it covers, unless some of its items no longer count. */
+  async lines(
+    manifest: JobManifest,
+    donor: IdentityId | undefined,
+    until: number,
+    signed?: ShardSum,
+  ): Promise<{ sum: ShardSum; unread: number }> {
     const { platform } = this;
     const read = (contents: BundleContents) =>
       this.#readerOf(contents).lines(
@@ -69,7 +78,17 @@ export class ShardUsage {
     this.#lines.delete(donor);
     this.#lines.set(donor, fold);
     evictOldest(this.#lines, donorsMax);
-    return this.#sum(fold, until);
+    const deliveries = await this.#deliveries();
+    const delivered = union(deliveries.flatMap(({ ranges }) => ranges));
+    const base = signed && subtract(signed.ranges, delivered).length === 0 ? signed : emptySum;
+    const others = deliveries
+      .map((delivery) => ({ ...delivery, ranges: subtract(delivery.ranges, base.ranges) }))
+      .filter(({ ranges }) => ranges.length > 0);
+    const { value, ranges, unread } = await this.#sum(fold, until, others);
+    return {
+      sum: { ...mergeLines([base, value]), ranges: union([...base.ranges, ...ranges]) },
+      unread,
+    };
   }
 
   files(until: number) {
@@ -119,10 +138,14 @@ export class ShardUsage {
   }
 
   /** This group's bundles come first: they are near, and most likely hold this donor's work. */
-  async #sum<T>(fold: DeliveryFold<T>, until: number): Promise<{ value: T; unread: number }> {
+  async #sum<T>(
+    fold: DeliveryFold<T>,
+    until: number,
+    deliveries?: readonly CountedDelivery[],
+  ): Promise<DeliverySum<T>> {
     const distance = ({ group }: CountedDelivery) => Number(group !== this.bus.self.group());
     return fold.sum(
-      (await this.#deliveries()).toSorted((a, b) => distance(a) - distance(b)),
+      (deliveries ?? (await this.#deliveries())).toSorted((a, b) => distance(a) - distance(b)),
       until,
     );
   }
