@@ -16,6 +16,7 @@ import type {
   FileRange,
   ProbeMeasurement,
   SavedStateChunk,
+  SaveOptions,
   SandboxEvent,
   SandboxJob,
   SandboxSpan,
@@ -291,10 +292,9 @@ export interface SandboxInstance {
   /**
    * Saves the state of the running item of a stoppable program. Undefined if the item has ended,
    * its state is too large, or the job saves its own state. With `stay` the item remains paused; a
-   * sandbox that does not pause promptly is killed. A `standalone` state is full, and later
-   * increments ignore it.
+   * sandbox that does not pause promptly is killed.
    */
-  save(stay: boolean, standalone?: boolean): Promise<SavedStateChunk | undefined>;
+  save(stay: boolean, options?: SaveOptions): Promise<SavedStateChunk | undefined>;
   /**
    * Replaces the layers between the job's programs and their machine, also for the running item.
    * Only for compiled programs.
@@ -374,6 +374,11 @@ export interface Sandbox {
    * grace also hastens the stops that are under way.
    */
   allowGrace?(on: boolean): void;
+  /**
+   * Merges a stoppable program's saved chunks, from index `from` on, into one: a full state if that
+   * is 0, otherwise an increment. It needs no instance. Undefined if they cannot be merged.
+   */
+  mergeChunks?(chunks: readonly Uint8Array[], from: number): Promise<Uint8Array | undefined>;
 }
 
 export interface MachineListener {

@@ -2,7 +2,11 @@
 // engine is part of the sandbox page. The others are separate scripts, which a page fetches when a
 // job needs them.
 import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
-import type { ListedFile, Semantics } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type {
+  ListedFile,
+  SaveOptions,
+  Semantics,
+} from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import type { PackedFiles } from '../item/packed-files.ts';
 import type { Meter } from '../item/usage-meter.ts';
 import type { EngineSnapshot } from '../machine/snapshot-codec.ts';
@@ -18,7 +22,7 @@ export interface Program {
    * continue. Resolves to undefined if the item has ended meanwhile. Absent if the code saves its
    * own state (`task.checkpoint`).
    */
-  save?(stay: boolean, standalone?: boolean): Promise<EngineSnapshot | undefined>;
+  save?(stay: boolean, options?: SaveOptions): Promise<EngineSnapshot | undefined>;
   /**
    * For stoppable programs: whether running from one saved state reaches the other. An empty `from`
    * is the item's start.

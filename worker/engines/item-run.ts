@@ -1,6 +1,7 @@
 // Drives one item's machine. The machine is synchronous, so between time slices this handles the
 // page's messages and fetches shared files.
 import { sliceMs } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { SaveOptions } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { ItemClock, type ClockState } from '../item/clock.ts';
 import { itemRandom, type RandomState, type ItemRandom } from '../item/random.ts';
 import { canonicalBytes } from '../machine/canonical-state-bytes.ts';
@@ -142,7 +143,7 @@ export class ItemRun {
   /**
    * The machine is paused here, because the page's messages are only handled between time slices.
    */
-  save(stay: boolean, standalone?: boolean): EngineSnapshot {
+  save(stay: boolean, { standalone, incrementBytesMax }: SaveOptions = {}): EngineSnapshot {
     this.#stopped ||= stay;
     const extra: ExtraState = {
       ticks: this.#ticks,
@@ -151,7 +152,7 @@ export class ItemRun {
       said: [...this.#stderr].map(([id, text]) => [id, text.tail]),
     };
     const snapshots = standalone ? new Snapshots() : this.#snapshots;
-    return snapshots.take(this.machine, this.#scheduler.memories(), extra, stay);
+    return snapshots.take(this.machine, this.#scheduler.memories(), extra, incrementBytesMax);
   }
 
   stderrOf = ({ id }: Process): StderrBuffer => this.#textOf(id);

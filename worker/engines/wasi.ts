@@ -13,6 +13,7 @@ import {
   stoppableVersion,
 } from '../../web/data/values/wasi/stoppable-format.ts';
 import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import type { SaveOptions } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { decodeItem } from '../../web/data/values/table-row-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import {
@@ -157,8 +158,8 @@ class CommandProgram implements Program {
     return equalBytes(await repeated.stateAt(polls), await claimed.stateAt(polls));
   }
 
-  async save(stay: boolean, standalone?: boolean): Promise<EngineSnapshot | undefined> {
-    return this.#concurrent ? this.#currentRun?.save(stay, standalone) : undefined;
+  async save(stay: boolean, options?: SaveOptions): Promise<EngineSnapshot | undefined> {
+    return this.#concurrent ? this.#currentRun?.save(stay, options) : undefined;
   }
 
   get canPause(): boolean {

@@ -1,18 +1,19 @@
 // Serialises a machine, as a full snapshot or an increment. Memories and files are compared page by
 // page with a copy.
-//
-//   snapshot = header length, header (all plain data, and the list of pages), pages
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
-import { checkpointChainMax } from '../../web/kernel/limits.ts';
+import {
+  changedBytesOf,
+  encodeHead,
+  pageBytes,
+  pageLength,
+  snapshotVersion,
+  splitSnapshot,
+  type SnapshotHead,
+  type SpaceChange,
+} from '../../web/data/values/wasi/snapshot-format.ts';
 import type { Entry, Folder, MemoryFile, Pipe } from './file-system.ts';
 import type { Machine, OpenFile, Process } from './machine-state.ts';
 import { OverlayEntries, type LowerLayer, type OverlayState } from './overlay-entries.ts';
-
-/** Covers this format, and everything that determines what a machine does next. */
-const version = 1;
-const pageBytes = 4_096;
-const lengthBytes = 4;
 
 export interface EngineSnapshot {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
@@ -46,96 +47,78 @@ interface Packed extends Omit<Machine, 'root' | 'output' | 'processes'> {
   })[];
 }
 
-interface Head {
-  readonly version: number;
-  readonly follows: boolean;
+interface Head extends SnapshotHead {
   readonly machine: Packed;
   readonly entries: readonly PackedEntry[];
   /** The caller's extra state. */
   readonly beside: unknown;
-  readonly spaces: readonly {
-    readonly id: number;
-    readonly size: number;
-    readonly pages: Uint32Array;
-  }[];
 }
 
-interface Base {
-  readonly spaces: ReadonlyMap<number, Uint8Array<ArrayBuffer>>;
-  readonly chunkSizes: readonly number[];
-}
+type Base = ReadonlyMap<number, Uint8Array<ArrayBuffer>>;
 
 export class Snapshots {
   /** The contents at the previous snapshot. */
-  readonly #before = new Map<number, Uint8Array<ArrayBuffer>>();
-  #fullBytes = 0;
-  #incrementBytes = Infinity;
-  #chainLength = 0;
+  readonly #before: Map<number, Uint8Array<ArrayBuffer>>;
+  #hasPrevious: boolean;
 
   /**
    * `base`: what the machine was restored from. The first snapshot is then an increment on that.
    */
   constructor(base?: Base) {
-    if (base === undefined) return;
-    const [full, ...increments] = base.chunkSizes;
-    for (const [id, bytes] of base.spaces) this.#before.set(id, bytes);
-    this.#fullBytes = full!;
-    this.#incrementBytes = increments.reduce((sum, bytes) => sum + bytes, 0);
-    this.#chainLength = base.chunkSizes.length;
+    this.#before = new Map(base);
+    this.#hasPrevious = base !== undefined;
   }
 
   /**
-   * Takes a full snapshot the first time, and once the increments are too many or together as large
-   * as the full one. The `last` one is an increment if at all possible, because a donor waits for
-   * it. The parts are valid until the next call.
+   * Takes a full snapshot the first time, and instead of an increment that would be too large. The
+   * parts are valid until the next call.
    */
-  take(machine: Machine, memories: Spaces, extra: unknown, last = false): EngineSnapshot {
-    const follows = last
-      ? this.#incrementBytes < 2 * this.#fullBytes && this.#chainLength < checkpointChainMax
-      : this.#incrementBytes < this.#fullBytes && this.#chainLength < checkpointChainMax - 1;
-    if (!follows) this.#before.clear();
-    this.#chainLength = follows ? this.#chainLength + 1 : 1;
+  take(
+    machine: Machine,
+    memories: Spaces,
+    extra: unknown,
+    incrementBytesMax = Infinity,
+  ): EngineSnapshot {
     const { packed, entries, contents } = pack(machine);
     const spaces = new Map([...memories, ...contents]);
     for (const id of this.#before.keys()) if (!spaces.has(id)) this.#before.delete(id);
-    const data: Uint8Array<ArrayBuffer>[] = [];
-    const changes = [...spaces].map(([id, now]) => {
-      const isNew = !this.#before.has(id);
-      const changed = isNew ? this.#all(id, now) : this.#changed(id, now);
-      // Avoid copying a new copy again: a user who returns to the computer waits for this.
-      data.push(...(isNew ? runsOf(this.#before.get(id)!, changed) : [pagesOf(now, changed)]));
-      return { id, size: now.length, pages: Uint32Array.from(changed) };
-    });
-    const head = encodeValue({
-      version,
-      follows,
+    const changes = [...spaces].map(([id, now]) => ({
+      id,
+      size: now.length,
+      pages: Uint32Array.from(this.#before.has(id) ? this.#changed(id, now) : this.#all(id, now)),
+    }));
+    const head: Head = {
+      version: snapshotVersion,
+      follows: this.#hasPrevious,
       machine: packed,
       entries,
       beside: extra,
       spaces: changes,
-    } satisfies Head);
-    const length = new Uint8Array(lengthBytes);
-    new DataView(length.buffer).setUint32(0, head.length, true);
-    const parts = [length, head, ...data];
-    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
-    if (follows) this.#incrementBytes += bytes;
-    else [this.#fullBytes, this.#incrementBytes] = [bytes, 0];
-    return { parts, follows };
+    };
+    this.#hasPrevious = true;
+    if (head.follows) {
+      const encoded = encodeHead(head);
+      if (encoded.length + changedBytesOf(changes) <= incrementBytesMax) {
+        const data = changes.map(({ id, pages }) => pagesOf(spaces.get(id)!, pages));
+        return { parts: [encoded, ...data], follows: true };
+      }
+      for (const change of changes)
+        change.pages = Uint32Array.from(nonZeroPages(this.#copyOf(change)));
+    }
+    // Avoid copying the copy again: a user who returns to the computer waits for this.
+    const data = changes.flatMap((change) => runsOf(this.#copyOf(change), change.pages));
+    return { parts: [encodeHead({ ...head, follows: false }), ...data], follows: false };
+  }
+
+  #copyOf({ id, size }: SpaceChange): Uint8Array<ArrayBuffer> {
+    return this.#before.get(id)!.subarray(0, size);
   }
 
   /** Makes the copy, and returns its non-zero pages. */
   #all(id: number, now: Uint8Array): number[] {
     const copy = new Uint8Array(now);
     this.#before.set(id, copy);
-    const words = new Int32Array(copy.buffer, 0, Math.floor(copy.length / 4));
-    return Array.from({ length: Math.ceil(copy.length / pageBytes) }, (_, page) => page).filter(
-      (page) => {
-        const end = Math.min((page + 1) * pageBytes, copy.length);
-        for (let i = (page * pageBytes) / 4; i < Math.floor(end / 4); i++)
-          if (words[i] !== 0) return true;
-        return copy.subarray(end - (end % 4), end).some((byte) => byte !== 0);
-      },
-    );
+    return nonZeroPages(copy);
   }
 
   /** Returns the pages that differ from the copy, and updates it. */
@@ -162,11 +145,20 @@ export class Snapshots {
   }
 }
 
+function nonZeroPages(copy: Uint8Array): number[] {
+  const words = new Int32Array(copy.buffer, 0, Math.floor(copy.length / 4));
+  return Array.from({ length: Math.ceil(copy.length / pageBytes) }, (_, page) => page).filter(
+    (page) => {
+      const end = Math.min((page + 1) * pageBytes, copy.length);
+      for (let i = (page * pageBytes) / 4; i < Math.floor(end / 4); i++)
+        if (words[i] !== 0) return true;
+      return copy.subarray(end - (end % 4), end).some((byte) => byte !== 0);
+    },
+  );
+}
+
 /** Views of the pages, with consecutive pages merged. */
-function runsOf(
-  bytes: Uint8Array<ArrayBuffer>,
-  pages: readonly number[],
-): Uint8Array<ArrayBuffer>[] {
+function runsOf(bytes: Uint8Array<ArrayBuffer>, pages: Uint32Array): Uint8Array<ArrayBuffer>[] {
   const runs: Uint8Array<ArrayBuffer>[] = [];
   for (let first = 0, i = 1; i <= pages.length; i++) {
     if (pages[i] === pages[i - 1]! + 1) continue;
@@ -176,7 +168,7 @@ function runsOf(
   return runs;
 }
 
-function pagesOf(bytes: Uint8Array, pages: readonly number[]): Uint8Array<ArrayBuffer> {
+function pagesOf(bytes: Uint8Array, pages: Uint32Array): Uint8Array<ArrayBuffer> {
   const data = new Uint8Array(pages.length * pageBytes);
   let at = 0;
   for (const page of pages) {
@@ -216,48 +208,92 @@ export interface RestoredSnapshot {
   readonly base: Base;
 }
 
-/**
- * Restores a full snapshot followed by its increments.
- * @throws Error if they have another format version
- */
-export function restoreSnapshot(
-  chunks: readonly Uint8Array[],
-  lower?: LowerLayer,
-): RestoredSnapshot {
-  let spaces = new Map<number, Uint8Array<ArrayBuffer>>();
-  let last: Head | undefined;
-  for (const chunk of chunks) {
-    const headEnd = lengthBytes + new DataView(chunk.buffer, chunk.byteOffset).getUint32(0, true);
-    const head = decodeValue(chunk.subarray(lengthBytes, headEnd)) as Head;
-    if (head.version !== version) throw new Error('The state is from another version of Lull.');
-    let at = headEnd;
-    spaces = new Map(
+/** Applies a chain of snapshots, which may arrive bit by bit. It restores one machine. */
+export class SnapshotLoader {
+  #applied: readonly Uint8Array[] = [];
+  #spaces: Base = new Map();
+  #head: Head | undefined;
+
+  /** The program and memory size of each process, as far as the chain is loaded. */
+  get processes(): { readonly id: number; readonly program: string; readonly bytes: number }[] {
+    return (this.#head?.machine.processes ?? []).flatMap(({ id, program }) =>
+      this.#spaces.has(id) ? [{ id, program, bytes: this.#spaces.get(id)!.length }] : [],
+    );
+  }
+
+  /**
+   * `chain`: a full snapshot followed by its increments. If it begins with the very arrays of the
+   * previous call, only the others are applied.
+   * @throws Error if they have another format version
+   */
+  load(chain: readonly Uint8Array[]): void {
+    const isExtension = this.#applied.every((chunk, index) => chunk === chain[index]);
+    const missing = chain.slice(isExtension ? this.#applied.length : 0);
+    if (missing.length === chain.length) this.#spaces = new Map();
+    // After an error, the next call starts over.
+    this.#applied = [];
+    const snapshots = missing.map(decodeSnapshot);
+    // Allocating each space once spares a growing memory a copy for each increment.
+    const capacities = new Map<number, number>();
+    for (const { id, size } of snapshots.flatMap(({ head }) => head.spaces))
+      capacities.set(id, Math.max(size, capacities.get(id) ?? 0));
+    for (const { head, data } of snapshots) this.#apply(head, data, capacities);
+    this.#applied = chain;
+  }
+
+  /** @throws Error like `load` */
+  restore(chain: readonly Uint8Array[], lower?: LowerLayer): RestoredSnapshot {
+    this.load(chain);
+    const base = this.#spaces;
+    const memories = new Map(this.processes.map(({ id }) => [id, base.get(id)!]));
+    return {
+      machine: unpack(this.#head!, base, lower),
+      memories,
+      beside: this.#head!.beside,
+      base,
+    };
+  }
+
+  #apply(head: Head, data: Uint8Array, capacities: ReadonlyMap<number, number>): void {
+    let at = 0;
+    this.#spaces = new Map(
       head.spaces.map(({ id, size, pages }) => {
-        const before = head.follows ? spaces.get(id) : undefined;
-        const bytes = before?.length === size ? before : new Uint8Array(size);
-        if (before !== undefined && before !== bytes) bytes.set(before.subarray(0, size));
-        for (const page of pages) {
-          const from = page * pageBytes;
-          const end = Math.min(from + pageBytes, size);
-          bytes.set(chunk.subarray(at, at + end - from), from);
-          at += end - from;
-        }
+        const before = head.follows ? this.#spaces.get(id) : undefined;
+        const bytes = resized(before ?? new Uint8Array(0), size, capacities.get(id)!);
+        for (const page of pages)
+          bytes.set(data.subarray(at, (at += pageLength(page, size))), page * pageBytes);
         return [id, bytes];
       }),
     );
-    last = head;
+    this.#head = head;
   }
-  const machine = unpack(last!, spaces, lower);
-  const memories = new Map(
-    machine.processes.flatMap(({ id }) => (spaces.has(id) ? [[id, spaces.get(id)!] as const] : [])),
-  );
-  return {
-    machine,
-    memories,
-    beside: last!.beside,
-    base: { spaces, chunkSizes: chunks.map(({ length }) => length) },
-  };
 }
+
+function decodeSnapshot(chunk: Uint8Array): { head: Head; data: Uint8Array } {
+  const { head: encoded, data } = splitSnapshot(chunk);
+  const head = decodeValue(encoded) as Head;
+  if (head.version !== snapshotVersion)
+    throw new Error('The state is from another version of Lull.');
+  return { head, data };
+}
+
+/** In place if its buffer has room. The rest of that buffer is always zero. */
+function resized(
+  bytes: Uint8Array<ArrayBuffer>,
+  size: number,
+  capacity: number,
+): Uint8Array<ArrayBuffer> {
+  if (size <= bytes.buffer.byteLength) return new Uint8Array(bytes.fill(0, size).buffer, 0, size);
+  const grown = new Uint8Array(capacity);
+  grown.set(bytes);
+  return grown.subarray(0, size);
+}
+
+/** Restores a full snapshot followed by its increments. */
+export const restoreSnapshot = (
+  chain: readonly Uint8Array[],
+  lower?: LowerLayer,
+): RestoredSnapshot => new SnapshotLoader().restore(chain, lower);
 
 function pack(machine: Machine): {
   readonly packed: Packed;

@@ -210,7 +210,7 @@ function onMessage(event: MessageEvent): void {
   else if (message.t === 'tickets') tickets.receive(message);
   else if (message.t === 'safepoints') poll = safepointPoll(message, clock, post);
   else if (message.t === 'throttle') throttle(message.on);
-  else if (message.t === 'save') saving = saving.then(() => save(message.stay, message.standalone));
+  else if (message.t === 'save') saving = saving.then(() => save(message));
   else pauseGate.run(() => handle(message));
 }
 
@@ -459,14 +459,14 @@ const assetsOf = (assets: EngineFiles['assets']) => (name: string) =>
   pauseGate.follow(bytesOf(assets[name]!));
 
 /** Sends the running item's state to the page. */
-async function save(stay: boolean, standalone?: boolean): Promise<void> {
+async function save({ stay, options }: Extract<FrameToWorker, { t: 'save' }>): Promise<void> {
   stopping ||= stay;
   if (stay && task !== undefined && isIsolated(task.job)) post({ t: 'still' });
   const index = currentIndex;
   let state: Blob | null = null;
   let follows = false;
   try {
-    const chunk = await task?.program.save?.(stay, standalone);
+    const chunk = await task?.program.save?.(stay, options);
     if (chunk && chunk.parts.reduce((sum, part) => sum + part.length, 0) <= stateBytesMax)
       state = new BrowserBlob([...chunk.parts]);
     follows = chunk?.follows === true;

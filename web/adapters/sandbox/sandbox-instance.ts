@@ -344,7 +344,7 @@ export function createInstance(
       send({ t: 'run', span: rest });
       watchdog.start(span.careful, span.pace?.shareOfTime);
     },
-    save(stay, standalone) {
+    save(stay, options) {
       if (state !== 'running' || !isStoppableWith(job.shared)) return Promise.resolve(undefined);
       if (stay) cancelKill = clock.after(stopMsMax, () => remove());
       const responded = new Promise<SavedStateMessage | undefined>((resolve) =>
@@ -354,7 +354,7 @@ export function createInstance(
         if (stay && state === 'running') state = 'still';
         return saved;
       });
-      send({ t: 'save', stay, standalone });
+      send({ t: 'save', stay, options });
       const read = Promise.all([responded, lastRead]).then(
         ([saved]) => saved && readSavedState(saved),
       );

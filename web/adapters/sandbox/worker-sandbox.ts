@@ -7,6 +7,7 @@
 //                           ^--rewind--'
 //      any of them -> dead: by kill(), or by the watchdog, after which no event follows
 import { isGecko } from '../../../worker/sandbox/is-gecko.ts';
+import { mergeSnapshots } from '../../data/values/wasi/merge-snapshots.ts';
 import { killedWorkerMsMax } from '../../kernel/limits.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
@@ -56,6 +57,7 @@ interface WarmFrame {
 export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   const { clock, url = '/sandbox.html' } = options;
   const codeCaches = new CodeCacheStore(clock);
+  const nextTurn = () => new Promise<void>((resolve) => clock.after(0, resolve));
   let keepWarm = false;
   let warm: WarmFrame | undefined;
   let rewarm: Cancel | undefined;
@@ -184,6 +186,8 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
     },
     fetchEngine: (runtime, onProgress) => engineLoader.load(runtime, onProgress),
     allowGrace: (on) => process.allowGrace(on),
+    // It fails if memory is short.
+    mergeChunks: (chunks, from) => mergeSnapshots(chunks, from, nextTurn).catch(() => undefined),
     warm(on) {
       keepWarm = on;
       if (on) {

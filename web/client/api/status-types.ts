@@ -86,6 +86,8 @@ export interface ItemHistory {
     /** 0 to 1; null if the code reports none. */
     readonly progress: number | null;
     readonly moving: boolean;
+    /** How often that donor has merged the increments of the item's checkpoint. */
+    readonly merges: number;
     /**
      * The work that would be lost if that donor crashed now, and if it crashed just before its next
      * checkpoint.

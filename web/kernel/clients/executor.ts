@@ -13,6 +13,7 @@ export const executorClient = createClient(executorContract, {
   reserveMemory: ['reservations', 'replace'],
   takeFinishedResults: ['finished', 'delete'],
   getItemState: ['states', 'get'],
+  mergeItemState: ['states', 'update'],
   prefetchState: ['states', 'create'],
   evaluate: ['evaluations', 'submit'],
   runTrial: ['trials', 'submit'],

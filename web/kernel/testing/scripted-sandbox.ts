@@ -12,6 +12,7 @@ import type {
   SandboxJob,
   SandboxSpan,
   SavedStateChunk,
+  SaveOptions,
 } from '../protocol/sandbox/sandbox-types.ts';
 import { pauseDelayMs, ScriptedThread } from './scripted-thread.ts';
 
@@ -46,8 +47,8 @@ export interface Chain {
 }
 /** How many steps, and the value after them. */
 type ChainState = [done: number, value: number];
-/** Every n-th checkpoint is a full state. */
-const fullStateEvery = 4;
+/** Padded to the size of about ten increments, so that every few of them are merged. */
+const encodeFull = ([done, value]: ChainState) => encodeValue([done, value, ' '.repeat(80)]);
 /** An increment restores the state only together with all earlier ones, in order. */
 const incrementOf = ([done, value]: ChainState, now: ChainState): ChainState => [
   now[0] - done,
@@ -61,6 +62,12 @@ const restoreChain = ([whole, ...changes]: readonly Uint8Array[], seed: number):
     },
     whole === undefined ? [0, seed] : (decodeValue(whole) as ChainState),
   );
+function mergeChunks(chunks: readonly Uint8Array[], from: number): Uint8Array {
+  const [base, end] = [restoreChain(chunks.slice(0, from), 0), restoreChain(chunks, 0)];
+  const increment = incrementOf(base, end);
+  // Each step touches more memory.
+  return from === 0 ? encodeFull(end) : encodeValue([...increment, ' '.repeat(increment[0] / 5)]);
+}
 const nextValue = (value: number) => (value * 1_103_515_245 + 12_345) % 2_147_483_648;
 
 /** The result of a chain, however often it was interrupted. */
@@ -138,6 +145,7 @@ export function scriptedSandbox(
     warm: (on) => void (warm = on),
     hasGrace: () => hasGrace,
     allowGrace: (on) => void (hasGrace = on),
+    mergeChunks: async (chunks, from) => mergeChunks(chunks, from),
     reloaded,
     open(firstJob, firstHost) {
       let [job, host] = [firstJob, firstHost];
@@ -243,7 +251,7 @@ interface InstanceHooks {
   processDies(): void;
   grow(use: MemoryUse, granted: () => void): void;
   /** Saves the state of the running item, if it is stoppable. */
-  save: ((stay: boolean, standalone?: boolean) => SavedStateChunk | undefined) | undefined;
+  save: ((stay: boolean, options?: SaveOptions) => SavedStateChunk | undefined) | undefined;
 }
 
 function runSpan(
@@ -366,11 +374,15 @@ function runSpan(
         : [0, seed];
     let still = false;
     let [chunks, savedAt]: [number, ChainState] = [restored.length, [done, value]];
-    const save = (stay: boolean, standalone?: boolean): SavedStateChunk => {
+    const save = (
+      stay: boolean,
+      { standalone, incrementBytesMax = Infinity }: SaveOptions = {},
+    ): SavedStateChunk => {
       still ||= stay;
-      if (standalone) return { index, state: encodeValue([done, value]), follows: false };
-      const follows = chunks++ % fullStateEvery !== 0;
-      const state = encodeValue(follows ? incrementOf(savedAt, [done, value]) : [done, value]);
+      if (standalone) return { index, state: encodeFull([done, value]), follows: false };
+      const increment = encodeValue(incrementOf(savedAt, [done, value]));
+      const follows = chunks++ > 0 && increment.length <= incrementBytesMax;
+      const state = follows ? increment : encodeFull([done, value]);
       savedAt = [done, value];
       return { index, state, follows };
     };

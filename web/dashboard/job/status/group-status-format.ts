@@ -80,7 +80,9 @@ export function formatCurrentRun({ now }: ItemHistory): string {
   const where = `Now with ${now.name}${now.progress === null ? '' : `, at ${percent(now.progress)}`}`;
   if (now.moving) return `${where}, and being copied to another donor while it runs.`;
   const unsaved = formatWholeSeconds(now.unsavedMsMax);
-  return `${where}. If that machine went offline, up to ${unsaved} of work would be lost.`;
+  const times = now.merges === 1 ? 'once' : plural(now.merges, 'time');
+  const merged = now.merges === 0 ? '' : ` Its checkpoints were merged ${times}.`;
+  return `${where}. If that machine went offline, up to ${unsaved} of work would be lost.${merged}`;
 }
 
 /**

@@ -118,6 +118,13 @@ const savedStateSchema = v.nullable(
 export type SavedState = v.InferOutput<typeof savedStateSchema>;
 
 /**
+ * Nobody waits for a `periodic` state. A `standalone` one is full, and not one of the run's numbered
+ * chunks.
+ */
+const saveKindSchema = v.picklist(['periodic', 'standalone']);
+export type SaveKind = v.InferOutput<typeof saveKindSchema>;
+
+/**
  * How a run has ended, and its results. The values are in packed result blobs
  * (formats/result-blob-codec.ts).
  */
@@ -280,12 +287,24 @@ export const executorContract = contract({
     states: {
       /**
        * The running item's latest state; for a stoppable program, its current state. 'not-found' if
-       * the run has ended. A `standalone` state is full, and not one of the run's numbered chunks.
+       * the run has ended.
        */
       get: operation(
         'local',
-        v.strictObject({ record: recordIdSchema, standalone: v.optional(v.boolean()) }),
+        v.strictObject({ record: recordIdSchema, kind: v.optional(saveKindSchema) }),
         v.strictObject({ saved: savedStateSchema }),
+      ),
+      /** Applies a `Merge` to the running item's latest state. */
+      update: operation(
+        'local',
+        v.strictObject({
+          record: recordIdSchema,
+          before: natural,
+          from: natural,
+          end: natural,
+          data: bufferIndex,
+        }),
+        empty,
       ),
       /** Fetches the state and the programs of an item that is about to move here. */
       create: operation(

@@ -43,6 +43,8 @@ const runningItemSchema = v.strictObject({
   item: natural,
   progress: v.nullable(amount),
   moving: v.boolean(),
+  /** How often this tab has merged the item's increments. */
+  merges: natural,
   /** The work that would be lost if the tab died now, and just before its next checkpoint. */
   unsavedMs: amount,
   unsavedMsMax: amount,

@@ -16,6 +16,7 @@ import type {
   SandboxJob,
   SandboxResults,
   SandboxSpan,
+  SaveOptions,
 } from './sandbox-types.ts';
 import { parseMemoryReport, type MemoryReport } from './memory-use.ts';
 import { parseMeteredUsage } from '../../lib/usage/sandbox-metering.ts';
@@ -88,7 +89,7 @@ export interface HostResponse {
 export interface SaveRequest {
   readonly t: 'save';
   readonly stay: boolean;
-  readonly standalone?: boolean | undefined;
+  readonly options?: SaveOptions | undefined;
 }
 /** Replaces the job's layers. */
 export interface SetLayers {

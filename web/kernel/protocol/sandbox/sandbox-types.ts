@@ -131,6 +131,13 @@ export type SpanCheck =
    */
   | { readonly kind: 'comparison' };
 
+export interface SaveOptions {
+  /** The state is full, and later increments ignore it. */
+  readonly standalone?: boolean;
+  /** A full state is saved instead of a larger increment. */
+  readonly incrementBytesMax?: number;
+}
+
 /** A saved state or delta, from which an item can resume in another sandbox. */
 export interface SavedStateChunk {
   readonly index: number;

@@ -6,6 +6,12 @@
 // of a checkpoint.
 import type { ObjectId } from '../../lib/ids.ts';
 import { resumeNotice } from '../../lib/jobs/resume-notice.ts';
+import {
+  incrementBytesMax,
+  withMerge,
+  type Chain,
+  type Merge,
+} from '../../protocol/checkpoints/chain.ts';
 import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
 import type { SandboxSpan, SavedStateChunk } from '../../protocol/sandbox/sandbox-types.ts';
 
@@ -20,15 +26,9 @@ export interface RemoteItemState {
   readonly receipts?: readonly Checkpoint[] | undefined;
 }
 
-export interface LocalItemState {
+export interface LocalItemState extends Chain {
   readonly item: number;
   readonly step: number;
-  /** A full state, then its increments, in order. */
-  readonly chunks: readonly Uint8Array[];
-  /** How many chunks this run had before these, so that a reader can tell which are new. */
-  readonly before: number;
-  /** The objects that the first chunks were read from. They need not be stored again. */
-  readonly inherited: readonly ObjectId[];
 }
 
 export class ItemStates {
@@ -121,6 +121,16 @@ export class ItemStates {
     } else this.#set({ item, step, chunks: [state], inherited: [] });
     this.#acceptsIncrements = true;
     this.#savedAt = now;
+  }
+
+  /** The largest increment that the item's next save may be; 0 if it has to be a full state. */
+  incrementBytesMax(item: number, isPeriodic: boolean): number {
+    const base = this.#acceptsIncrements && this.#latest?.item === item ? this.#latest.chunks : [];
+    return incrementBytesMax(base, isPeriodic);
+  }
+
+  merge(merge: Merge): void {
+    this.#latest &&= withMerge(this.#latest, merge);
   }
 
   /** Describes a full state without recording it. */

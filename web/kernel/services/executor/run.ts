@@ -9,7 +9,8 @@ import type { Loading } from '../../lib/jobs/activity.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { pausedItemMsMin, sandboxCrashesMax } from '../../limits.ts';
-import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
+import type { Merge } from '../../protocol/checkpoints/chain.ts';
+import type { RunOutcome, Running, SaveKind } from '../../protocol/contracts/executor.ts';
 import {
   largeItemBytesOf,
   isStoppable,
@@ -271,13 +272,17 @@ export class Run {
   }
 
   /** The latest state of the current item. A stoppable program is saved on the spot. */
-  async save(standalone = false): Promise<LocalItemState | undefined> {
-    if (standalone && this.#span?.isStoppable) {
+  async save(kind?: SaveKind): Promise<LocalItemState | undefined> {
+    if (kind === 'standalone' && this.#span?.isStoppable) {
       const chunk = await this.#span.saveStandalone();
       return chunk?.index === this.#next ? this.#states.standalone(chunk) : undefined;
     }
-    await this.#span?.save(false);
+    await this.#span?.save(false, kind === 'periodic');
     return this.#states.latest;
+  }
+
+  mergeState(merge: Merge): void {
+    this.#states.merge(merge);
   }
 
   throttle(on: boolean): void {
@@ -497,6 +502,7 @@ export class Run {
   async #compute(span: SandboxSpan, sandbox: LoadedSandbox, stoppable: boolean): Promise<SpanEnd> {
     const running = new RunningSpan(sandbox, stoppable, this.deps.clock, {
       paused: () => this.#slot.pause(),
+      incrementBytesMax: (isPeriodic) => this.#states.incrementBytesMax(this.#next, isPeriodic),
       saved: (state) => {
         if (state === undefined) this.#states.missed();
         else if (state.index >= this.#next) this.#states.save(state);

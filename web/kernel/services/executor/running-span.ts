@@ -21,6 +21,7 @@ type SpanState =
 export interface SpanOwner {
   /** The sandbox no longer needs its core. */
   paused(): void;
+  incrementBytesMax(isPeriodic: boolean): number;
   /** Undefined if a requested state did not arrive. */
   saved(state: SavedStateChunk | undefined): void;
   /** Kills the sandbox and ends the run. */
@@ -84,11 +85,13 @@ export class RunningSpan {
     void saved.then(() => this.owner.kill(reason));
   }
 
-  async save(stay: boolean): Promise<void> {
-    if (this.isStoppable) this.owner.saved(await this.sandbox.save(stay));
+  async save(stay: boolean, isPeriodic = false): Promise<void> {
+    if (!this.isStoppable) return;
+    const incrementBytesMax = this.owner.incrementBytesMax(isPeriodic);
+    this.owner.saved(await this.sandbox.save(stay, { incrementBytesMax }));
   }
 
-  saveStandalone = () => this.sandbox.save(false, true);
+  saveStandalone = () => this.sandbox.save(false, { standalone: true });
 
   /** Other programs receive no message while they run, so their item starts again. */
   setLayers(layers: readonly Layer[]): void {

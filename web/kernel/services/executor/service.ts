@@ -223,11 +223,15 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           await prefetch.prefetch(job, objects);
           return {};
         },
-        get: async ({ record, standalone }) => {
+        get: async ({ record, kind }) => {
           const run = runs.find(record);
           if (run === undefined) throw notRunning();
-          const saved = await run.save(standalone);
+          const saved = await run.save(kind);
           return new WithBuffers({ saved: describeItemState(saved, 0) }, saved?.chunks ?? []);
+        },
+        update: ({ record, data, ...merge }, { buffers }) => {
+          runs.find(record)?.mergeState({ ...merge, chunk: buffers[data]! });
+          return {};
         },
       },
       ...localRuns.handlers,

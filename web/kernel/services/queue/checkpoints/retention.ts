@@ -1,5 +1,5 @@
 // Selects which checkpoints of an item are retained. Pure, and independent of arrival order.
-import { laneKeyOf, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import { laneKeyOf, objectsOf, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
 
 /**
  * The furthest checkpoint, and another donor's furthest as a fallback for when the first is
@@ -12,7 +12,9 @@ const donorsMax = 2;
  */
 const lanesMax = 8;
 
-const order = (a: Checkpoint, b: Checkpoint) => b.step - a.step || (nameOf(a) < nameOf(b) ? -1 : 1);
+/** A merged chain has the step of the longer one that it replaces. */
+const order = (a: Checkpoint, b: Checkpoint) =>
+  b.step - a.step || objectsOf(a).length - objectsOf(b).length || (nameOf(a) < nameOf(b) ? -1 : 1);
 const nameOf = ({ object, by }: Checkpoint) => `${object} ${by}`;
 
 /** How much of an item's history is retained. */

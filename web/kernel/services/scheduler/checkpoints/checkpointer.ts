@@ -100,6 +100,7 @@ export class CheckpointManager {
         policy,
         replicated: chosen.filter((one) => !local.includes(one)),
         awakeClock: this.#awakeClock,
+        sandbox: context.platform.sandbox,
         budget: this.#budget,
         handovers: this.#handovers,
         localStates: this.#localStates,

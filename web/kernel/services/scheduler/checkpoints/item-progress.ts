@@ -10,6 +10,7 @@ export class ItemProgress {
   localDueMs = 0;
   /** The step of the latest state that was taken. */
   savedStep: number;
+  merges = 0;
   #earlierMs = 0;
   #runningSince: number | undefined;
 

@@ -16,12 +16,13 @@ interface ObjectSettings extends Pick<JobManifest, 'name' | 'expires'> {
   readonly staged?: true;
 }
 
-/** Undefined if no store accepts it. */
+/** Undefined if no store accepts it, or if it is cancelled before its last segment. */
 export async function putChunk(
   bus: Bus,
   settings: ObjectSettings,
   chunk: Uint8Array,
   onSent?: (bytes: number) => void,
+  isCancelled?: () => boolean,
 ): Promise<{ readonly id: ObjectId; readonly copies: number } | undefined> {
   if (chunk.length <= segmentBytes && !settings.staged) {
     const request = { ...settings, segments: [0] };
@@ -35,6 +36,7 @@ export async function putChunk(
   let next = 0;
   const send = async (): Promise<boolean> => {
     while (next < chunk.length) {
+      if (isCancelled?.()) return false;
       const segment = chunk.subarray(next, (next += segmentBytes));
       const options = { buffers: [segment], timeoutMs };
       const added = await blocksClient.addSegment(bus, { put, data: 0 }, options);

@@ -1,16 +1,18 @@
 // Decides when the items of one run are saved, and where.
 //
-//   every 10 s           upload, as the budget allows
+//   every 10 s           upload, as the budget allows, and then merge the chain if that is due
 //   while uploads lag    save in this donor's own store, every 10 s
 //   a handover           both at once: when the run stops or is paused, or the tab is about to close
 //   a move               upload, and save locally only if that fails
 //
 // The page holds the final state, so the sandbox is destroyed before the transfer.
+import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { PeerId } from '../../../lib/ids.ts';
-import type { Clock } from '../../../platform.ts';
+import type { Clock, Sandbox } from '../../../platform.ts';
+import { isMergeDue } from '../../../protocol/checkpoints/chain.ts';
 import type { Checkpoint, CheckpointPosition } from '../../../protocol/checkpoints/checkpoint.ts';
 import { executorClient } from '../../../clients/executor.ts';
-import type { Running, SavedState } from '../../../protocol/contracts/executor.ts';
+import type { Running, SavedState, SaveKind } from '../../../protocol/contracts/executor.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { Semaphore } from '../../../runtime/semaphore.ts';
@@ -20,6 +22,7 @@ import type { HandoverReporter } from './handover-reporter.ts';
 import { ItemProgress } from './item-progress.ts';
 import type { LocalStates } from './local-states.ts';
 import type { MemberStates } from './member-states.ts';
+import { mergeChain } from './merge-chain.ts';
 import type { ResumePoint } from './resume-points.ts';
 import { StateUpload, type ItemState } from './state-upload.ts';
 import type { CheckpointUploadBudget } from './upload-budget.ts';
@@ -50,6 +53,7 @@ interface RunCheckpointerDeps {
   /** The checkpoints behind `saved`, without the local ones. */
   readonly replicated: readonly Checkpoint[];
   readonly awakeClock: Clock;
+  readonly sandbox: Sandbox;
   readonly budget: CheckpointUploadBudget;
   readonly handovers: HandoverReporter;
   readonly localStates: LocalStates;
@@ -75,8 +79,10 @@ export class RunCheckpointer {
   /** Its final state is then only a fallback, which is not worth an upload. */
   #isOvertaken = false;
   #isComparing = false;
-  /** Another donor has fetched all but the last increment, and is waiting for the part. */
-  #isMoving = false;
+  /** `ready`: another donor has fetched all but the last increment, and is waiting for the part. */
+  move: 'none' | 'copying' | 'ready' = 'none';
+  /** The states that are being handed over. */
+  readonly #urgent = new Set<ItemState>();
 
   constructor(
     private readonly bus: ScopedBus,
@@ -88,7 +94,7 @@ export class RunCheckpointer {
     this.#progress = this.#progressOf(deps.claim.range[0]);
     this.#timer = new Timer(bus.scope, () => {
       if (this.#isWaiting) this.#schedule();
-      else void this.saveNow();
+      else void this.saveNow('periodic');
     });
     this.#schedule();
   }
@@ -108,6 +114,11 @@ export class RunCheckpointer {
     return { unsavedMs, unsavedMsMax: unsavedMs + waitMs };
   }
 
+  /** How often the current item's increments have been merged here. */
+  get merges(): number {
+    return this.#progress.merges;
+  }
+
   /** Whether a handover could save much work. */
   get hasMuchUnsent(): boolean {
     return this.#progress.ranMs - this.#progress.triedMs >= muchUnsentMs;
@@ -124,18 +135,20 @@ export class RunCheckpointer {
    * Uploads the current item's state. Returns the bytes uploaded; undefined if there is no state, or
    * others did not get it.
    */
-  saveNow(): Promise<number | undefined> {
+  saveNow(kind?: 'periodic'): Promise<number | undefined> {
     return this.#uploading.run(async () => {
       if (this.#stopped) return undefined;
       this.#timer.cancel();
       const progress = this.#progress;
       const { ranMs } = progress;
-      const state = await this.#takeState();
+      const state = await this.#takeState(kind);
       const bytes = state && this.#upload.unsentBytes(state);
       const isNew = this.#isUnsent(state);
-      const isSent = state !== undefined && (await this.#upload.send(state));
+      const isSent =
+        state !== undefined && (await this.#upload.send(state, () => this.#isSuperseded(state)));
       if (isNew && isSent) progress.sentMs = ranMs;
       progress.triedMs = Math.max(progress.triedMs, ranMs);
+      if (isNew && isSent && (await this.#merge(state))) progress.merges++;
       this.#schedule();
       return isSent ? bytes : undefined;
     });
@@ -144,7 +157,7 @@ export class RunCheckpointer {
   async saveLocally(): Promise<void> {
     this.#progress.localDueMs = this.#progress.ranMs + saveEveryMs;
     // An increment would lengthen the chain that the next upload has to send.
-    const state = await this.#takeState({ standalone: true });
+    const state = await this.#takeState('standalone');
     if (this.#isUnsent(state)) await this.#write(state);
   }
 
@@ -159,11 +172,6 @@ export class RunCheckpointer {
     // Counted from its end, or a donor on a slow line would be asked again immediately.
     progress.triedMs = progress.ranMs;
     this.#schedule();
-  }
-
-  /** The run is about to be stopped for a donor that has fetched its latest checkpoint. */
-  prepareToMove(): void {
-    this.#isMoving = true;
   }
 
   /** Saves the run's final state. Resolves when others can resume from it, or after a timeout. */
@@ -210,16 +218,42 @@ export class RunCheckpointer {
     return step > ownStep || (step === ownStep && by < this.bus.self.identity);
   }
 
-  async #handOver(state: ItemState): Promise<boolean> {
-    // There may be no later checkpoint to make up for this one, so it gets a second try.
-    const sending = this.#uploading.run(
-      async () => (await this.#upload.send(state)) || this.#upload.send(state),
+  /** The program runs on meanwhile. A merge gives way to any upload that a donor waits for. */
+  async #merge(state: ItemState): Promise<boolean> {
+    const { claim, policy, sandbox } = this.deps;
+    const isCancelled = () =>
+      this.#stopped || this.#isWaiting || this.move !== 'none' || this.#urgent.size > 0;
+    // Audits by intervals need the earlier checkpoints, so a merge would free nothing.
+    if (policy?.saveEveryMs !== undefined || isCancelled() || !isMergeDue(state.chunks))
+      return false;
+    const merge = await mergeChain(sandbox, state);
+    if (!merge || !(await this.#upload.sendMerged(state, merge, isCancelled))) return false;
+    const { chunk, ...replaced } = merge;
+    const request = { record: claim.record, ...replaced, data: 0 };
+    return (await executorClient.mergeItemState(this.bus, request, { buffers: [chunk] })).ok;
+  }
+
+  /** Whether a handover is waiting that needs nothing of this state, and that the budget allows. */
+  #isSuperseded({ before, chunks }: ItemState): boolean {
+    return [...this.#urgent].some(
+      (later) =>
+        later.before >= before + chunks.length &&
+        this.deps.budget.allows(totalLength([...chunks, ...later.chunks])),
     );
-    // Writing the whole state takes far longer than sending an increment, and the item is stopped.
-    const writing = this.#isMoving
-      ? sending.then((isSent) => (isSent ? undefined : this.#write(state)))
-      : this.#write(state);
-    const saving = Promise.all([sending, writing]).then(([isSent]) => isSent);
+  }
+
+  async #handOver(state: ItemState): Promise<boolean> {
+    this.#urgent.add(state);
+    // There may be no later checkpoint to make up for this one, so it gets a second try.
+    const sending = this.#uploading
+      .run(async () => (await this.#upload.send(state)) || this.#upload.send(state))
+      .finally(() => this.#urgent.delete(state));
+    // Writing the whole state takes far longer than sending an increment, so nobody waits for it.
+    const writing = this.move === 'ready' ? undefined : this.#write(state);
+    const saving = sending.then(async (isSent) => {
+      if (!isSent) await (writing ?? this.#write(state));
+      return isSent;
+    });
     await this.deps.handovers.track(saving, () => this.#upload.unsentBytes(state));
     return this.#upload.isSent(state);
   }
@@ -236,8 +270,8 @@ export class RunCheckpointer {
     return state !== undefined && !this.#upload.isSent(state);
   }
 
-  async #takeState(how?: { standalone: true }): Promise<ItemState | undefined> {
-    const request = { record: this.deps.claim.record, ...how };
+  async #takeState(kind?: SaveKind): Promise<ItemState | undefined> {
+    const request = { record: this.deps.claim.record, kind };
     const options = { timeoutMs: snapshotMsMax };
     const reply = await executorClient.getItemState(this.bus, request, options);
     if (!reply.ok && reply.fault.code === 'not-found') this.stop();

@@ -3,14 +3,16 @@
 // donor not at all.
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
+import { withMerge, type Chain, type Merge } from '../../../protocol/checkpoints/chain.ts';
 import {
   chainOf,
   checkpointType,
+  objectsOf,
   type Checkpoint,
   type CheckpointPosition,
+  type NewCheckpoint,
 } from '../../../protocol/checkpoints/checkpoint.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
-import type { SavedState } from '../../../protocol/contracts/executor.ts';
 import { queueClient } from '../../../clients/queue.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
@@ -18,9 +20,8 @@ import type { Bus } from '../../../service.ts';
 import { putChunk } from './put-chunk.ts';
 import type { CheckpointUploadBudget } from './upload-budget.ts';
 
-export interface ItemState extends Pick<NonNullable<SavedState>, 'before' | 'inherited'> {
+export interface ItemState extends Chain {
   readonly position: CheckpointPosition;
-  readonly chunks: readonly Uint8Array[];
 }
 
 export class StateUpload {
@@ -28,7 +29,9 @@ export class StateUpload {
   readonly #stored = new Map<number, ObjectId>();
   /** False once stores have dropped something that the state was built on. */
   #inherits = true;
-  #acknowledged: CheckpointPosition | undefined;
+  #acknowledged: NewCheckpoint | undefined;
+  /** The latest merge, for states that were taken before it and are sent after it. */
+  #merge: Merge | undefined;
   /** How much of the current chunk has been uploaded. */
   #sentBytes = 0;
 
@@ -48,7 +51,8 @@ export class StateUpload {
     );
   }
 
-  unsentBytes({ before, chunks, inherited }: ItemState): number {
+  unsentBytes(state: ItemState): number {
+    const { before, chunks, inherited } = this.#merged(state);
     const unsent = chunks.filter(
       (_, index) =>
         !this.#stored.has(before + index) && !(this.#inherits && index < inherited.length),
@@ -57,7 +61,7 @@ export class StateUpload {
   }
 
   /** Resolves to true once others can resume from this state. One call at a time. */
-  async send(state: ItemState): Promise<boolean> {
+  async send(state: ItemState, isCancelled?: () => boolean): Promise<boolean> {
     if (this.isSent(state)) return true;
     const { position } = state;
     // The item had to restart, and members would drop its checkpoints until it has caught up.
@@ -65,26 +69,55 @@ export class StateUpload {
       ({ item, step }) => item === position.item && step >= position.step,
     );
     if (ahead.length > 1 || !this.budget.allows(this.unsentBytes(state))) return false;
-    const objects = await this.#objectsOf(state);
-    if (objects === undefined) return false;
-    const checkpoint = { ...position, ...chainOf(objects) };
+    const objects = await this.#objectsOf(this.#merged(state), isCancelled);
+    if (state.before > (this.#merge?.before ?? Infinity)) this.#merge = undefined;
+    return objects !== undefined && this.#announce({ ...position, ...chainOf(objects) });
+  }
+
+  /**
+   * Replaces the chain that was just sent with its merged form, and returns whether later states
+   * build on that. Members drop the old chunks only once they have stored the new checkpoint.
+   */
+  async sendMerged(state: ItemState, merge: Merge, isCancelled: () => boolean): Promise<boolean> {
+    if (isCancelled() || !this.budget.allows(merge.chunk.length)) return false;
+    const { position } = state;
+    const replaced = objectsOf(this.#acknowledged!);
+    const object = await this.#store(`step=${position.step};merged`, merge.chunk, isCancelled);
+    if (object === undefined) return false;
+    // Stores may have had room for the old chunks, and none for this one.
+    const isLessSafe = !(await this.#isHeld(object)) && (await this.#isHeld(replaced[merge.from]!));
+    if (isLessSafe) {
+      await blocksClient.banObjects(this.bus, { ids: [object] });
+      return false;
+    }
+    const objects = [...replaced.slice(0, merge.from), object];
+    const { before } = withMerge(state, merge);
+    for (const [index, id] of objects.entries()) this.#stored.set(before + index, id);
+    this.#merge = merge;
+    await this.#announce({ ...position, ...chainOf(objects) });
+    return true;
+  }
+
+  #merged(state: ItemState): ItemState {
+    return this.#merge === undefined ? state : withMerge(state, this.#merge);
+  }
+
+  async #announce(checkpoint: NewCheckpoint): Promise<boolean> {
     const reply = await queueClient.recordCheckpoint(this.bus, checkpoint);
     if (!reply.ok && reply.fault.code === 'conflict') {
       this.#stored.clear();
       this.#inherits = false;
     }
     if (!reply.ok || !reply.value.body.kept) return false;
-    this.#acknowledged = position;
+    this.#acknowledged = checkpoint;
     return true;
   }
 
   /** Stores the chunks that others lack. Undefined if no store accepts them. */
-  async #objectsOf({
-    position,
-    before,
-    chunks,
-    inherited,
-  }: ItemState): Promise<ObjectId[] | undefined> {
+  async #objectsOf(
+    { position, before, chunks, inherited }: ItemState,
+    isCancelled?: () => boolean,
+  ): Promise<ObjectId[] | undefined> {
     for (const number of this.#stored.keys()) if (number < before) this.#stored.delete(number);
     const objects: ObjectId[] = [];
     for (const [index, chunk] of chunks.entries()) {
@@ -96,7 +129,7 @@ export class StateUpload {
       }
       const object =
         this.#stored.get(before + index) ??
-        (await this.#store(`step=${position.step};piece=${index}`, chunk));
+        (await this.#store(`step=${position.step};piece=${index}`, chunk, isCancelled));
       if (object === undefined) return undefined;
       this.#stored.set(before + index, object);
       objects.push(object);
@@ -105,7 +138,11 @@ export class StateUpload {
   }
 
   /** `mark` makes the object new even if an equal one was dropped before. */
-  async #store(mark: string, chunk: Uint8Array): Promise<ObjectId | undefined> {
+  async #store(
+    mark: string,
+    chunk: Uint8Array,
+    isCancelled?: () => boolean,
+  ): Promise<ObjectId | undefined> {
     const { expires, submitter: owner } = this.manifest;
     const settings = {
       name: '',
@@ -114,9 +151,10 @@ export class StateUpload {
       owner,
       job: jobTagOf(this.manifest),
     };
-    const stored = await putChunk(this.bus, settings, chunk, (bytes) => (this.#sentBytes += bytes));
+    const onSent = (bytes: number) => (this.#sentBytes += bytes);
+    const stored = await putChunk(this.bus, settings, chunk, onSent, isCancelled);
+    this.budget.recordUpload(stored === undefined ? this.#sentBytes : chunk.length, stored?.copies);
     this.#sentBytes = 0;
-    if (stored !== undefined) this.budget.recordUpload(chunk.length, stored.copies);
     return stored?.id;
   }
 

@@ -28,7 +28,8 @@ export class CheckpointUploadBudget {
     );
   }
 
-  recordUpload(stateBytes: number, copies = 1): void {
+  /** By default in as many copies as the last one. */
+  recordUpload(stateBytes: number, copies = this.#copies): void {
     this.#copies = Math.max(1, copies);
     this.#budget.spend(stateBytes * copies);
   }

@@ -49,7 +49,15 @@ export class ItemMigrator {
         const current = this.#currentOf(part);
         if (current === undefined) return [];
         const { item, progress, saver } = current;
-        return [{ item, progress, moving: this.#moving.has(part), ...saver.atRisk() }];
+        return [
+          {
+            item,
+            progress,
+            moving: this.#moving.has(part),
+            merges: saver.merges,
+            ...saver.atRisk(),
+          },
+        ];
       })
       .slice(0, statusRunsMax);
   }
@@ -110,11 +118,13 @@ export class ItemMigrator {
     if (current === undefined || this.#moving.has(part)) return;
     const { job, item, saver } = current;
     this.#moving.add(part);
+    saver.move = 'copying';
     const free = await this.#firstFree(job, peers);
     const target = free && (await this.#preCopy(job, item, saver, free)) ? free : undefined;
     this.#moving.delete(part);
+    saver.move = 'none';
     if ((needsTarget && target === undefined) || this.#currentOf(part)?.item !== item) return;
-    if (target !== undefined) saver.prepareToMove();
+    if (target !== undefined) saver.move = 'ready';
     this.yieldTo(part.record, target, 'moved');
   }
 
