@@ -33,7 +33,8 @@ import { bootstrapMedian, median } from './statistics.ts';
 import { slowRuntime } from './slow-runtime.ts';
 import { smallOperations } from './small-operations.ts';
 import { sockets } from './sockets.ts';
-import { blackout, stoppable } from './program-checkpoints.ts';
+import { merging, stoppable } from './program-checkpoints.ts';
+import { blackout, keyPress } from './program-moves.ts';
 import { terminal } from './cli-overhead.ts';
 import { transfer } from './transfer.ts';
 import { faults } from './anomaly-detection.ts';
@@ -56,6 +57,8 @@ const figures = [
   'sockets',
   'stoppable',
   'blackout',
+  'keypress',
+  'merging',
   'pausing',
   'safepoints',
   'apps',
@@ -124,6 +127,8 @@ try {
   await measure('sockets', sockets);
   await measure('stoppable', stoppable);
   await measure('blackout', () => blackout(server));
+  await measure('keypress', () => keyPress(server));
+  await measure('merging', merging);
   await measure('pausing', pausing);
   await measure('safepoints', safepoints);
   await measure('apps', apps);

@@ -1,14 +1,17 @@
 // Measures the cost of making a compiled program stoppable: slowdown, checkpoint size, and the
-// pause when it moves.
+// time to restore a chain.
 import { readFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Page } from 'playwright';
+import { setImmediate } from 'node:timers/promises';
+import { mergeSnapshots } from '../../web/data/values/wasi/merge-snapshots.ts';
+import { totalLength } from '../../web/kernel/lib/bytes/buffer-list.ts';
+import { isMergeDue } from '../../web/kernel/protocol/checkpoints/chain.ts';
+import { mergeChain } from '../../web/kernel/services/scheduler/checkpoints/merge-chain.ts';
 import { rewrite } from '../../worker/rewriter/rewrite.ts';
 import { compiledProgram } from '../../web/dev/build/sample-programs-plugin.ts';
 import { compiled } from '../../worker/machine/testing/programs.ts';
 import type { Leg, LegEnd } from '../fixtures/machine.ts';
 import { serveMachine } from '../harness/machine-site.ts';
-import { donate, Profile, waitForMembers } from '../harness/profile.ts';
+import { Profile } from '../harness/profile.ts';
 import {
   builtProgram,
   fasta,
@@ -16,13 +19,10 @@ import {
   longQuery,
   preparedProgram,
 } from '../harness/compiled-programs.ts';
-import { waitForSandboxLog, watchSandboxes } from '../harness/sandbox-spy.ts';
-import type { Server } from '../harness/server.ts';
-import { report } from './report.ts';
+import { intervalText, report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 
 const pairs = 5;
-const moves = 9;
 const memoryBytes = 64 * 2 ** 20;
 const pages = memoryBytes / 4_096;
 
@@ -39,7 +39,9 @@ const sieve = `const end = 30_000_000, marks = heap.alloc(end); let primes = 0;
  * Fills its memory with noise, then walks through it endlessly, changing a page every
  * `pollsPerPage` iterations.
  */
-const wanderer = (pollsPerPage: number) => `const data = heap.alloc(${memoryBytes}); let x: u32 = 1;
+export const wanderer = (
+  pollsPerPage: number,
+) => `const data = heap.alloc(${memoryBytes}); let x: u32 = 1;
   for (let at = 0; at < ${memoryBytes}; at += 4) store<u32>(data + at, x = x * 1664525 + 1013904223);
   write(2, 'wandering\\n');
   for (let page = 0; ; page = (page + 37) % ${pages}) {
@@ -50,15 +52,20 @@ const wanderer = (pollsPerPage: number) => `const data = heap.alloc(${memoryByte
 type Files = Map<string, Uint8Array | string>;
 type Run = (leg: Leg) => Promise<LegEnd>;
 
-export async function stoppable(): Promise<void> {
+export const stoppable = (): Promise<void> =>
+  withMachine(async (files, run) => {
+    await increment(files, run);
+    await slowdown(files, run);
+  });
+
+async function withMachine(measure: (files: Files, run: Run) => Promise<void>): Promise<void> {
   const files: Files = new Map();
   const [site, profile] = await Promise.all([serveMachine(files), Profile.open()]);
   try {
     const page = await profile.context.newPage();
     await page.goto(site.url);
     const run: Run = (leg) => page.evaluate((arg) => globalThis.runLeg(arg), leg);
-    await increment(files, run);
-    await slowdown(files, run);
+    await measure(files, run);
   } finally {
     site.close();
     await profile.close();
@@ -144,69 +151,53 @@ async function slowdown(files: Files, run: Run): Promise<void> {
   );
 }
 
-/**
- * A resumed program replays its log once its state is restored, which marks the end of the
- * blackout.
- */
-export async function blackout(server: Server): Promise<void> {
-  const program = [...rewrite(await compiled(wanderer(4_000_000)))];
-  const profiles = await Promise.all([Profile.open(), Profile.open()]);
-  const timesOf = (page: Page) => page.evaluate(() => globalThis.sandboxes);
-  try {
-    let [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [
-      Page,
-      Page,
-    ];
-    const submitter = from;
-    await Promise.all([
-      watchSandboxes(from),
-      watchSandboxes(to),
-      donate(from),
-      waitForMembers(from, 2),
-    ]);
-    const job = await submitter.evaluate(async (bytes) => {
-      const run = {
-        name: 'bench',
-        runtime: 'wasi' as const,
-        code: 'wanderer',
-        programs: { wanderer: new Uint8Array(bytes) },
-      };
-      return (
-        await globalThis.lull.submit({
-          ...run,
-          inputs: { range: [0, 1] },
-          limits: { itemMs: 3_600_000 },
-        })
-      ).id;
-    }, program);
-    await waitForSandboxLog(from, 'wandering');
-    await donate(to);
-    const blackouts: number[] = [];
-    for (let move = 0; move < moves; move++, [from, to] = [to, from]) {
-      // A tab does not claim a part that it handed over less than two seconds ago.
-      await sleep(2_000);
-      const began = Date.now();
-      if (!(await submitter.evaluate((id) => globalThis.lull.job(id)!.move(0), job)))
-        throw new Error('The item was not moved.');
-      await waitForSandboxLog(to, 'wandering', began);
-      const [{ stopAt: stop }, { runAt: run, loggedAt: resumed }] = [
-        await timesOf(from),
-        await timesOf(to),
-      ];
-      const { bytes, ms } = await from.evaluate(() => globalThis.lull.metrics().handOver!);
-      blackouts.push(resumed - stop);
-      console.log(
-        `         copied ahead for ${stop - began} ms; stood for ${resumed - stop} ms: ${Math.round(ms)} to store the last ${bytes >> 10} KiB, ${resumed - run} to restore`,
+/** Builds a chain by a donor's rules. Its increments never overlap, which is the worst case. */
+export const merging = (): Promise<void> =>
+  withMachine(async (files, run) => {
+    const [command, pollsPerPage] = ['wanderer', 1_000];
+    files.set(command, rewrite(await compiled(wanderer(pollsPerPage))));
+    const chunksOf = (names: readonly string[]) =>
+      names.map((name) => files.get(name) as Uint8Array);
+    const sizeOf = (names: readonly string[]) => totalLength(chunksOf(names));
+    const mergeChunks = (chunks: readonly Uint8Array[], from: number) =>
+      // The decoder cannot take Node's Buffers, whose `slice` does not copy.
+      mergeSnapshots(
+        chunks.map((chunk) => new Uint8Array(chunk)),
+        from,
+        setImmediate,
       );
+    const full = await run({ command, polls: memoryBytes / 4 + 10 * pollsPerPage });
+    let { pieces: chain, polls } = full;
+    let [largest, peakBytes] = [chain, 0];
+    for (let increments = 0; increments < 60; increments++) {
+      polls += Math.ceil(pages * 0.02) * pollsPerPage;
+      chain = (await run({ command, from: chain, polls })).pieces;
+      if (sizeOf(chain) > sizeOf(largest)) largest = chain;
+      const chunks = chunksOf(chain);
+      if (!isMergeDue(chunks)) continue;
+      const { from, chunk } = (await mergeChain(
+        { mergeChunks },
+        { chunks, before: 0, inherited: [] },
+      ))!;
+      peakBytes = Math.max(peakBytes, sizeOf(chain) + chunk.length);
+      chain = [...chain.slice(0, from), `merged-${increments}`];
+      files.set(chain.at(-1)!, chunk);
     }
+    const restoreMs = async (from: readonly string[]) =>
+      (await run({ command, from, polls: 0 })).restoreMs;
+    const ratioOf = async (from: readonly string[]) => {
+      const ratios: number[] = [];
+      while (ratios.length < 9)
+        ratios.push((await restoreMs(from)) / (await restoreMs(full.pieces)));
+      return bootstrapMedian(ratios);
+    };
     report(
-      'blackout of a move between two tabs, 64 MiB with a moving working set, ms',
-      bootstrapMedian(blackouts),
-      300,
-      '',
+      'time to restore 64 MiB after 60 increments of 2 %, to that from a full state',
+      await ratioOf(chain),
+      1.5,
+      `just before a merge ${intervalText(await ratioOf(largest))}`,
       'at most',
     );
-  } finally {
-    await Promise.allSettled(profiles.map((profile) => profile.close()));
-  }
-}
+    const peak = bootstrapMedian([peakBytes / sizeOf(full.pieces)]);
+    report('storage during a merge, in full states', peak, 3, '', 'at most');
+  });

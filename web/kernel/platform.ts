@@ -286,9 +286,9 @@ export interface SandboxInstance {
   run(span: SandboxSpan): void;
   /**
    * A hint, between spans: the next one's `restored` will begin with these very arrays, so they can
-   * be copied in now.
+   * be restored now. Resolves when that is done, or is taking long. Never rejects.
    */
-  preload?(chunks: readonly Uint8Array[]): void;
+  preload?(chunks: readonly Uint8Array[]): Promise<void>;
   /**
    * Saves the state of the running item of a stoppable program. Undefined if the item has ended,
    * its state is too large, or the job saves its own state. With `stay` the item remains paused; a

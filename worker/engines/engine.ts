@@ -18,6 +18,11 @@ export interface Program {
    */
   run(item: unknown, task: object, from?: readonly Uint8Array[]): unknown;
   /**
+   * Between items: the next `from` will probably begin with these very arrays. It must run none of
+   * the job's code, and may throw.
+   */
+  preload?(from: readonly Uint8Array[]): void;
+  /**
    * Captures the running item's state between two instructions. With `stay`, the item does not
    * continue. Resolves to undefined if the item has ended meanwhile. Absent if the code saves its
    * own state (`task.checkpoint`).

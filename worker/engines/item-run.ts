@@ -8,11 +8,12 @@ import { canonicalBytes } from '../machine/canonical-state-bytes.ts';
 import type { Machine, Process } from '../machine/machine-state.ts';
 import type { Interceptors } from '../machine/interceptor-types.ts';
 import { Scheduler, type MachineProgram, type RunEnd } from '../machine/thread-scheduler.ts';
-import { restoreSnapshot, Snapshots, type EngineSnapshot } from '../machine/snapshot-codec.ts';
+import { Snapshots, type EngineSnapshot } from '../machine/snapshot-codec.ts';
 import { Stopped } from '../machine/syscall-types.ts';
 import type { PackedFile } from '../item/packed-files.ts';
 import { ProgramError } from './command-result.ts';
 import type { EngineContext } from './engine.ts';
+import { PreloadedState } from './preloaded-state.ts';
 import { StderrBuffer } from './stderr-buffer.ts';
 import type { SharedFileCache } from './shared-file-cache.ts';
 import type { Meter } from '../item/usage-meter.ts';
@@ -58,15 +59,18 @@ export class ItemRun {
   #ticks: number;
   #stopped = false;
 
-  static async begin(deps: ItemRunDeps): Promise<ItemRun> {
+  static async begin(
+    deps: ItemRunDeps,
+    { loader, spares } = new PreloadedState(),
+  ): Promise<ItemRun> {
     if (deps.from === undefined) return new ItemRun(deps, await deps.fresh(), new Map(), undefined);
     const {
       machine,
       memories,
       beside: extra,
       base,
-    } = restoreSnapshot(deps.from, deps.bytes.lowerLayer);
-    return new ItemRun(deps, machine, memories, extra as ExtraState, new Snapshots(base));
+    } = loader.restore(deps.from, deps.bytes.lowerLayer);
+    return new ItemRun(deps, machine, memories, extra as ExtraState, new Snapshots(base), spares);
   }
 
   private constructor(
@@ -75,6 +79,7 @@ export class ItemRun {
     memories: ReadonlyMap<number, Uint8Array>,
     extra: ExtraState | undefined,
     snapshots = new Snapshots(),
+    spares?: PreloadedState['spares'],
   ) {
     this.#snapshots = snapshots;
     const { context, programs, bytes, task } = deps;
@@ -94,7 +99,7 @@ export class ItemRun {
       interceptors: deps.interceptors,
     };
     deps.meter.processes += machine.processes.length;
-    this.#scheduler = new Scheduler(machine, programs, outside, memories);
+    this.#scheduler = new Scheduler(machine, programs, outside, memories, spares);
     // The log travels with the result, so replay it here.
     for (const [id, text] of extra?.said ?? []) this.#textOf(id).add(encoder.encode(text));
   }

@@ -64,6 +64,20 @@ test('resumes 3 000 calls deep, and memory.grow fails as it did before', async (
   });
 });
 
+test.each(['the same', 'another', 'no'])('runs from %s state after a preload', async (which) => {
+  const [program, state] = [await opened(), await savedState()];
+  program.preload!(state);
+  const from = { 'the same': state, another: await savedState() }[which];
+  expect(await program.run('', task, from)).toMatchObject({ stdout: from ? '3000 -1' : '1500 -1' });
+});
+
+test('a preload does not run the start function, and a fresh item does', async () => {
+  const traps = 'if (load<i32>(piece) == 0) unreachable();';
+  const program = await opened({ program: rewrite(await compiled('', traps)) });
+  program.preload!(await savedState());
+  await expect(program.run('x', task)).rejects.toThrow(/unreachable|abort/);
+});
+
 test('reports recursion that is too deep for the browser', async () => {
   await expect((await opened()).run('x'.repeat(1_000), task)).rejects.toThrow('too deeply');
 });

@@ -3,6 +3,7 @@
 // ones only there.
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { totalLength } from '../../web/kernel/lib/bytes/buffer-list.ts';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { rewrite } from '../rewriter/rewrite.ts';
@@ -105,8 +106,15 @@ test('the result and the system call count of a version 2 job are unchanged', as
 test('its checkpoints are unchanged, and resume', async () => {
   const chunks: Uint8Array[] = [];
   let now = 0;
-  const nextTurn = async (): Promise<void> =>
-    void chunks.push(concatBytes((await program.save!(false))!.parts));
+  let fullAt = 0;
+  const nextTurn = async (): Promise<void> => {
+    // Full states are requested where the recorded run took them.
+    const increments = chunks.slice(fullAt + 1);
+    const isFull = totalLength(increments) >= (chunks[fullAt]?.length ?? 0);
+    if (isFull) fullAt = chunks.length;
+    const saved = await program.save!(false, { incrementBytesMax: isFull ? 0 : Infinity });
+    chunks.push(concatBytes(saved!.parts));
+  };
   const program = await openCommand(
     prepared,
     { elapsed: () => (now += 100), nextTurn },

@@ -26,6 +26,7 @@ import { changeLayers, formatFileUsage } from '../machine/syscall-layers.ts';
 import { filesBelow, type Process } from '../machine/machine-state.ts';
 import type { Interceptors } from '../machine/interceptor-types.ts';
 import type { MachineProgram } from '../machine/thread-scheduler.ts';
+import { withExportedStart } from '../rewriter/exported-start.ts';
 import { withGrowthHook } from '../rewriter/growth-hook.ts';
 import { CommandApp } from './command-app.ts';
 import { commandInputOf } from './command-input.ts';
@@ -35,6 +36,7 @@ import type { EngineSnapshot } from '../machine/snapshot-codec.ts';
 import type { Engine, Program, EngineContext } from './engine.ts';
 import { ItemRun, type ItemTask } from './item-run.ts';
 import { loadInterceptors } from './load-layer-modules.ts';
+import { PreloadedState } from './preloaded-state.ts';
 import { ReplayedLog } from './replayed-log.ts';
 import { SharedFileCache } from './shared-file-cache.ts';
 import { Meter } from '../item/usage-meter.ts';
@@ -83,15 +85,14 @@ const engine: Engine = {
 export default engine;
 
 async function programOf(bytes: Uint8Array<ArrayBuffer>): Promise<MachineProgram> {
-  const module = await WebAssembly.compile(
-    WebAssembly.validate(bytes) ? withGrowthHook(bytes) : bytes,
-  );
+  const inert = WebAssembly.validate(bytes) ? withExportedStart(bytes) : undefined;
+  const module = await WebAssembly.compile(inert === undefined ? bytes : withGrowthHook(inert));
   const facts = readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection));
   if (facts !== undefined && facts.version !== stoppableVersion)
     throw new LoadError(
       'The program was made stoppable by another version of Lull. Reload the page and submit the job again, or repeat "lull prepare".',
     );
-  return { module, facts };
+  return { module, facts, isInert: inert !== undefined };
 }
 
 class CommandProgram implements Program {
@@ -102,6 +103,7 @@ class CommandProgram implements Program {
   readonly #bytes: SharedFileCache;
   readonly #concurrent: boolean;
   #currentRun: ItemRun | undefined;
+  #preloaded: PreloadedState | undefined;
   #layers: readonly Layer[] = [];
 
   constructor(
@@ -138,6 +140,10 @@ class CommandProgram implements Program {
     } finally {
       this.#currentRun = undefined;
     }
+  }
+
+  preload(from: readonly Uint8Array[]): void {
+    (this.#preloaded ??= new PreloadedState()).load(from, this.programs);
   }
 
   async reaches(
@@ -215,7 +221,9 @@ class CommandProgram implements Program {
         ...(recording && { recording }),
       });
     };
-    return ItemRun.begin({
+    const preloaded = this.#preloaded;
+    this.#preloaded = undefined;
+    const deps = {
       context: { ...context, log },
       programs: this.programs,
       bytes: this.#bytes,
@@ -224,7 +232,8 @@ class CommandProgram implements Program {
       task: task as ItemTask,
       fresh,
       from,
-    });
+    };
+    return ItemRun.begin(deps, preloaded);
   }
 
   /** The input of the `replay` layer. */

@@ -194,8 +194,18 @@ function isSame(
   const size = a.BYTES_PER_ELEMENT;
   if (size !== b.BYTES_PER_ELEMENT) return false;
   // `| 0` keeps the loop in integer arithmetic.
-  for (let i = (from / size) | 0, stop = (end / size) | 0; i < stop; i++)
-    if (a[i] !== b[i]) return false;
+  let i = (from / size) | 0;
+  const stop = (end / size) | 0;
+  // A moving item stands still for this loop, which is faster with fewer branches.
+  for (; i + 4 <= stop; i += 4)
+    if (
+      (a[i]! ^ b[i]!) |
+      (a[i + 1]! ^ b[i + 1]!) |
+      (a[i + 2]! ^ b[i + 2]!) |
+      (a[i + 3]! ^ b[i + 3]!)
+    )
+      return false;
+  for (; i < stop; i++) if (a[i] !== b[i]) return false;
   return true;
 }
 

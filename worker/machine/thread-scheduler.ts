@@ -6,6 +6,7 @@
 //
 // Each thread is a separate instance over its process's memory. Between calls of `run` all threads
 // are suspended, so the state is consistent.
+import { callStart } from '../rewriter/exported-start.ts';
 import { setGrowthHook } from '../rewriter/growth-hook.ts';
 import {
   hiddenPages,
@@ -36,6 +37,7 @@ import {
   type Thread,
 } from './machine-state.ts';
 import { describeTrap } from './describe-trap.ts';
+import type { SpareInstance } from './spare-instance.ts';
 import { wasiFunctions } from './wasi.ts';
 import { posixFunctions } from './wasi-posix.ts';
 import { metered } from './syscall-meter.ts';
@@ -43,6 +45,8 @@ import { metered } from './syscall-meter.ts';
 export interface MachineProgram {
   readonly module: WebAssembly.Module;
   readonly facts: StoppableMetadata | undefined;
+  /** Instantiating it is known to run none of its code. */
+  readonly isInert?: boolean;
 }
 
 /** The number of polls in a time slice. */
@@ -88,14 +92,15 @@ export class Scheduler {
   #mayContinue: () => boolean = () => true;
   #pollsMax = Infinity;
 
-  /** `memories`: those of a restored machine, by process. */
+  /** `memories`: those of a restored machine, by process. It uses up the `spares`. */
   constructor(
     readonly machine: Machine,
     private readonly programs: ReadonlyMap<string, MachineProgram>,
     private readonly outside: MachineHost,
     memories: ReadonlyMap<number, Uint8Array> = new Map(),
+    spares = new Map<number, SpareInstance>(),
   ) {
-    if (memories.size > 0) this.#restore(memories);
+    if (memories.size > 0) this.#restore(memories, spares);
   }
 
   run({ mayGoOn = () => true, polls = Infinity, mayPassTime }: RunLimits = {}): RunEnd {
@@ -232,7 +237,7 @@ export class Scheduler {
 
   // ---- instances
 
-  #instance(thread: Thread, process: Process): Instance {
+  #instance(thread: Thread, process: Process, spare?: SpareInstance): Instance {
     const existing = this.#instances.get(thread.id);
     if (existing !== undefined) return existing;
     const { module, facts } = this.programs.get(process.program)!;
@@ -261,7 +266,9 @@ export class Scheduler {
             ? () => this.#poll(thread)
             : this.#import(thread, facts, (functions[from] as Record<string, Import>)[name]!);
     this.#starting = true;
-    const { exports } = new WebAssembly.Instance(module, imports);
+    const exports = spare?.bind(imports) ?? new WebAssembly.Instance(module, imports).exports;
+    // A spare's memory has its final size, and the restore overwrites all that a start function sets.
+    if (spare === undefined) callStart(exports);
     this.#starting = false;
     if (!this.#memories.has(process.id))
       this.#memories.set(process.id, exports['memory'] as WebAssembly.Memory);
@@ -408,9 +415,16 @@ export class Scheduler {
    * Instantiates first, because start functions change memory; then restores the memories and the
    * globals.
    */
-  #restore(memories: ReadonlyMap<number, Uint8Array>): void {
+  #restore(memories: ReadonlyMap<number, Uint8Array>, spares: Map<number, SpareInstance>): void {
     const begun = [...this.machine.threads.values()].filter(({ began }) => began);
-    for (const thread of begun) this.#instance(thread, this.#processOf(thread));
+    for (const thread of begun) {
+      const process = this.#processOf(thread);
+      const spare = spares.get(process.id);
+      const { module } = this.programs.get(process.program)!;
+      const fits = spare?.fits(module, memories.get(process.id)!.length);
+      this.#instance(thread, process, fits ? spare : undefined);
+    }
+    spares.clear();
     for (const [id, bytes] of memories) {
       const memory = this.#memories.get(id)!;
       const missing = (bytes.length + hiddenBytes - memory.buffer.byteLength) / 65_536;

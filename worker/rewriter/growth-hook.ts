@@ -1,6 +1,6 @@
 // Makes a program call its host after each `memory.grow`, before it can write to the new pages. The
 // call goes through a table of its own, so no index changes and saved states stay valid.
-import { InstructionReader, NotStoppable, op, skipLocals } from './instruction-reader.ts';
+import { ifDecodable, InstructionReader, op, skipLocals } from './instruction-reader.ts';
 import { readModule, section, type WasmModule } from './read-module.ts';
 import { unsignedLeb, WasmReader, WasmWriter } from './wasm-bytes.ts';
 
@@ -94,13 +94,4 @@ function growthSites(body: Uint8Array): number[] {
     if (read.code === op.memoryGrow) sites.push(read.at);
   }
   return sites;
-}
-
-function ifDecodable<T>(decode: () => T): T | undefined {
-  try {
-    return decode();
-  } catch (error) {
-    if (error instanceof NotStoppable) return undefined;
-    throw error;
-  }
 }

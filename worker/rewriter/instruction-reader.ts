@@ -190,3 +190,12 @@ export function skipLocals(read: WasmReader): void {
     read.at++;
   }
 }
+
+export function ifDecodable<T>(decode: () => T): T | undefined {
+  try {
+    return decode();
+  } catch (error) {
+    if (error instanceof NotStoppable) return undefined;
+    throw error;
+  }
+}

@@ -65,6 +65,7 @@ function relay(host: MessagePort): void {
   let held: WorkerEvent | undefined;
   /** Save requests from the page that have no response yet. */
   let pendingSaves = 0;
+  let pendingPreloads = 0;
   /** The Worker's pending read requests. */
   const pendingReads = new Set<number>();
   /**
@@ -189,6 +190,9 @@ function relay(host: MessagePort): void {
         return emit(
           message.t === 'ready' ? { type: 'ready' } : { type: 'failed', error: message.error },
         );
+      case 'preloaded':
+        if (pendingPreloads-- === 0) return die('garbled', 'The code sent an invalid message.');
+        return sendToPage(message);
       case 'rewound':
         if (!rewinding) return die('garbled', 'The code sent an invalid message.');
         rewinding = false;
@@ -272,7 +276,9 @@ function relay(host: MessagePort): void {
           sinceMs += itemClock.now() - Math.max(awaitedSince, sinceMs);
         return sendToWorker(message);
       case 'layers':
+        return sendToWorker(message);
       case 'restore':
+        if (message.isAhead) pendingPreloads++;
         return sendToWorker(message);
       case 'save':
         pendingSaves++;

@@ -148,7 +148,7 @@ let globalRandom: ItemRandom | undefined;
 /** Serialises save requests. */
 let saving = Promise.resolve();
 /** The saved state from which the next span's first item resumes. */
-let restoring: readonly Promise<ArrayBuffer>[] = [];
+let restoring: readonly Promise<Uint8Array>[] = [];
 /** Once set, no further item starts. */
 let stopping = false;
 let isKnownPausable = false;
@@ -257,8 +257,11 @@ function handle(
   } else if (message.t === 'restore') {
     restoring = [
       ...restoring.slice(0, message.keep),
-      ...message.pieces.map((piece) => pauseGate.follow(bytesOf(piece))),
+      ...message.pieces.map(
+        async (piece) => new Uint8Array(await pauseGate.follow(bytesOf(piece))),
+      ),
     ];
+    if (message.isAhead) void preload(restoring);
   } else if (message.t === 'rewind') {
     post({ t: 'rewound', isClean: rewind() });
   } else if (message.t === 'open') {
@@ -478,9 +481,19 @@ async function save({ stay, options }: Extract<FrameToWorker, { t: 'save' }>): P
   post({ t: 'saved', index, follows, state });
 }
 
+async function preload(chunks: typeof restoring): Promise<void> {
+  try {
+    const from = await Promise.all(chunks);
+    if (chunks === restoring) task?.program.preload?.(from);
+  } catch {
+    // The run meets the same error, and reports it.
+  }
+  post({ t: 'preloaded' });
+}
+
 async function runSpan(span: SentSpan): Promise<void> {
   const { program, job, meter, packed } = task!;
-  const saved = (await Promise.all(restoring)).map((chunk) => new Uint8Array(chunk));
+  const saved = await Promise.all(restoring);
   restoring = [];
   if (isThrottled) await nextTurn(throttleGate);
   const finished = new ResultBatch();

@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import type { Layer } from '../../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import { pausedItemMsMin } from '../../../web/kernel/limits.ts';
 import { runInNodeWasi } from '../../../worker/machine/testing/node-run.ts';
 import { collectJobResults, expect, test } from '../../harness/cluster.ts';
 import { startFirefox } from '../../harness/firefox.ts';
@@ -188,6 +189,53 @@ test(
     await expectResumed(page, job, 'sqlite3', sums);
   },
 );
+
+/** Like `sums`, beside a table that never changes, and a buffer that is a fifth of the state. */
+const sumsWithHotPages = [
+  ':memory:',
+  'CREATE TABLE cold AS SELECT randomblob(1000) FROM generate_series(1, 700)',
+  sums[1]!.replace('OR readfile', 'OR length(randomblob(200000)) AND readfile'),
+  'PRAGMA integrity_check',
+];
+
+test('SQLite resumes from a merged checkpoint after its donor is killed', async ({ cluster }) => {
+  const [{ page }, donor] = await Promise.all([cluster.join(), cluster.join()]);
+  const job = await submit(page, await preparedProgram('sqlite3'), sumsWithHotPages);
+  await goTo(page, `/jobs/${job}`);
+  await donate(donor.page);
+  const card = page.getByRole('region', { name: 'Long items' });
+  await expect(card).toContainText('Its checkpoints were merged', { timeout: 120_000 });
+  await donor.profile.kill();
+  await donate(page);
+  await expectResumed(page, job, 'sqlite3', sumsWithHotPages);
+});
+
+test('a key press moves SQLite to an idle donor', { tag: '@alone' }, async ({ cluster }) => {
+  const [{ page }, donor] = await Promise.all([
+    cluster.join(),
+    cluster.join(undefined, { browser: 'own' }),
+  ]);
+  const job = await submit(page, await preparedProgram('sqlite3'), sums);
+  const status = () => page.evaluate((id) => globalThis.lull.job(id)!.status(), job);
+  // A machine that stalls just then misses the deadline for a pause, and the item is rightly killed.
+  await expect(async () => {
+    await page.evaluate(() => globalThis.lull.donate(false));
+    await works(donor.page, 0);
+    await donate(page);
+    const ranMs = 2 * pausedItemMsMin;
+    await donor.page.waitForFunction((ms) => Date.now() > globalThis.sandboxes.runAt + ms, ranMs, {
+      polling: 100,
+    });
+    const before = await saved(page, job);
+    await politeWays['a key']!(donor.page);
+    await expect.poll(status, { timeout: 10_000 }).toMatchObject({
+      decisions: expect.arrayContaining([expect.objectContaining({ reason: 'moved' })]),
+      histories: [{ now: { name: await page.evaluate(() => globalThis.lull.self.name) } }],
+    });
+    expect(await saved(page, job)).toBeGreaterThanOrEqual(before + ranMs);
+  }).toPass({ timeout: 90_000 });
+  await expectResumed(page, job, 'sqlite3', sums);
+});
 
 test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluster }) => {
   const meter: Layer = { kind: 'meter' };

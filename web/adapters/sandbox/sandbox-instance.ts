@@ -1,4 +1,5 @@
 // The host's side of the protocol with one sandbox frame, from loading its first job until it is killed.
+import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
 import { failure } from '../../kernel/lib/outcome.ts';
 import { isIsolated } from '../../kernel/lib/jobs/runtimes.ts';
 import type {
@@ -96,6 +97,7 @@ export function createInstance(
   /** A read that fails between two spans ends the next one. */
   let missingData: SandboxEvent | undefined;
   let preloaded: readonly Uint8Array[] = [];
+  const pendingPreloads: (() => void)[] = [];
   let settleRewind: ((isClean: boolean) => void) | undefined;
   let onSuspended: (() => void) | undefined;
   let isThrottled = false;
@@ -106,6 +108,7 @@ export function createInstance(
     watchdog.stop();
     codeCache?.endLoad();
     for (const settle of pendingSaves.splice(0)) settle(undefined);
+    for (const settle of pendingPreloads.splice(0)) settle();
     settleRewind?.(false);
   };
   const remove = (mayBeRunning = true) => {
@@ -241,6 +244,7 @@ export function createInstance(
       return watchdog.onPong(message.n, message.stalledMs - (codeCache?.waitedMs() ?? 0));
     if (message.t === 'up') return undefined;
     if (message.t === 'rewound') return settleRewind?.(message.isClean);
+    if (message.t === 'preloaded') return pendingPreloads.shift()?.();
     if (message.t === 'pausable') return void (isPausable = true);
     if (message.t === 'suspended') {
       isThrottled = onSuspended !== undefined;
@@ -318,16 +322,20 @@ export function createInstance(
   });
   load(firstJob, firstHost);
 
-  const preload = (chunks: readonly Uint8Array[]) => {
-    if (state === 'dead' || chunks.length + preloaded.length === 0) return;
+  const sendState = (chunks: readonly Uint8Array[], isAhead: boolean) => {
     let keep = 0;
     while (keep < chunks.length && chunks[keep] === preloaded[keep]) keep++;
-    send({ t: 'restore', keep, pieces: chunks.slice(keep).map(blobOf) });
+    send({ t: 'restore', keep, pieces: chunks.slice(keep).map(blobOf), isAhead });
     preloaded = chunks;
   };
 
   return {
-    preload,
+    async preload(chunks) {
+      if (state === 'dead') return;
+      sendState(chunks, true);
+      const done = new Promise<void>((resolve) => pendingPreloads.push(resolve));
+      await waitAtMost(clock, copyMsMax, done);
+    },
     run(span) {
       if (state === 'dead') return;
       if (state !== 'ready') throw new Error(`a sandbox that is ${state} cannot run a span`);
@@ -338,8 +346,8 @@ export function createInstance(
       state = 'running';
       next = span.first;
       end = span.end;
-      const { restored, ...rest } = span;
-      preload(restored ?? []);
+      const { restored = [], ...rest } = span;
+      if (restored.length + preloaded.length > 0) sendState(restored, false);
       preloaded = [];
       send({ t: 'run', span: rest });
       watchdog.start(span.careful, span.pace?.shareOfTime);

@@ -1,6 +1,6 @@
 // An item with checkpoints resumes on another donor, whatever happens to the first. Uses full
 // kernels.
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { objectId, type JobId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
@@ -9,7 +9,7 @@ import { executorContract } from '../protocol/contracts/executor.ts';
 import { queueContract } from '../protocol/contracts/queue.ts';
 import { resourcesContract } from '../protocol/contracts/resources.ts';
 import { schedulerContract, type HandoverProgress } from '../protocol/contracts/scheduler.ts';
-import { chainResultOf } from '../testing/scripted-sandbox.ts';
+import { chainResultOf, scriptedSandbox } from '../testing/scripted-sandbox.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 const steps = 60;
@@ -25,16 +25,17 @@ const program = {
 const stoppable = { v: 2 as const, shared: [program], itemMs };
 
 /** One item of a minute, a watching submitter, and donors that join one after the other. */
-async function longItem(seed: string, manifest: typeof saving | typeof stoppable) {
+async function longItem(seed: string, manifest: typeof saving | typeof stoppable, length = steps) {
   let computed = 0;
-  const chain = { steps, stepMs: 1_000, seed: 7, onStep: () => void computed++ };
+  const chain = { steps: length, stepMs: 1_000, seed: 7, onStep: () => void computed++ };
   const group = new TestGroup({ seed, script: () => chain });
   const submitter = await group.start('submitter');
-  const donor = await group.start('donor');
+  const sandbox = scriptedSandbox(group.clock, () => chain);
+  const donor = await group.start('donor', { sandbox });
   await group.donate(donor);
   await group.joined([submitter, donor], 1);
   const job = await group.submit(submitter, 1, [[0, 1]], true, manifest);
-  return { group, submitter, donor, job, computed: () => computed };
+  return { group, submitter, donor, sandbox, job, computed: () => computed };
 }
 
 async function value(group: TestGroup, peer: TestPeer, job: JobId) {
@@ -172,6 +173,55 @@ it('the next donor builds on the restored state, and does not store it again', a
   const [latest, first] = unwrap(found).body.checkpoints;
   expect(latest!.before).toEqual([first!.object]);
   expect((await itemsAt(group, second, job))[0]!.unsavedMsMax / 1_000).toBeCloseTo(10, 0);
+});
+
+describe('merging increments', () => {
+  it('keeps the chain short, and frees what it replaces', async () => {
+    const manifest = { ...stoppable, itemMs: 2 * itemMs };
+    const { group, submitter, donor, job, computed } = await longItem('merged', manifest, 640);
+    await group.clock.advance(5_000);
+    for (let saves = 0; saves <= 60; saves++) {
+      await group.clock.advance(10_000);
+      expect((await leftOf(group, [submitter])).length).toBeLessThan(8);
+    }
+    expect((await itemsAt(group, donor, job))[0]!.merges).toBeGreaterThan(10);
+    await group.crash(donor);
+    await group.donate(submitter);
+    expect(await value(group, submitter, job)).toBe(chainResultOf({ steps: 640, seed: 7 }));
+    expect(computed()).toBeLessThanOrEqual(640 + 11);
+  });
+
+  it.each(['is killed', 'stops'])('loses nothing if the donor %s at any point', async (fate) => {
+    for (let delayMs = 0, isMerged = false; !isMerged; delayMs += 2) {
+      const { group, submitter, donor, sandbox, job, computed } = await longItem('torn', stoppable);
+      const merging = vi.spyOn(sandbox, 'mergeChunks');
+      while (merging.mock.calls.length === 0 && computed() < steps) await group.clock.advance(1);
+      await group.clock.advance(delayMs);
+      isMerged = (await itemsAt(group, donor, job))[0]!.merges > 0;
+      expect(isMerged && delayMs === 0).toBe(false);
+      if (fate === 'is killed') await group.crash(donor);
+      else void donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false });
+      await group.donate(submitter);
+      expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
+      // The step that was in progress at the checkpoint may have ended since.
+      expect(computed(), `after ${delayMs} ms`).toBeLessThanOrEqual(steps + 1);
+    }
+  });
+});
+
+it('a paused program continues on a free donor at once, and leaves its first donor', async () => {
+  const { group, submitter, donor, job, computed } = await longItem('paused', stoppable);
+  await group.clock.advance(5_000);
+  await group.donate(submitter);
+  await group.clock.advance(20_000);
+  await group.clock.finish(
+    donor.kernel.bus.ask(resourcesContract, 'limits', 'update', { idleAfterSeconds: 15, whenBusy: 'yield' }),
+  );
+  donor.input();
+  await group.clock.advance(500);
+  expect(await itemsAt(group, submitter, job)).toMatchObject([{ item: 0 }]);
+  expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
+  expect(computed()).toBe(steps);
 });
 
 it.each([

@@ -197,6 +197,8 @@ export const queueContract = contract({
            * They need not be claimed again.
            */
           ended: listOf(recordIdSchema, 64),
+          /** Only the recipient is told of these releases, so it need not wait for its slot. */
+          isSuccessor: v.optional(v.literal(true)),
         }),
         empty,
       ),

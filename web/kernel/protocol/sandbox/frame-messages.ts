@@ -129,6 +129,8 @@ export interface RestoreMessage {
   readonly t: 'restore';
   readonly keep: number;
   readonly pieces: readonly FileLike[];
+  /** No span follows yet. The Worker prepares for it, and responds with 'preloaded'. */
+  readonly isAhead: boolean;
 }
 
 /** `forGood`: the frame is about to be removed. */
@@ -210,6 +212,7 @@ export type FrameToHost =
   | { readonly t: 'suspended' }
   | PausedMessage
   | MemoryReport
+  | { readonly t: 'preloaded' }
   | RewoundMessage
   | { readonly t: 'event'; readonly event: SandboxEvent; readonly lines?: readonly LogLine[] }
   | { readonly t: 'probe'; readonly reading: ProbeMeasurement }
@@ -260,6 +263,7 @@ export type WorkerToFrame =
   | { readonly t: 'pausable' }
   | MemoryReport
   | (PausedMessage & { readonly token: string })
+  | { readonly t: 'preloaded' }
   | RewoundMessage
   | { readonly t: 'failed'; readonly error: SandboxError }
   /** `lines`: what these items wrote to their logs and was not sent yet. */
@@ -351,6 +355,7 @@ export function parseWorkerMessage(
     case 'ready':
     case 'idle':
     case 'pausable':
+    case 'preloaded':
       return { t: message['t'] };
     case 'memory':
       return parseMemoryReport(message);
@@ -418,6 +423,7 @@ export function parseFrameMessage(
   const message = record(data);
   if (message?.['t'] === 'up' || message?.['t'] === 'pausable' || message?.['t'] === 'suspended')
     return { t: message['t'] };
+  if (message?.['t'] === 'preloaded') return { t: 'preloaded' };
   if (message?.['t'] === 'memory') return parseMemoryReport(message);
   if (message?.['t'] === 'rewound') return parseRewound(message);
   if (message?.['t'] === 'pong') {

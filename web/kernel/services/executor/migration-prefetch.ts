@@ -1,6 +1,7 @@
 // Prepares for an item that is migrating here: loads its programs and state into a sandbox while it
 // still runs elsewhere. Handles one item at a time, which bounds the memory that another member can
 // make this tab use.
+import { totalLength } from '../../lib/bytes/buffer-list.ts';
 import type { JobId, ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { isIsolated } from '../../lib/jobs/runtimes.ts';
@@ -12,14 +13,11 @@ import { SandboxHandle } from './sandbox-pool.ts';
 
 /** If the item has not arrived by then, the migration was abandoned. */
 const expiryMs = 60_000;
-/**
- * Increments add up to the size of a full state before the next full one is saved, and the last may
- * be as large again.
- */
+/** The increments of a chain that an earlier release stored may be twice its full state. */
 const prefetchedBytesMax = 3 * stateBytesMax;
 
 export class MigrationPrefetch {
-  readonly #chunks = new Map<ObjectId, Uint8Array>();
+  readonly #chunks = new Map<ObjectId, Promise<Uint8Array>>();
   #handle: SandboxHandle | undefined;
   readonly #expiry: Timer;
 
@@ -39,18 +37,20 @@ export class MigrationPrefetch {
     const { deps } = this;
     const handle = (this.#handle = new SandboxHandle());
     this.#expiry.cancel();
+    let preloading: Promise<void> | undefined;
     try {
       const manifest = await deps.manifest(job);
       const code = await deps.code(manifest);
       await deps.fetchAhead(manifest);
-      await this.#fetch(objects, handle);
+      const chunks = await this.#fetch(objects, handle);
+      if (chunks === undefined) return;
       // Loading a compiled program runs none of it. Other code would run, and has to wait for a
       // worker.
       const loadable = loadableOf(job, manifest, code, deps);
       if (!isIsolated(loadable.job)) return;
       const taken = await deps.pool.acquire(job, loadable, handle);
       if (!taken.ok || taken.value.state !== 'ready' || handle.killed) return;
-      taken.value.sandbox.preload([...this.#chunks.values()]);
+      if (this.#chunks.has(objects[0]!)) preloading = taken.value.sandbox.preload(chunks);
       taken.value.sandbox.release();
     } finally {
       if (this.#handle === handle) {
@@ -58,10 +58,11 @@ export class MigrationPrefetch {
         this.#expiry.restart(expiryMs);
       }
     }
+    await preloading;
   }
 
-  /** Removes and returns a prefetched chunk. */
-  take(object: ObjectId): Uint8Array | undefined {
+  /** Removes and returns a chunk that is prefetched, or on its way. */
+  take(object: ObjectId): Promise<Uint8Array> | undefined {
     const chunk = this.#chunks.get(object);
     this.#chunks.delete(object);
     return chunk;
@@ -74,16 +75,29 @@ export class MigrationPrefetch {
     this.#chunks.clear();
   }
 
-  async #fetch(objects: readonly ObjectId[], handle: SandboxHandle): Promise<void> {
+  /** Undefined if the item has arrived meanwhile: its run fetches the rest. */
+  async #fetch(
+    objects: readonly ObjectId[],
+    handle: SandboxHandle,
+  ): Promise<Uint8Array[] | undefined> {
     for (const cached of this.#chunks.keys())
       if (!objects.includes(cached)) this.#chunks.delete(cached);
-    let bytes = 0;
+    const chunks: Uint8Array[] = [];
     for (const object of objects) {
-      const chunk = this.#chunks.get(object) ?? (await this.deps.state(object));
-      if (handle.killed) throw new FaultError('refused', 'This tab does not allow computing now.');
-      if ((bytes += chunk.length) > prefetchedBytesMax)
-        throw new FaultError('too-large', 'The saved state exceeds the size limit.');
-      this.#chunks.set(object, chunk);
+      const fetching = this.#chunks.get(object) ?? this.deps.state(object);
+      this.#chunks.set(object, fetching);
+      try {
+        chunks.push(await fetching);
+        if (handle.killed)
+          throw new FaultError('refused', 'This tab does not allow computing now.');
+        if (totalLength(chunks) > prefetchedBytesMax)
+          throw new FaultError('too-large', 'The saved state exceeds the size limit.');
+      } catch (error) {
+        this.#chunks.delete(object);
+        throw error;
+      }
+      if (!this.#chunks.has(object)) return undefined;
     }
+    return chunks;
   }
 }

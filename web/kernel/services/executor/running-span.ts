@@ -31,6 +31,8 @@ export interface SpanOwner {
 export class RunningSpan {
   #state: SpanState = { type: 'computing' };
   readonly #expiry: Timer;
+  /** It was saved in its current pause, so another save would find nothing new. */
+  #isSaved = false;
 
   constructor(
     private readonly sandbox: LoadedSandbox,
@@ -71,6 +73,7 @@ export class RunningSpan {
   resume(): void {
     assert(this.#state.type === 'paused', 'only a paused span is resumed');
     this.#state = { type: 'computing' };
+    this.#isSaved = false;
     this.#expiry.cancel();
     this.sandbox.resume();
   }
@@ -86,9 +89,12 @@ export class RunningSpan {
   }
 
   async save(stay: boolean, isPeriodic = false): Promise<void> {
-    if (!this.isStoppable) return;
+    if (!this.isStoppable || this.#isSaved) return;
+    const before = this.#state;
     const incrementBytesMax = this.owner.incrementBytesMax(isPeriodic);
-    this.owner.saved(await this.sandbox.save(stay, { incrementBytesMax }));
+    const chunk = await this.sandbox.save(stay, { incrementBytesMax });
+    this.#isSaved = chunk !== undefined && before.type === 'paused' && before === this.#state;
+    this.owner.saved(chunk);
   }
 
   saveStandalone = () => this.sandbox.save(false, { standalone: true });

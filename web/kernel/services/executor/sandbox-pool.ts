@@ -30,7 +30,7 @@ type Listener = (event: SandboxEvent) => void;
 /** A sandbox with its code loaded, in use by one run. */
 export interface LoadedSandbox {
   run(span: SandboxSpan, listen: Listener): void;
-  preload(chunks: readonly Uint8Array[]): void;
+  preload(chunks: readonly Uint8Array[]): Promise<void>;
   save: SandboxInstance['save'];
   setLayers: SandboxInstance['setLayers'];
   throttle: NonNullable<SandboxInstance['throttle']>;
@@ -224,7 +224,7 @@ export class SandboxPool {
           listen = next;
           instance?.run({ ...span, pace: this.pace() });
         },
-        preload: (chunks) => instance!.preload?.(chunks),
+        preload: async (chunks) => instance!.preload?.(chunks),
         save: (...how) => instance!.save(...how),
         setLayers: (layers) => instance!.setLayers(layers),
         throttle: (onSuspended) => instance!.throttle?.(onSuspended),

@@ -27,7 +27,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
       queueContract,
       'hints',
       'update',
-      { owned: [], released: [record], ended: [] },
+      { owned: [], released: [record], ended: [], isSuccessor: true },
       successor,
     );
     clock.after(headStartMs, () => claimant.ownerOf(record) === null && hints.released(record));
@@ -93,8 +93,8 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
       },
     },
     hints: {
-      update: ({ owned, released, ended }, call) => {
-        claimant.onHints(call.from, owned, released);
+      update: ({ owned, released, ended, isSuccessor }, call) => {
+        claimant.onHints(call.from, owned, released, isSuccessor);
         // Hints are advisory: a holder of the record ignores them, and if an owner is known, only
         // the owner can end the record.
         const finished = ended.filter((id) => {
@@ -105,7 +105,8 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
           );
         });
         if (finished.length > 0) remove(finished, true);
-        if (released.length > 0) changed();
+        if (isSuccessor) appended();
+        else if (released.length > 0) changed();
         return {};
       },
     },

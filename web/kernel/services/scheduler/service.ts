@@ -29,7 +29,6 @@ import { DecisionLog } from './decision-log.ts';
 import { DonorLoop } from './donor/donor-loop.ts';
 import { DonorView } from './donor/donor-view.ts';
 import { localJobStatus, groupJobStatus } from './job-status-report.ts';
-import { otherMembers } from './load/group-load.ts';
 import { LoadTracker } from './load/load-tracker.ts';
 import { planCopies } from './planning/copies.ts';
 import { StewardLoop } from './steward/steward-loop.ts';
@@ -77,12 +76,6 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
       ...(withDecisions && { decisions: log.list(job) }),
     };
   };
-  const fastestFirst = (job: JobId) => {
-    const load = tracker.read();
-    const { times } = load.job(job);
-    const peers = otherMembers(load).map(({ peer }) => peer);
-    return peers.toSorted((a, b) => times.of(a) - times.of(b));
-  };
 
   return {
     contract: schedulerContract,
@@ -127,7 +120,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
           if (manifest?.submitter !== identity)
             throw new FaultError('refused', 'Only the submitter of a job can move its items.');
           // Each voter has to compute an item alone.
-          return { left: !isVoted(manifest) && donor.migrator.evict(job, item, fastestFirst(job)) };
+          return { left: !isVoted(manifest) && donor.migrator.evict(job, item) };
         },
       },
       orphans: {

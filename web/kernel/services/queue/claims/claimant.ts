@@ -126,7 +126,12 @@ export class Claimant {
   }
 
   /** A member announces what it owns and has released. Valid for one lease. */
-  onHints(from: PeerId, owned: readonly RecordId[], released: readonly RecordId[]): void {
+  onHints(
+    from: PeerId,
+    owned: readonly RecordId[],
+    released: readonly RecordId[],
+    isSuccessor = false,
+  ): void {
     const until = this.context.platform.clock.now() + leaseMs;
     for (const id of owned) {
       const entry = this.records.get(id);
@@ -138,6 +143,7 @@ export class Claimant {
     for (const id of released) {
       if (this.#hinted.get(id)?.owner === from) this.#hinted.delete(id);
       this.#backoff.reset(id);
+      if (isSuccessor && this.records.get(id) !== undefined) this.#freeSince.set(id, -Infinity);
     }
   }
 

@@ -24,11 +24,10 @@ import { CheckpointUploadBudget } from './upload-budget.ts';
 const yieldsRememberedMax = 1_024;
 
 /** A run whose items are being checkpointed. */
-export type CheckpointedRun = Pick<RunCheckpointer, 'saved' | 'handOver' | 'end'>;
+type CheckpointedRun = Pick<RunCheckpointer, 'saved' | 'end'>;
 
 const withoutCheckpoints: CheckpointedRun = {
   saved: [],
-  handOver: async () => undefined,
   end: async () => undefined,
 };
 

@@ -7,7 +7,7 @@ import { sparesFullState, type Chain, type Merge } from '../../../protocol/check
  * and the full state need not be uploaded again.
  */
 export async function mergeChain(
-  sandbox: Sandbox,
+  sandbox: Pick<Sandbox, 'mergeChunks'>,
   { chunks, before }: Chain,
 ): Promise<Merge | undefined> {
   const end = chunks.length;

@@ -161,17 +161,22 @@ export class RunCheckpointer {
     if (this.#isUnsent(state)) await this.#write(state);
   }
 
-  /** Saves the state of a run that may continue, such as a paused one. Resolves like `end`. */
-  async handOver(): Promise<void> {
-    if (this.#stopped) return;
+  /**
+   * Saves the state of a run that may continue, such as a paused one, and returns whether others
+   * have it. `onIncrement` is called early if it builds on the previous checkpoint.
+   */
+  async handOver(onIncrement?: () => void): Promise<boolean> {
+    if (this.#stopped) return false;
     const progress = this.#progress;
     const { ranMs } = progress;
     const state = await this.#takeState();
+    if (state !== undefined && state.chunks.length > 1) onIncrement?.();
     if (this.#isUnsent(state) && (await this.#handOver(state)))
       progress.sentMs = Math.max(progress.sentMs, ranMs);
     // Counted from its end, or a donor on a slow line would be asked again immediately.
     progress.triedMs = progress.ranMs;
     this.#schedule();
+    return state !== undefined && this.#upload.isSent(state);
   }
 
   /** Saves the run's final state. Resolves when others can resume from it, or after a timeout. */

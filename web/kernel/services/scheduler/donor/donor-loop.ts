@@ -107,6 +107,7 @@ export class DonorLoop {
       context,
       this.checkpoints,
       parts,
+      tracker,
       (id) => this.counts().running < view.workers && this.gate.mayStart(view.jobs.get(id)),
     );
     this.receipts = new ReceiptStore(context.scope, storage, (message) =>
@@ -124,6 +125,7 @@ export class DonorLoop {
       committer: this.#committer,
       contribution: this.contribution,
       deferral: this.#deferral,
+      migrator: this.migrator,
       parts,
       receipts: this.receipts,
       splitter: this.#splitter,

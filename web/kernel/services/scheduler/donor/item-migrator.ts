@@ -1,11 +1,14 @@
 // Migrates a running item to another donor, the target: when its submitter asks, or when it is a
-// straggler. This is pre-copy migration built from ordinary checkpoints and an ordinary claim, so
-// either tab may die at any point.
+// straggler or paused. This is pre-copy migration built from ordinary checkpoints and an ordinary
+// claim, so either tab may die at any point.
 //
 //   1. Find the fastest member with a free worker.
 //   2. Save a checkpoint and let the target fetch it, while the item keeps running.
 //   3. Repeat while the increments shrink.
 //   4. Stop, save the rest and return the part. The target is notified first.
+//
+// A paused item cannot run meanwhile. Its target fetches the previous checkpoint while the last
+// increment is uploaded.
 //
 // Sending the last increment directly would be faster, but would need a recovery path of its own.
 import type { IdentityId, JobId, PeerId, RecordId } from '../../../lib/ids.ts';
@@ -19,9 +22,13 @@ import {
   statusRunsMax,
   type RunningItem,
 } from '../../../protocol/contracts/scheduler.ts';
+import { isStoppable } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { CheckpointManager } from '../checkpoints/checkpointer.ts';
 import type { RunCheckpointer } from '../checkpoints/run-checkpointer.ts';
+import { mayMigrate } from '../job-predicates.ts';
+import { otherMembers } from '../load/group-load.ts';
+import type { LoadTracker } from '../load/load-tracker.ts';
 import { pollTimeoutMs } from '../timing.ts';
 import type { ClaimedPart } from './claimed-part.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
@@ -32,12 +39,15 @@ const smallIncrementBytes = 256 * 1024;
 
 export class ItemMigrator {
   readonly #moving = new Set<ClaimedPart>();
+  /** Each prepares for one item at a time. */
+  readonly #targets = new Map<ClaimedPart, PeerId>();
   #movedAt = -Infinity;
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
     private readonly checkpoints: CheckpointManager,
     private readonly parts: ClaimedParts,
+    private readonly tracker: LoadTracker,
     /** Whether this tab would start a part of the job immediately. */
     readonly isFreeFor: (job: JobId) => boolean,
   ) {}
@@ -68,18 +78,42 @@ export class ItemMigrator {
   }
 
   /**
-   * Begins to move an item, to any donor if none of `targets` is free. False if it does not run
+   * Begins to move an item, back to the queue if no donor is free. False if it does not run
    * here, or saves no state.
    */
-  evict(job: JobId, item: number, targets: readonly PeerId[]): boolean {
+  evict(job: JobId, item: number): boolean {
     const part = this.parts.ofJob(job).find((one) => this.#currentOf(one)?.item === item);
-    if (part !== undefined) void this.#move(part, targets, false);
+    if (part !== undefined) void this.#move(part, this.#fastestFirst(job), false);
     return part !== undefined;
   }
 
   moveToFaster(part: ClaimedPart, targets: readonly PeerId[]): void {
     this.#movedAt = this.context.scope.now();
     void this.#move(part, targets, true);
+  }
+
+  /**
+   * Uploads the state of a paused part. A stoppable program loses nothing by moving, so it then goes
+   * to a free donor. Otherwise it stays, and the steward may queue a copy.
+   */
+  async handOver(part: ClaimedPart): Promise<void> {
+    const { job, record, state } = part;
+    const saver = this.checkpoints.get(record);
+    const item = state.kind === 'paused' ? state.run.item : undefined;
+    if (saver === undefined || item === undefined) return;
+    const mayMove = mayMigrate(job) && isStoppable(job.manifest);
+    const choosing = this.#chooseTarget(part, mayMove ? this.#fastestFirst(job.id) : []);
+    const isSent = await saver.handOver(
+      () => void choosing.then((peer) => peer && this.#prepare(job.id, item, peer)),
+    );
+    const target = await choosing;
+    // The upload may have taken minutes.
+    const isWanted = isSent && target !== undefined && (await this.#isFree(job.id, target));
+    this.#targets.delete(part);
+    if (!isWanted || part.state.kind !== 'paused') return;
+    saver.move = 'ready';
+    part.successor = target;
+    this.parts.stop([part], 'moved');
   }
 
   /** Stops a running part. If it is moved, it returns to the queue, and `target` gets a head start. */
@@ -99,7 +133,9 @@ export class ItemMigrator {
     const options = { timeoutMs: slowTransferMsMax };
     const range: [number, number] = [item, item + 1];
     const found = await queueClient.findCheckpoints(this.context, { job, range }, options);
-    const latest = found.ok && found.value.body.checkpoints.find(({ by }) => by === from);
+    const checkpoints = found.ok ? found.value.body.checkpoints : [];
+    // A donor without a checkpoint of its own builds on the one that it resumed from.
+    const latest = checkpoints.find(({ by }) => by === from) ?? checkpoints[0];
     if (!latest) return false;
     const objects = objectsOf(latest);
     return (await executorClient.prefetchState(this.context, { job, objects }, options)).ok;
@@ -119,36 +155,56 @@ export class ItemMigrator {
     const { job, item, saver } = current;
     this.#moving.add(part);
     saver.move = 'copying';
-    const free = await this.#firstFree(job, peers);
+    const free = await this.#chooseTarget(part, peers);
     const target = free && (await this.#preCopy(job, item, saver, free)) ? free : undefined;
     this.#moving.delete(part);
+    this.#targets.delete(part);
     saver.move = 'none';
     if ((needsTarget && target === undefined) || this.#currentOf(part)?.item !== item) return;
     if (target !== undefined) saver.move = 'ready';
     this.yieldTo(part.record, target, 'moved');
   }
 
+  #fastestFirst(job: JobId): PeerId[] {
+    const load = this.tracker.read();
+    const { times } = load.job(job);
+    const peers = otherMembers(load).map(({ peer }) => peer);
+    return peers.toSorted((a, b) => times.of(a) - times.of(b));
+  }
+
+  /** The first free one, if possible not the target of another item. */
+  async #chooseTarget(part: ClaimedPart, peers: readonly PeerId[]): Promise<PeerId | undefined> {
+    const replies = peers.map((peer) => ({ peer, isFree: this.#isFree(part.job.id, peer) }));
+    let shared: PeerId | undefined;
+    for (const { peer, isFree } of replies) {
+      if (!(await isFree)) continue;
+      shared ??= peer;
+      if ([...this.#targets].some(([other, target]) => other !== part && target === peer)) continue;
+      this.#targets.set(part, peer);
+      return peer;
+    }
+    return shared;
+  }
+
   /** An offer does not tell whether its donor would run the job. */
-  async #firstFree(job: JobId, peers: readonly PeerId[]): Promise<PeerId | undefined> {
-    const replies = await Promise.all(
-      peers.map((peer) =>
-        schedulerClient.proposeMove(this.context, { job }, { peer, timeoutMs: pollTimeoutMs }),
-      ),
-    );
-    return peers[replies.findIndex((reply) => reply.ok && reply.value.body.free)];
+  async #isFree(job: JobId, peer: PeerId): Promise<boolean> {
+    const options = { peer, timeoutMs: pollTimeoutMs };
+    const reply = await schedulerClient.proposeMove(this.context, { job }, options);
+    return reply.ok && reply.value.body.free;
+  }
+
+  /** Returns whether the target has fetched the latest checkpoint. */
+  async #prepare(job: JobId, item: number, peer: PeerId): Promise<boolean> {
+    const options = { peer, timeoutMs: slowTransferMsMax };
+    const reply = await schedulerClient.prepareMove(this.context, { job, item }, options);
+    return reply.ok && reply.value.body.ready;
   }
 
   /** Returns false if the state could not be saved, or the target did not get it. */
   async #preCopy(job: JobId, item: number, saver: RunCheckpointer, peer: PeerId): Promise<boolean> {
     for (let round = 1, before = Infinity; ; round++) {
       const bytes = await saver.saveNow();
-      if (bytes === undefined) return false;
-      const reply = await schedulerClient.prepareMove(
-        this.context,
-        { job, item },
-        { peer, timeoutMs: slowTransferMsMax },
-      );
-      if (!reply.ok || !reply.value.body.ready) return false;
+      if (bytes === undefined || !(await this.#prepare(job, item, peer))) return false;
       // In the first round the target fetches everything, however little was new, and the item
       // changes meanwhile.
       if (round === 1) continue;

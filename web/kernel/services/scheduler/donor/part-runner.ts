@@ -22,10 +22,11 @@ import type { ContributionCounter } from './contribution-counter.ts';
 import type { PartSplitter } from './part-splitter.ts';
 import { PartCommit, type ResultBlobs } from '../commit/part-commit.ts';
 import type { ItemDeferral } from './item-deferral.ts';
+import type { ItemMigrator } from './item-migrator.ts';
 import type { ReceiptStore } from './receipt-store.ts';
 import type { JobBackoff } from '../selection/job-backoff.ts';
 import type { CheckedResumePolicy } from '../verification/checked-resume-policy.ts';
-import type { CheckpointedRun, CheckpointManager } from '../checkpoints/checkpointer.ts';
+import type { CheckpointManager } from '../checkpoints/checkpointer.ts';
 import { type UnloadableReporter, unloadableBackoffMs } from './unloadable-reporter.ts';
 import { lookUpUndecided } from '../look-up-undecided.ts';
 import { isUnreliable } from './retry-policy.ts';
@@ -42,6 +43,7 @@ interface PartRunnerDeps {
   readonly committer: Committer;
   readonly contribution: ContributionCounter;
   readonly deferral: ItemDeferral;
+  readonly migrator: ItemMigrator;
   readonly parts: ClaimedParts;
   readonly receipts: ReceiptStore;
   readonly splitter: PartSplitter;
@@ -55,7 +57,6 @@ interface PartRunnerDeps {
 
 interface ActiveRun {
   readonly commit: PartCommit;
-  readonly checkpointed: CheckpointedRun;
   /** Settles when the results taken from it so far are committed. */
   flushed: Promise<void>;
   /** How long it had run when they were last taken. */
@@ -103,7 +104,7 @@ export class PartRunner {
     part.enqueue(runnable, { preempted: found.preempted, checkpoints: checkpointed.saved });
     const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
     const partCommit = this.#createPartCommit(part, resumePolicy);
-    const active = { commit: partCommit, checkpointed, flushed: Promise.resolve(), flushedAtMs: 0 };
+    const active = { commit: partCommit, flushed: Promise.resolve(), flushedAtMs: 0 };
     this.#active.set(part, active);
     const reply = await executorClient.run(
       this.context,
@@ -171,7 +172,7 @@ export class PartRunner {
       this.deps.splitter.split(part, 1, 1);
       this.#flush(part, active);
     }
-    await Promise.all([active.flushed, active.checkpointed.handOver()]);
+    await Promise.all([active.flushed, this.deps.migrator.handOver(part)]);
     if (part.state.kind === 'paused') this.deps.supervisor.setPaused(part, true);
   }
 
