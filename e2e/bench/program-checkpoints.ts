@@ -2,7 +2,7 @@
 // time to restore a chain.
 import { readFile } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
-import { mergeSnapshots } from '../../web/data/values/wasi/merge-snapshots.ts';
+import { mergeSnapshots } from '../../web/kernel/protocol/checkpoints/merge-snapshots.ts';
 import { totalLength } from '../../web/kernel/lib/bytes/buffer-list.ts';
 import { isMergeDue } from '../../web/kernel/protocol/checkpoints/chain.ts';
 import { mergeChain } from '../../web/kernel/services/scheduler/checkpoints/merge-chain.ts';

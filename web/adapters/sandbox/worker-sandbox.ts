@@ -7,7 +7,7 @@
 //                           ^--rewind--'
 //      any of them -> dead: by kill(), or by the watchdog, after which no event follows
 import { isGecko } from '../../../worker/sandbox/is-gecko.ts';
-import { mergeSnapshots } from '../../data/values/wasi/merge-snapshots.ts';
+import { mergeSnapshots } from '../../kernel/protocol/checkpoints/merge-snapshots.ts';
 import { killedWorkerMsMax } from '../../kernel/limits.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';

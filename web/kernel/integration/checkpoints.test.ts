@@ -215,7 +215,10 @@ it('a paused program continues on a free donor at once, and leaves its first don
   await group.donate(submitter);
   await group.clock.advance(20_000);
   await group.clock.finish(
-    donor.kernel.bus.ask(resourcesContract, 'limits', 'update', { idleAfterSeconds: 15, whenBusy: 'yield' }),
+    donor.kernel.bus.ask(resourcesContract, 'limits', 'update', {
+      idleAfterSeconds: 15,
+      whenBusy: 'yield',
+    }),
   );
   donor.input();
   await group.clock.advance(500);

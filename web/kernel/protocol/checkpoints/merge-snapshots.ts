@@ -1,8 +1,8 @@
 // Merges the end of a chain of snapshots into one, in which each page has its latest content. This
 // runs outside the sandbox, so that the program need not wait, and therefore trusts no snapshot.
 import * as v from 'valibot';
-import { stateBytesMax } from '../../../kernel/limits.ts';
-import { decodeForPython } from '../decode-value.ts';
+import { stateBytesMax } from '../../limits.ts';
+import { decodeUnconverted } from '../../lib/encoding/value-codec.ts';
 import {
   changedBytesOf,
   encodeHead,
@@ -75,7 +75,7 @@ function parseSnapshot(snapshot: Uint8Array): { head: SnapshotHead; data: Uint8A
     const { head: encoded, data } = splitSnapshot(snapshot);
     if (encoded.length > headBytesMax) return undefined;
     // The header is encoded again, so nothing in it may be converted.
-    const head = v.parse(headSchema, decodeForPython(encoded), { abortEarly: true });
+    const head = v.parse(headSchema, decodeUnconverted(encoded), { abortEarly: true });
     const { spaces } = head;
     const isValid =
       new Set(spaces.map(({ id }) => id)).size === spaces.length &&

@@ -1,7 +1,7 @@
 // The layout of a stoppable program's saved state, be it full or an increment.
 //
 //   snapshot = header length, header (all plain data, and the list of pages), pages
-import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
 
 /** Covers this format, and everything that determines what a machine does next. */
 export const snapshotVersion = 1;
