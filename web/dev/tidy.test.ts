@@ -555,28 +555,31 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 18,
+  version: 19,
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: '1c21f68fe2e8b08c',
+    directory: '867edaf57ab4e603',
     executor: '67c96285a177fa27',
     frame: 'f35b2af241253d8d',
-    gossip: 'f323161034d9294f',
+    gossip: 'dd4b92dc110ff29b',
     groups: 'f69d18166cece6db',
     hello: '6a5894b741da523d',
     ledger: '2448b6522e8ad32a',
     shards: 'b5a3f2abfa76c8e5',
     membership: 'b34fe95c59b9db7b',
     names: 'f48d3ff9eb8b9bfc',
-    network: '2e596961840a7064',
-    queue: 'a59e25f4902143c7',
+    network: 'aab06b1e7ee0714c',
+    queue: '63c7926e36ead991',
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
-    scheduler: 'bdf7207b8c454e4f',
+    scheduler: '7261ad5bb5ab1d5d',
     signed: '9921bce30a5819c7',
-    usage: '10470af9394ff89e',
+    clock: '6251b739367f06ef',
+    kernel: '91f50fd2180b758c',
+    storage: 'a17165faf99b883d',
+    usage: 'dcd3c339b02a1448',
   },
 };
 
