@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Decoder, ExtensionCodec } from '@msgpack/msgpack';
 import { encodeValue, encodeWithFiles } from './value-codec.ts';
@@ -14,6 +15,15 @@ it('round-trips types that JSON lacks', () => {
   };
   expect(sent(value)).toEqual(value);
   expect(sent(undefined)).toBeUndefined();
+});
+
+it('keeps half of a surrogate pair, in a text of any length', () => {
+  const unit = fc.constantFrom('a', 'é', '한', '\uD83D', '\uDE00', '\uFFFD', '\uFEFF');
+  fc.assert(
+    fc.property(fc.string({ unit, maxLength: 300, size: 'max' }), (text) => {
+      expect(sent([text, { [text]: text }])).toEqual([text, { [text]: text }]);
+    }),
+  );
 });
 
 it('omits undefined properties, so that defaults apply after decoding', () => {

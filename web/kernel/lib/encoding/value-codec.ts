@@ -21,6 +21,7 @@ import {
 import { fromFloat16 } from '../bytes/float16.ts';
 import { encodedPythonValue, pythonBytesOf, pythonExtension } from './encoded-python-value.ts';
 import { FrugalDecoder } from './frugal-decoder.ts';
+import { withLoneSurrogates, writeLoneSurrogates } from './lone-surrogates.ts';
 import { unsendableKindOf, unsendable } from './unsendable-values.ts';
 
 const bigintDigitsMax = 10_000;
@@ -177,11 +178,14 @@ function contentOf(file: FileLike): Uint8Array {
   return bytes ?? new Uint8Array(0);
 }
 
-// The library is not exact in two places: it turns -0 into 0, and it drops a byte-order mark from
-// long texts. These classes fix both; the methods they override are private in its types.
+// The library is not exact: it turns -0 into 0, and in long texts it drops a byte-order mark and
+// replaces lone surrogates. These classes fix that; the methods they override are private in its types.
 interface EncoderInternals {
   encode(value: unknown): Uint8Array<ArrayBuffer>;
   encodeSharedRef(value: unknown): Uint8Array<ArrayBuffer>;
+  readonly bytes: Uint8Array;
+  readonly pos: number;
+  encodeString(text: string): void;
   encodeNumber(value: number): void;
   encodeNumberAsFloat(value: number): void;
 }
@@ -189,6 +193,11 @@ class ExactEncoder extends (Encoder as unknown as new (options: object) => Encod
   override encodeNumber(value: number): void {
     if (Object.is(value, -0)) this.encodeNumberAsFloat(value);
     else super.encodeNumber(value);
+  }
+
+  override encodeString(text: string): void {
+    super.encodeString(text);
+    writeLoneSurrogates(text, this.bytes, this.pos);
   }
 }
 class ExactDecoder extends FrugalDecoder {
@@ -205,7 +214,8 @@ class ExactDecoder extends FrugalDecoder {
       i += 3
     )
       marks++;
-    const text = super.decodeUtf8String(byteLength, headerOffset);
+    const lossy = super.decodeUtf8String(byteLength, headerOffset);
+    const text = withLoneSurrogates(lossy, bytes, at, at + byteLength);
     return marks === 0 ? text : text.replace(/^\uFEFF*/, '\uFEFF'.repeat(marks));
   }
 }
