@@ -42,6 +42,14 @@ test.each(frames)('a frame round-trips as it does with msgpack: $t', (frame) => 
   expect(soapBinding.decode(soapBinding.encode(frame))).toEqual(compact);
 });
 
+test('a fault stays readable if its message has a character that XML lacks', () => {
+  const fault: Frame = { t: 'fault', re: 7, code: 'internal', message: 'a\0b\uD83D' };
+  expect(soapBinding.decode(soapBinding.encode(fault))).toEqual({
+    ...fault,
+    message: 'a\uFFFDb\uFFFD',
+  });
+});
+
 test('a fault is a SOAP fault, and buffers are named in the header', () => {
   const textOf = (frame: Frame) => Buffer.from(soapBinding.encode(frame)).toString('ascii');
   const fault = readEnvelope(textOf(frames[2]!)).body[0]!;

@@ -5,6 +5,7 @@ import {
   child,
   envelope,
   escapeXml,
+  notInXml,
   readEnvelope,
   soapFault,
   type XmlElement,
@@ -78,14 +79,11 @@ function faultIn(fault: XmlElement) {
   };
 }
 
-/** Characters that XML cannot represent. */
-const unwritable = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/u;
-
 function encodeXml(value: unknown, depth: number): string {
   if (depth > depthMax) throw new Error('The value is nested too deeply for SOAP.');
   switch (typeof value) {
     case 'string':
-      return unwritable.test(value)
+      return notInXml.test(value)
         ? `<string units="${unitsOf(value)}"/>`
         : `<string>${escapeXml(value)}</string>`;
     case 'number':

@@ -15,6 +15,9 @@ export interface XmlElement {
   readonly text: string;
 }
 
+/** Characters that XML cannot represent, even when escaped. */
+export const notInXml = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/u;
+
 /**
  * Escapes text and double-quoted attributes, including characters that parsers would normalise,
  * such as line ends.
@@ -32,7 +35,7 @@ export const soapFault = (
   code: string,
   message: string,
 ): string =>
-  `<env:Fault><env:Code><env:Value>env:${isReceiverFault ? 'Receiver' : 'Sender'}</env:Value><env:Subcode><env:Value xmlns:l="${namespace}">l:${code}</env:Value></env:Subcode></env:Code><env:Reason><env:Text xml:lang="en">${escapeXml(message)}</env:Text></env:Reason></env:Fault>`;
+  `<env:Fault><env:Code><env:Value>env:${isReceiverFault ? 'Receiver' : 'Sender'}</env:Value><env:Subcode><env:Value xmlns:l="${namespace}">l:${code}</env:Value></env:Subcode></env:Code><env:Reason><env:Text xml:lang="en">${escapeXml(message.split(notInXml).join('\uFFFD'))}</env:Text></env:Reason></env:Fault>`;
 
 /** `namespace` is that of the document's root. */
 export class VersionMismatchError extends Error {
