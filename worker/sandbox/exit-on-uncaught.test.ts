@@ -1,8 +1,9 @@
 import { expect, test, vi } from 'vitest';
-import { spentInterpreter } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
+import { spentByUncaught } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
 import { ExitOnUncaught } from './exit-on-uncaught.ts';
 
 const error = new RangeError('no such row');
+const spent = { name: spentByUncaught, message: 'RangeError: no such row' };
 const never = new Promise<never>(() => undefined);
 
 test('an uncaught error fails the first item, and sends later ones to a new sandbox', async () => {
@@ -11,7 +12,7 @@ test('an uncaught error fails the first item, and sends later ones to a new sand
   const item = exit.unlessExited(never);
   exit.report(error, 'uncaughtException');
   await expect(item).rejects.toBe(error);
-  expect(() => exit.beginItem()).toThrow(spentInterpreter.message);
+  expect(() => exit.beginItem()).toThrow(expect.objectContaining(spent));
 });
 
 test('an item is not blamed for what an earlier one may have left behind', async () => {
@@ -19,7 +20,7 @@ test('an item is not blamed for what an earlier one may have left behind', async
   exit.beginItem();
   exit.beginItem();
   exit.report(error, 'unhandledRejection');
-  await expect(exit.unlessExited(never)).rejects.toBe(spentInterpreter);
+  await expect(exit.unlessExited(never)).rejects.toEqual(spent);
 });
 
 test('a listener for exceptions also gets the rejections that have none', async () => {

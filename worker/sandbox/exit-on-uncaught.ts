@@ -1,7 +1,8 @@
 // Node exits on an uncaught error. A browser only logs it, so an item would go on without that
 // callback's work. This gives a bundle Node's rule: the error ends the use of its sandbox.
 import type { UncaughtListeners, UncaughtOrigin } from '../../web/data/values/uncaught-errors.ts';
-import { spentInterpreter } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
+import { spentByUncaught } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
+import { describeThrown } from '../item/describe-error.ts';
 
 export class ExitOnUncaught {
   /** Those of `process.on`. */
@@ -51,6 +52,8 @@ export class ExitOnUncaught {
 
   /** The callback may be an earlier item's, so only the first item of a sandbox is blamed. */
   get #reason(): unknown {
-    return this.#items > 1 ? spentInterpreter : this.#fatal?.error;
+    if (this.#items <= 1) return this.#fatal?.error;
+    const { name, message } = describeThrown(this.#fatal?.error, 0, '');
+    return { name: spentByUncaught, message: `${name}: ${message}` };
   }
 }

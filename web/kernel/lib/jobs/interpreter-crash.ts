@@ -27,5 +27,8 @@ export const spentInterpreter = {
   stack: '',
 };
 
+/** The name of such an error after an uncaught one, which its message describes. */
+export const spentByUncaught = 'SpentByUncaughtError';
+
 export const isSpentInterpreter = (error: { readonly name: string }) =>
-  error.name === spentInterpreter.name;
+  error.name === spentInterpreter.name || error.name === spentByUncaught;

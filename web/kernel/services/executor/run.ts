@@ -4,7 +4,11 @@
 // started die with it. Items are timed by the slot's `workerMs`, which leaves out pauses.
 import { withReadAhead } from '../../lib/async/with-read-ahead.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { isInterpreterCrash, isSpentInterpreter } from '../../lib/jobs/interpreter-crash.ts';
+import {
+  isInterpreterCrash,
+  isSpentInterpreter,
+  spentByUncaught,
+} from '../../lib/jobs/interpreter-crash.ts';
 import type { Loading } from '../../lib/jobs/activity.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
@@ -75,7 +79,7 @@ type SpanEnd =
    * The interpreter has crashed or is spent. A new sandbox frees its memory, and its start does not
    * count as the next item's time.
    */
-  | { readonly type: 'replace'; readonly careful?: boolean }
+  | { readonly type: 'replace'; readonly careful?: boolean; readonly uncaught?: string }
   /**
    * The run was shortened and all its remaining items have an outcome, but the sandbox is still
    * running later ones.
@@ -470,6 +474,11 @@ export class Run {
       this.#slot.killSandbox();
       if (end.type === 'replace') {
         this.#collector.dropLogs(this.#next);
+        if (end.uncaught !== undefined)
+          this.#log(
+            this.#next,
+            `Lull: an uncaught error of this item or an earlier one restarted the worker. ${end.uncaught}`,
+          );
         if (end.careful)
           await this.#slot.setSupervision({ ...this.#slot.supervision, careful: true });
         continue;
@@ -532,7 +541,10 @@ export class Run {
           const { results } = event;
           const before = { ...results, ...sliceResults(results, 0, spent.index - results.first) };
           if (before.ends.length > 0) this.#onEvent({ ...event, results: before }, span, resolve);
-          return resolve({ type: 'replace' });
+          return resolve({
+            type: 'replace',
+            ...(spent.name === spentByUncaught && { uncaught: spent.message }),
+          });
         });
       }),
     );

@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { spentInterpreter, stackOverflow } from '../../lib/jobs/interpreter-crash.ts';
+import {
+  spentByUncaught,
+  spentInterpreter,
+  stackOverflow,
+} from '../../lib/jobs/interpreter-crash.ts';
 import { concatBytes, hexOf } from '../../lib/bytes/bytes.ts';
 import { eventId, jobId, makePeerId, objectId, recordId, groupId } from '../../lib/ids.ts';
 import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
@@ -729,6 +733,19 @@ test.each([
   const { run, sandbox } = await setUp({ script: () => full, runtime: 'python', memoryMiB: 512 });
   expect(await run([[0, 1]])).toMatchObject({ ended });
   expect(sandbox.opened).toHaveLength(1);
+});
+
+test("an earlier item's uncaught error is logged with the item that it restarts", async () => {
+  const script = (index: number): Scripted =>
+    index === 1 && sandbox.opened.length === 1
+      ? { ms: 1, error: 'Error: late', name: spentByUncaught }
+      : { ms: 1, value: index };
+  const { clock, submit, sandbox } = await setUp({ script });
+  const outcome = await clock.finish(submit([[0, 2]]), 600_000);
+  expect(outcome.ok && decodeResultBlob(outcome.value.buffers[0]!)).toMatchObject({
+    errors: [],
+    logs: [{ index: 1, text: expect.stringContaining('Error: late') }],
+  });
 });
 
 test('blames an item that floods under supervision', async () => {
