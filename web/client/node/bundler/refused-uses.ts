@@ -122,7 +122,7 @@ export function certainRefusal(program: Program): string | undefined {
       module === 'process' &&
       (first === 'argv' || (first === 'env' && second !== 'NODE_ENV' && second in process.env))
     )
-      return cannotRead(first);
+      return cannotRead(first === 'env' ? `env.${second}` : first);
     const refusal = refusalsOf(module!).find((one) => name === `${module}.${one.name}`);
     if (isCall && refusal) return refusal.message;
   }

@@ -24,7 +24,9 @@ export async function preload(paths: readonly string[]): Promise<void> {
 }
 
 export const fileUrlOf = (absolutePath: string): URL =>
-  new URL(`file://${encodeURI(absolutePath).replaceAll(/[?#]/g, encodeURIComponent)}`);
+  new URL(
+    `file://${encodeURI(absolutePath).replaceAll(/[?#]/g, encodeURIComponent).replaceAll('~', '%7E')}`,
+  );
 
 export const pathOf = (url: URL): string => decodeURIComponent(url.pathname.slice(1));
 

@@ -44,6 +44,7 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
     ['AssertionError', "['name', 'code', 'actual', 'message'].map((key) => new x({ actual: 1, message: 'm' })[key])"],
   ],
   buffer: [
+    ['Buffer', "['ascii', 'base64', 'base64url', 'hex', 'latin1', 'ucs2', 'utf8'].map((encoding) => x.from('aäb€c')[encoding + 'Slice'](1, 7))"],
     ['Buffer', 'cross(texts, encodings, (text, encoding) => [x.from(text, encoding), x.byteLength(text, encoding), x.isEncoding(encoding)])'],
     ['Buffer', 'cross([...binary, noise(300)], encodings, (bytes, encoding) => [bytes.toString(encoding), bytes.toString(encoding, 1, 4), bytes.toString(encoding, -1, 999)])'],
     ['Buffer', 'cross(texts, encodings.slice(1, -1), (text, encoding) => { const bytes = x.alloc(6); return [bytes.write(text, 1, encoding), bytes.write(text, 4, 1, encoding), bytes]; })'],
@@ -153,7 +154,7 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
     ['parse format resolve resolveObject Url', "cross(['http://u:p@Host.ä:80/a b/../c?d[e]=1&f=2&f=3#g', '//a/b', 'mailto:a@b', '../x?'], [true, false], (text, query) => [JSON.stringify(m.parse(text, query)), m.parse(text) instanceof m.Url, m.format(m.parse(text, query)), m.resolve('http://a/b/c', text), m.resolveObject('/b/c', text).href])"],
     ['format', "[x(new URL('http://u:p@a/b?c#d'), { auth: false, fragment: false }), x({ host: 'a', query: { b: [1, 2] } })]"],
     ['URL URLSearchParams', "String(new x('http://a/?b c'))"],
-    ['pathToFileURL fileURLToPath', "['/a b/%?#ä', '/a/../b/'].map((path) => [m.pathToFileURL(path).href, m.fileURLToPath(m.pathToFileURL(path)), t(() => m.fileURLToPath('http://a/')), m.fileURLToPath('file:///a%20b')])"],
+    ['pathToFileURL fileURLToPath', "['/a b/%?#ä~', '/a/../b/'].map((path) => [m.pathToFileURL(path).href, m.fileURLToPath(m.pathToFileURL(path)), t(() => m.fileURLToPath('http://a/')), m.fileURLToPath('file:///a%20b')])"],
     ['urlToHttpOptions', "Object.entries(x(new URL('http://u:p@a:81/b?c'))).toSorted()"],
   ],
   util: [

@@ -119,6 +119,12 @@ Object.assign(prototype, {
 prototype['toLocaleString'] = Reflect.get(prototype, 'toString');
 prototype[Symbol.for('nodejs.util.inspect.custom')] = prototype['inspect']!;
 
+// Undocumented, but parsers such as busboy call them.
+for (const name of ['ascii', 'base64', 'base64url', 'hex', 'latin1', 'ucs2', 'utf8'] as const)
+  prototype[`${name}Slice`] = function (start, end) {
+    return asBuffer(this as Buffer).toString(name, start as number, end as number);
+  };
+
 // The package rounds negative fractions down in these.
 for (const name of ['writeInt8', 'writeInt32BE']) {
   const write = prototype[name]!;

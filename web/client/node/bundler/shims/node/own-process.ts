@@ -18,7 +18,7 @@ export default function ownProcess(unset: UnsetVariables): typeof process {
   const isUnset = (name: string) =>
     unset.names.includes(name) || unset.fragments.some((part) => name.includes(part));
   const known = (set: object, name: string | symbol) =>
-    name in set || isUnset(String(name)) ? set : refuse('env');
+    name in set || isUnset(String(name)) ? set : refuse(`env.${String(name)}`);
   const env = new Proxy(process.env, {
     get: (set, name): unknown =>
       name === 'NODE_ENV' ? 'production' : Reflect.get(known(set, name), name),

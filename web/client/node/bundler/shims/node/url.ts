@@ -27,6 +27,9 @@ export default {
   URLSearchParams,
   fileURLToPath(url: string | URL): string {
     const parsed = new URL(url);
+    // Node's parser drops this host, and Chromium's keeps it.
+    if (parsed.protocol === 'file:' && parsed.host === 'localhost')
+      return legacy.fileURLToPath(`file://${parsed.pathname}`);
     return parsed.origin === base.origin ? `/${pathOf(parsed)}` : legacy.fileURLToPath(parsed);
   },
   pathToFileURL,
