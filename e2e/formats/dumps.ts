@@ -26,6 +26,7 @@ export const formats = new Map([
   [16, 'd3c086ac'],
   [17, 'ddbe54d9'],
   [18, '94647419'],
+  [19, 'd414817a'],
 ]);
 
 /** The first format that has each of these. */
