@@ -19,14 +19,14 @@ export function writeLoneSurrogates(text: string, bytes: Uint8Array, end: number
   }
 }
 
-/** The decoder has given three U+FFFD for each. */
+/** The decoder has given three U+FFFD for each, unless the text was short. */
 export function withLoneSurrogates(
   text: string,
   bytes: Uint8Array,
   start: number,
   end: number,
 ): string {
-  if (!text.includes('\uFFFD\uFFFD\uFFFD')) return text;
+  if (!text.includes('\uFFFD\uFFFD\uFFFD') || loneSurrogate.test(text)) return text;
   let [at, skipped] = [start, 0];
   const isSurrogate = () => bytes[at] === 0xed && bytes[at + 1]! >= 0xa0;
   const isReplacement = () =>
