@@ -334,3 +334,13 @@ test('a state is deleted if its job was cancelled while the donor was away', asy
   const back = await join('first');
   await net.eventually(async () => (await localStatesOf(back)).length === 0, 70_000);
 });
+
+test("a peer without a store sees an item's history too", async () => {
+  const { net, first, job } = await begin();
+  const { lull } = await net.join('script', false, {
+    storage: (real) => ({ ...real, durable: false }),
+  });
+  await net.clock.advance(5_000);
+  const { histories } = await net.settle(lull.find(job.id).then((found) => found.status()));
+  expect(histories?.[0]?.runs).toMatchObject([{ identity: first.kernel.self.identity }]);
+});

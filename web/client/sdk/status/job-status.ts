@@ -35,6 +35,7 @@ export type MemberReply = ReplyOf<
 >['members'][number];
 const silent: ExclusionCode = 'silent';
 const yielding: ReasonCode = 'yielding';
+const donorTimeoutMs = 2_000;
 const decisionsMax = 100;
 
 export type Renumber = (range: Range) => Range;
@@ -45,14 +46,10 @@ export async function queryJobStatus(bus: Bus, job: JobId, renumber: Renumber): 
     await schedulerClient.collectJobStatus(bus, { job }),
     'The members could not be queried',
   ).body;
-  const saved = await queueClient.listCheckpoints(bus, {
-    job,
-    range: [0, jobItemsMax],
-  });
   const histories = await withLiveProgress(
     bus,
     job,
-    itemHistoriesOf(saved.ok ? saved.value.body.checkpoints : []),
+    itemHistoriesOf(await checkpointsOf(bus, job, members)),
     members,
   );
   const constraints = constraintsOf(members.map(exclusionOf));
@@ -67,6 +64,18 @@ export async function queryJobStatus(bus: Bus, job: JobId, renumber: Renumber): 
     ...(histories.length > 0 && { histories }),
     ...(decisions.length > 0 && { decisions }),
   };
+}
+
+/** A peer without a store, as in Node, holds none, and asks a donor. */
+async function checkpointsOf(bus: Bus, job: JobId, members: readonly MemberReply[]) {
+  const heldBy = async (peer?: MemberReply['peer']) => {
+    const options = peer && { peer, timeoutMs: donorTimeoutMs };
+    const reply = await queueClient.listCheckpoints(bus, { job, range: [0, jobItemsMax] }, options);
+    return reply.ok ? reply.value.body.checkpoints : [];
+  };
+  const own = await heldBy();
+  const donor = members.find(({ standing }) => standing !== null && standing.runs.length > 0);
+  return own.length === 0 && donor !== undefined ? heldBy(donor.peer) : own;
 }
 
 function decisionsOf(members: readonly MemberReply[], renumber: Renumber): JobDecision[] {
@@ -98,7 +107,7 @@ async function withLiveProgress(
       const reply = await schedulerClient.listRunningItems(
         bus,
         { job },
-        { peer, timeoutMs: 2_000 },
+        { peer, timeoutMs: donorTimeoutMs },
       );
       for (const { item, ...now } of reply.ok ? reply.value.body.items : [])
         present.set(item, { name: nameOf(identity), ...now });
