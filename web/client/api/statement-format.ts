@@ -65,7 +65,7 @@ const utcMinute = (ms: number) =>
 
 /** Footnotes: what the figures omit, and the rates. */
 export function usageNotesOf(usage: Usage): string[] {
-  const { total, rows, rates, complete, earlierRates = [], unconfirmed } = usage;
+  const { total, rows, rates, complete, earlierRates = [] } = usage;
   const absent = allColumns
     .filter(({ field }) => total[field] === null)
     .map(({ title }) => title.toLowerCase());
@@ -77,7 +77,7 @@ export function usageNotesOf(usage: Usage): string[] {
     hasGaps && 'A dash means not measured.',
     Boolean(total.unmetered) && `Only the time is known for ${plural(total.unmetered!, 'item')}.`,
     !complete && 'Some measurements could not be fetched.',
-    unconfirmed !== undefined && unconfirmedNote(unconfirmed),
+    ...usageDoubtsOf(usage),
     rates !== null && `Rates ${formatRates(rates)}`,
     ...earlierRates
       .toReversed()
@@ -85,8 +85,13 @@ export function usageNotesOf(usage: Usage): string[] {
   ].filter((note) => note !== false);
 }
 
-export const unconfirmedNote = (jobs: readonly string[]): string =>
-  `The figures of ${plural(jobs.length, 'job')} are unconfirmed: only donors have reported them.`;
+export const usageDoubtsOf = ({ unconfirmed, outdated }: Usage): string[] =>
+  [
+    unconfirmed &&
+      `The figures of ${plural(unconfirmed.length, 'job')} are unconfirmed: only donors have reported them.`,
+    outdated &&
+      `Later work may be missing for ${plural(outdated.length, 'job')} that had not ended when last seen, and that no peer online has.`,
+  ].filter((note) => note !== undefined);
 
 function formatRates({
   unit,

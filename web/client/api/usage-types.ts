@@ -83,6 +83,8 @@ export interface Usage {
   readonly earlierRates?: readonly (NonNullable<Usage['rates']> & { readonly until: number })[];
   /** Jobs that went before their submitter signed a statement. Their figures are a peer's word. */
   readonly unconfirmed?: readonly string[];
+  /** Your jobs that had not ended when they were last seen, and that no peer online has. */
+  readonly outdated?: readonly string[];
   /** False if some measurements could not be fetched. A later call may get them. */
   readonly complete: boolean;
 }

@@ -25,7 +25,7 @@ export function UsageTable({ usage }: { usage: Usage }) {
   if (rows.length === 0)
     return (
       <p className="mute sm">
-        {usage.complete
+        {usage.complete && !usage.outdated
           ? 'Nothing has been counted here yet.'
           : 'No peer with these figures is responding.'}
       </p>

@@ -2,8 +2,8 @@
 // CSV or JSON.
 import {
   formatUsageCell,
-  unconfirmedNote,
   usageColumnsOf,
+  usageDoubtsOf,
   usageNotesOf,
   usageRowTitles,
   usageCsv,
@@ -25,8 +25,8 @@ export function printUsage(command: UsageCommand, context: CommandContext): Prom
       context.stderr.write(
         'lull: Some usage records could not be fetched, so the figures are incomplete.\n',
       );
-    if (usage.unconfirmed && command.form === 'csv')
-      context.stderr.write(`lull: ${unconfirmedNote(usage.unconfirmed)}\n`);
+    if (command.form === 'csv')
+      for (const note of usageDoubtsOf(usage)) context.stderr.write(`lull: ${note}\n`);
     return exitCodes.success;
   });
 }
@@ -34,7 +34,7 @@ export function printUsage(command: UsageCommand, context: CommandContext): Prom
 function usageText(usage: Usage): string {
   const { by, rows, total, files = [] } = usage;
   if (rows.length === 0)
-    return usage.complete
+    return usage.complete && !usage.outdated
       ? 'No usage has been recorded for this identity.\n'
       : 'No peer with these figures is responding.\n';
   const columns = usageColumnsOf(usage);

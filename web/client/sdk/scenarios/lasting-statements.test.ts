@@ -108,7 +108,7 @@ test.each([1, 2])(
     const back = await rejoin('user');
     await expire(id);
     billing.stores.push(testSigner('absent store').identity);
-    expect((await usage(back)).rows).toEqual([]);
+    expect(await usage(back)).toMatchObject({ rows: [], outdated: [id] });
     billing.stores.pop();
     expect(await usage(back)).toEqual({ ...credits, unconfirmed: [id] });
   },

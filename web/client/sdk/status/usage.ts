@@ -108,6 +108,7 @@ export async function usageOf(
     .toSorted(
       (a, b) => (by === 'month' ? 0 : (b.cpuMs ?? 0) - (a.cpuMs ?? 0)) || (a.id < b.id ? 1 : -1),
     );
+  const outdated = statements.filter((one) => one.outdated && mayMatch(one)).map(({ id }) => id);
   const usage: Usage = {
     by,
     rows,
@@ -116,6 +117,7 @@ export async function usageOf(
     complete,
     ...(earlierRates.length > 0 && { earlierRates }),
     ...(unconfirmed.size > 0 && { unconfirmed: [...unconfirmed] }),
+    ...(outdated.length > 0 && { outdated }),
   };
   if (of === undefined || !parsed.output.files) return usage;
   // Apps and expired jobs have no results to read them from.

@@ -170,9 +170,13 @@ export const usageContract = contract({
           siteStores: v.optional(v.array(identityIdSchema)),
         }),
         v.strictObject({
-          /** `unconfirmed`: the lines rest on the word of a peer. */
+          /** `unconfirmed`: the lines rest on the word of a peer. `outdated`: an own job may have gone on, and no peer has it. */
           statements: v.array(
-            v.object({ ...statementSchema.entries, unconfirmed: v.optional(v.literal(true)) }),
+            v.object({
+              ...statementSchema.entries,
+              unconfirmed: v.optional(v.literal(true)),
+              outdated: v.optional(v.literal(true)),
+            }),
           ),
           /** Statements are still being fetched. */
           more: v.boolean(),

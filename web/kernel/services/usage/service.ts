@@ -93,7 +93,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (
             .map(({ entry }) => entry.statement)
             .filter(isRequested)
             .map((statement) =>
-              inLedger.has(statement.id) ? statement : reports.continued(statement),
+              inLedger.has(statement.id) ? statement : reports.continued(statement, self.identity),
             );
           return { statements, more: !isPulled };
         },

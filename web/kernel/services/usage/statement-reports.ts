@@ -36,10 +36,13 @@ export class StatementReports {
       evictOldest(this.#unconfirmed.set(report.id, report), unconfirmedMax);
   }
 
-  continued(saved: Statement): Statement & { unconfirmed?: true } {
+  /** For a job that is not in the ledger. */
+  continued(saved: Statement, self: string): Statement & { unconfirmed?: true; outdated?: true } {
     const report = this.#unconfirmed.get(saved.id);
-    return report !== undefined && continues(report, saved)
-      ? { ...saved, lines: report.lines, pending: report.pending, unconfirmed: true }
+    if (report !== undefined && continues(report, saved))
+      return { ...saved, lines: report.lines, pending: report.pending, unconfirmed: true };
+    return saved.submitter === self && !saved.ended && !saved.final
+      ? { ...saved, outdated: true }
       : saved;
   }
 }
