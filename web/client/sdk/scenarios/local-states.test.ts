@@ -335,12 +335,15 @@ test('a state is deleted if its job was cancelled while the donor was away', asy
   await net.eventually(async () => (await localStatesOf(back)).length === 0, 70_000);
 });
 
-test("a peer without a store sees an item's history too", async () => {
+test("a peer without a store sees an item's latest checkpoint too", async () => {
   const { net, first, job } = await begin();
   const { lull } = await net.join('script', false, {
     storage: (real) => ({ ...real, durable: false }),
   });
-  await net.clock.advance(5_000);
-  const { histories } = await net.settle(lull.find(job.id).then((found) => found.status()));
-  expect(histories?.[0]?.runs).toMatchObject([{ identity: first.kernel.self.identity }]);
+  const found = await net.settle(lull.find(job.id));
+  await net.clock.advance(15_000);
+  await first.kernel.bus.ask(schedulerContract, 'states', 'submit', {});
+  await net.clock.advance(2_000);
+  const [seen, stored] = await net.settle(Promise.all([found.status(), job.status()]));
+  expect(seen.histories?.[0]?.runs).toEqual(stored.histories![0]!.runs);
 });

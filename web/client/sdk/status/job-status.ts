@@ -66,16 +66,16 @@ export async function queryJobStatus(bus: Bus, job: JobId, renumber: Renumber): 
   };
 }
 
-/** A peer without a store, as in Node, holds none, and asks a donor. */
+/** A donor's, if possible: a peer without a store, as in Node, is not told of new ones. */
 async function checkpointsOf(bus: Bus, job: JobId, members: readonly MemberReply[]) {
   const heldBy = async (peer?: MemberReply['peer']) => {
     const options = peer && { peer, timeoutMs: donorTimeoutMs };
     const reply = await queueClient.listCheckpoints(bus, { job, range: [0, jobItemsMax] }, options);
     return reply.ok ? reply.value.body.checkpoints : [];
   };
-  const own = await heldBy();
   const donor = members.find(({ standing }) => standing !== null && standing.runs.length > 0);
-  return own.length === 0 && donor !== undefined ? heldBy(donor.peer) : own;
+  const current = donor === undefined ? [] : await heldBy(donor.peer);
+  return current.length > 0 ? current : heldBy();
 }
 
 function decisionsOf(members: readonly MemberReply[], renumber: Renumber): JobDecision[] {
