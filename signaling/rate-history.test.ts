@@ -28,6 +28,15 @@ test('each change is recorded once, and a site that gains a store keeps its hist
   ]);
 });
 
+test('a backup from before a change does not move that change', async () => {
+  const { withStore } = await filesOfSite();
+  await recordRates(withStore, null, 10, expect.unreachable);
+  const backup = await readFile(withStore.file);
+  const changed = await recordRates(withStore, rates, 20, expect.unreachable);
+  await writeFile(withStore.file, backup);
+  expect(await recordRates(withStore, rates, 30, expect.unreachable)).toEqual(changed);
+});
+
 test('a damaged history is reported, and left for repair', async () => {
   const { withStore } = await filesOfSite();
   await writeFile(withStore.file, '[{');

@@ -1,5 +1,6 @@
 // Records each change of RATES, so that usage statements keep the rates of their time. The site does
 // this, because a submitter must not choose its own prices.
+import { randomUUID } from 'node:crypto';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -47,14 +48,18 @@ export async function recordRates(
     const own = await readFileIfExists(file);
     const text = own ?? (earlier === undefined ? undefined : await readFileIfExists(earlier));
     if (text !== undefined) history = v.parse(rateHistorySchema, JSON.parse(text));
+    const stored = history;
+    const copy = earlier && (await copyFileOf(file, dirname(earlier)));
+    if (copy) history = await continuedBy(copy, history).catch(() => history);
     const last = history.at(-1);
     if (!isDeepStrictEqual(last?.rates, rates))
       history = [...history, { since: Math.max(nowMs, last?.since ?? 0), rates }].slice(
         -periodsMax,
       );
-    else if (own !== undefined) return history;
-    makePrivateFolder(dirname(file));
-    await writeFileAtomically(file, `${JSON.stringify(history, null, 2)}\n`);
+    if (own !== undefined && history === stored) return history;
+    await save(file, history);
+    // A service may be unable to write outside its store.
+    if (copy && history.length > 1) await save(copy, history).catch(() => undefined);
   } catch (error) {
     if (history.some((period) => period.rates !== null))
       warn(
@@ -62,4 +67,27 @@ export async function recordRates(
       );
   }
   return history;
+}
+
+async function save(file: string, history: RateHistory): Promise<void> {
+  makePrivateFolder(dirname(file));
+  await writeFileAtomically(file, `${JSON.stringify(history, null, 2)}\n`);
+}
+
+/** A restored backup lacks the later changes, so a copy stays outside, under the store's id. */
+async function copyFileOf(file: string, folder: string): Promise<string> {
+  const idFile = join(dirname(file), 'rates-id.json');
+  let id = (await readFileIfExists(idFile))?.match(/[\da-f-]{36}/)?.[0];
+  if (id === undefined) {
+    makePrivateFolder(dirname(file));
+    id = randomUUID();
+    await writeFileAtomically(idFile, JSON.stringify(id));
+  }
+  return join(folder, `${id}.json`);
+}
+
+async function continuedBy(copy: string, history: RateHistory): Promise<RateHistory> {
+  const other = v.parse(rateHistorySchema, JSON.parse((await readFileIfExists(copy)) ?? '[]'));
+  const at = other.findIndex((period) => isDeepStrictEqual(period, history.at(-1)));
+  return at < 0 || at === other.length - 1 ? history : [...history, ...other.slice(at + 1)];
 }
