@@ -34,7 +34,7 @@ export interface ConstraintFacts {
   readonly today: { readonly uploadMiB: number; readonly downloadMiB: number };
   readonly storageFull: boolean;
   readonly coresOfMachine: number;
-  /** It has parts now, or had some in the last seconds. */
+  /** In the last seconds, it has had parts or transferred much data. */
   readonly isWorking: boolean;
 }
 

@@ -5,6 +5,7 @@ import { migrateStorage } from '../../storage-migration.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Machine, Platform, Storage } from '../../platform.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { networkContract } from '../../protocol/contracts/network.ts';
 import {
   resourcesContract,
   type MachineSignals,
@@ -78,7 +79,7 @@ function tab({ storage, profileRole = 'leader', cores = 4 }: TabOptions = {}) {
   const dispatcher = new Dispatcher(platform, new SecurityManager(signer.identity), self);
   const offers: Offer[] = [];
   const register = (service: unknown) => {
-    const outcome = dispatcher.register(service as Service);
+    const outcome = dispatcher.registerOwn(service as Service);
     if (!outcome.ok) throw new Error(outcome.fault.message);
   };
   register({
@@ -113,6 +114,7 @@ function tab({ storage, profileRole = 'leader', cores = 4 }: TabOptions = {}) {
     states,
     offers,
     reports,
+    register,
     platform,
     ask,
     reportWorkers: (claimed: number, running: number) =>
@@ -523,4 +525,21 @@ test('does not count the data of other networks against the storage limit', asyn
   reportStored(1_024 * MiB);
   await clock.advance(1_000);
   expect(offers.at(-1)!.storage.keeps).toBe(false);
+});
+
+test('pressure counts only once a transfer that could cause it has ended', async () => {
+  const { service, register, ask, tell, clock, states, last } = tab();
+  const link = { peer: 'other', openedAt: 0, bytesIn: 0, bytesOut: 0 };
+  const handlers = { links: { query: () => ({ links: [{ ...link }] }) } };
+  register({ contract: networkContract, handlers, start: () => undefined });
+  await service.start();
+  await ask(true);
+  for (let second = 0; second < 20; second++) {
+    link.bytesIn += 4 * 2 ** 20;
+    if (second === 0) tell({ pressure: 'critical' });
+    await clock.advance(1_000);
+  }
+  expect(states.map(({ reason }) => reason?.code)).not.toContain('pressure');
+  await clock.advance(15_000);
+  expect(last().reason?.code).toBe('pressure');
 });

@@ -265,7 +265,9 @@ class ResourcesService implements Service<typeof resourcesContract> {
       signals: this.#signals(),
       today: this.#traffic.today(),
       storageFull: this.#quotaBytes > 0 && this.#quotaBytes - this.#usedBytes < freeBytesMin,
-      isWorking: this.#counts.claimed > 0 || nowMs - this.#workedAt < recentMs,
+      isWorking:
+        this.#counts.claimed > 0 ||
+        nowMs - Math.max(this.#workedAt, this.#traffic.bulkAt) < recentMs,
       load: limits.whenBusy === 'yield' ? this.#foreignLoad.state : noForeignLoad,
     };
   }
@@ -282,7 +284,12 @@ class ResourcesService implements Service<typeof resourcesContract> {
     this.#memory = memory;
     this.#published = state;
     this.context.publish('state', state);
-    this.#updateTimer.restart(againInMs ?? Infinity);
+    const bulkLeftMs = this.#traffic.bulkAt + recentMs - this.context.platform.clock.now();
+    this.#updateTimer.restart(
+      Math.min(againInMs ?? Infinity, bulkLeftMs > 0 ? bulkLeftMs : Infinity),
+    );
+    // The pressure may come from a transfer that the meter has not read yet.
+    if (state.signals.pressure === 'critical') void this.#traffic.totalBytes();
     this.#foreignLoad.setActive(memory.started && state.limits.whenBusy === 'yield');
     if (before.started && !memory.started && before.startedAtMs !== null && state.donating)
       this.#onIdlePeriodEnded(before.startedAtMs);

@@ -19,11 +19,18 @@ const trafficKey = 'resources/traffic';
 const mebibyte = 1024 * 1024;
 /** So that an idle tab's few messages do not keep the disk busy. */
 const storeEveryBytes = 64 * 1024;
+/** This much between two polls is a transfer that may load the processor. */
+const bulkBytesMin = 3 * mebibyte;
 const trafficSchema = v.strictObject({ day: natural, upBytes: amount, downBytes: amount });
+
+const totalOf = ({ upBytes, downBytes }: DailyTraffic) => upBytes + downBytes;
 
 export class TrafficMeter {
   #traffic: DailyTraffic = { day: 0, upBytes: 0, downBytes: 0 };
   #counted: LinkCounters = new Map();
+  /** When a bulk transfer was last noticed. */
+  bulkAt = -Infinity;
+  #recentBytes = 0;
   #lastStored = '';
   #lastNotified = '';
 
@@ -57,12 +64,13 @@ export class TrafficMeter {
   async totalBytes(): Promise<number> {
     const reply = await networkClient.listLinks(this.context);
     if (reply.ok && !this.context.scope.isClosed) this.#count(reply.value.body.links);
-    return this.#traffic.upBytes + this.#traffic.downBytes;
+    return totalOf(this.#traffic);
   }
 
   async #poll(): Promise<void> {
     const bytes = await this.totalBytes();
     if (this.context.scope.isClosed) return;
+    this.#recentBytes = 0;
     const stored = `${this.#traffic.day} ${Math.floor(bytes / storeEveryBytes)}`;
     if (stored === this.#lastStored) return;
     this.#lastStored = stored;
@@ -75,6 +83,9 @@ export class TrafficMeter {
 
   #count(links: readonly LinkBytes[]): void {
     const counted = addLinkTraffic(this.#traffic, this.#counted, links, dayOf(this.localMs()));
+    this.#recentBytes += Math.max(0, totalOf(counted.traffic) - totalOf(this.#traffic));
+    if (this.#recentBytes >= bulkBytesMin)
+      [this.bulkAt, this.#recentBytes] = [this.context.scope.now(), 0];
     this.#traffic = counted.traffic;
     this.#counted = counted.counted;
     const now = JSON.stringify(this.today());
