@@ -33,7 +33,7 @@ async function savedCsv(page: Page): Promise<string> {
   return readFile(await download.path(), 'utf8');
 }
 
-test("the manual's examples print the documented output", async () => {
+test("the manual's examples print the documented output, and Python is measured as it says", async () => {
   const code = examplesOf(new URL('../../../docs/reference/usage.md', import.meta.url))
     .flatMap((example) => (example.language === 'js' ? example.code : []))
     .join('\n');
@@ -41,6 +41,16 @@ test("the manual's examples print the documented output", async () => {
     `(async (lines, console = { log: (...parts) => lines.push(parts.join(' ')) }) => {${code}; return lines; })([])`,
   );
   expect(lines).toEqual(documentedOutputOf(code));
+
+  const { total } = await submitterPage.evaluate(async () => {
+    const job = globalThis.lull.map('def run(n, task):\n    return len(bytearray(n))', [100e6], {
+      runtime: 'python',
+    });
+    await job.values();
+    return globalThis.lull.usage({ of: job.id });
+  });
+  expect(total.memoryPeakBytes).toBeGreaterThan(100e6);
+  expect(total.readBytes).toBeNull();
 });
 
 test('donors and submitter have the same statement for a compiled program, and can save it', async () => {
@@ -90,18 +100,6 @@ test('donors and submitter have the same statement for a compiled program, and c
     '/primates.fasta',
   );
   expect(await savedCsv(submitterPage)).toContain(`${of},'=trees,40,${taken.total.cpuMs},`);
-});
-
-test("Python's memory is measured, and its files are not", async () => {
-  const { total } = await submitterPage.evaluate(async () => {
-    const job = globalThis.lull.map('def run(n, task):\n    return len(bytearray(n))', [100e6], {
-      runtime: 'python',
-    });
-    await job.values();
-    return globalThis.lull.usage({ of: job.id });
-  });
-  expect(total.memoryPeakBytes).toBeGreaterThan(100e6);
-  expect(total.readBytes).toBeNull();
 });
 
 test('a statement outlives its job and every tab, and keeps the rates of its time', async ({

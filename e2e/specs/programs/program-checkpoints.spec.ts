@@ -124,22 +124,17 @@ async function expectResumed(
   expect(result!.logs!.join()).not.toContain('The item failed');
 }
 
-test('SQLite resumes after its donor is killed', { tag: '@soak' }, async ({ cluster }) => {
+test('SQLite resumes after its donor is killed', { tag: '@soak-only' }, async ({ cluster }) => {
   const random = testRandom();
   const { page } = await cluster.join();
   // Rewriting an unprepared SQLite in the browser takes over a minute.
-  const job = await submit(
-    page,
-    await sized({ ci: preparedProgram, soak: builtProgram })('sqlite3'),
-    sums,
-  );
+  const job = await submit(page, await builtProgram('sqlite3'), sums);
   const lost: number[] = [];
-  for (let n = 0; n < sized({ ci: 1, soak: 5 }); n++) {
+  for (let n = 0; n < 5; n++) {
     const donor = await cluster.join();
     await waitForMembers(donor.page, 2);
     const before = await saved(page, job);
-    const beganAt =
-      Date.now() - (await works(donor.page, sized({ ci: 0, soak: 12_000 + random.below(12_000) })));
+    const beganAt = Date.now() - (await works(donor.page, 12_000 + random.below(12_000)));
     await expect.poll(() => saved(page, job), { timeout: 120_000 }).toBeGreaterThan(before);
     await donor.profile.kill();
     const worked = before + Date.now() - beganAt;
@@ -163,9 +158,31 @@ const politeWays: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
   stop: (page) => page.getByRole('button', { name: 'Stop donating' }).click(),
 };
 
+/** `page` is the submitter's, and becomes the idle donor. */
+async function expectKeyToMove(donor: Page, page: Page, job: string): Promise<void> {
+  const status = () => page.evaluate((id) => globalThis.lull.job(id)!.status(), job);
+  // A machine that stalls just then misses the deadline for a pause, and the item is rightly killed.
+  await expect(async () => {
+    await page.evaluate(() => globalThis.lull.donate(false));
+    await works(donor, 0);
+    await donate(page);
+    const ranMs = 2 * pausedItemMsMin;
+    await donor.waitForFunction((ms) => Date.now() > globalThis.sandboxes.runAt + ms, ranMs, {
+      polling: 100,
+    });
+    const before = await saved(page, job);
+    await politeWays['a key']!(donor);
+    await expect.poll(status, { timeout: 10_000 }).toMatchObject({
+      decisions: expect.arrayContaining([expect.objectContaining({ reason: 'moved' })]),
+      histories: [{ now: { name: await page.evaluate(() => globalThis.lull.self.name) } }],
+    });
+    expect(await saved(page, job)).toBeGreaterThanOrEqual(before + ranMs);
+  }).toPass({ timeout: 90_000 });
+}
+
 // A program gets half a second to pause, which other tests' load can use up.
 test(
-  'SQLite loses no work when its donors leave gracefully',
+  'SQLite loses no work when its donors leave gracefully, and a key press moves it',
   { tag: ['@alone', '@soak'] },
   async ({ cluster }) => {
     const { page } = await cluster.join();
@@ -185,7 +202,8 @@ test(
       await donor.profile.kill();
       expect(await saved(page, job), way).toBeGreaterThanOrEqual(worked);
     }
-    await donate(page);
+    const last = await cluster.join(undefined, { browser: 'own' });
+    await expectKeyToMove(last.page, page, job);
     await expectResumed(page, job, 'sqlite3', sums);
   },
 );
@@ -208,33 +226,6 @@ test('SQLite resumes from a merged checkpoint after its donor is killed', async 
   await donor.profile.kill();
   await donate(page);
   await expectResumed(page, job, 'sqlite3', sumsWithHotPages);
-});
-
-test('a key press moves SQLite to an idle donor', { tag: '@alone' }, async ({ cluster }) => {
-  const [{ page }, donor] = await Promise.all([
-    cluster.join(),
-    cluster.join(undefined, { browser: 'own' }),
-  ]);
-  const job = await submit(page, await preparedProgram('sqlite3'), sums);
-  const status = () => page.evaluate((id) => globalThis.lull.job(id)!.status(), job);
-  // A machine that stalls just then misses the deadline for a pause, and the item is rightly killed.
-  await expect(async () => {
-    await page.evaluate(() => globalThis.lull.donate(false));
-    await works(donor.page, 0);
-    await donate(page);
-    const ranMs = 2 * pausedItemMsMin;
-    await donor.page.waitForFunction((ms) => Date.now() > globalThis.sandboxes.runAt + ms, ranMs, {
-      polling: 100,
-    });
-    const before = await saved(page, job);
-    await politeWays['a key']!(donor.page);
-    await expect.poll(status, { timeout: 10_000 }).toMatchObject({
-      decisions: expect.arrayContaining([expect.objectContaining({ reason: 'moved' })]),
-      histories: [{ now: { name: await page.evaluate(() => globalThis.lull.self.name) } }],
-    });
-    expect(await saved(page, job)).toBeGreaterThanOrEqual(before + ranMs);
-  }).toPass({ timeout: 90_000 });
-  await expectResumed(page, job, 'sqlite3', sums);
 });
 
 test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluster }) => {

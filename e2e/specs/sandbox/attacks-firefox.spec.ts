@@ -33,7 +33,7 @@ async function openRange(): Promise<Page> {
   return page;
 }
 
-test('in Firefox no escape that works in a plain Worker works in a job', async () => {
+test('in Firefox no escape that works in a plain Worker works in a job, and no global is unknown', async () => {
   const [page, witness] = [rangePage(await openRange()), rangePage(await openRange())];
   await witness.evaluate(keepSecrets, { secret, site: site.origin });
   const rows: { name: string; control: boolean; job: boolean }[] = [];
@@ -60,23 +60,24 @@ test('in Firefox no escape that works in a plain Worker works in a job', async (
     quiet.every((still) => still()),
     'nothing reached a judge late',
   ).toBe(true);
+  await expectKnownGlobals(page);
 });
 
-test('unknown Worker globals in Firefox are detected', async () => {
-  await expectKnownGlobals(rangePage(await openRange()));
-});
-
-test("in Firefox a bundle's uncaught error is known before its item ends", async () => {
-  const page = rangePage(await openRange());
-  for (const use of [
-    'void (async () => fail())()',
-    'queueMicrotask(fail)',
-    'new Promise(() => setTimeout(fail))',
-  ]) {
-    const code = `const fail = () => { throw new Error('lost'); }; export default () => ${use}; // ${failOnUncaughtMark}`;
-    expect((await runInJob(page, code, {})).errors, use).toMatchObject([{ message: 'lost' }]);
-  }
-});
+test(
+  "in Firefox a bundle's uncaught error is known before its item ends",
+  { tag: '@soak-only' },
+  async () => {
+    const page = rangePage(await openRange());
+    for (const use of [
+      'void (async () => fail())()',
+      'queueMicrotask(fail)',
+      'new Promise(() => setTimeout(fail))',
+    ]) {
+      const code = `const fail = () => { throw new Error('lost'); }; export default () => ${use}; // ${failOnUncaughtMark}`;
+      expect((await runInJob(page, code, {})).errors, use).toMatchObject([{ message: 'lost' }]);
+    }
+  },
+);
 
 test('in Firefox synchronous JavaScript pauses at its polls, and gains nothing from them', async () => {
   await expectSafepointsToHold(rangePage(await openRange()));
