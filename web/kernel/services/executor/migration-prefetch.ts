@@ -16,6 +16,8 @@ const expiryMs = 60_000;
 /** The increments of a chain that an earlier release stored may be twice its full state. */
 const prefetchedBytesMax = 3 * stateBytesMax;
 
+const notAllowed = () => new FaultError('refused', 'This tab does not allow computing now.');
+
 export class MigrationPrefetch {
   readonly #chunks = new Map<ObjectId, Promise<Uint8Array>>();
   #handle: SandboxHandle | undefined;
@@ -49,7 +51,8 @@ export class MigrationPrefetch {
       const loadable = loadableOf(job, manifest, code, deps);
       if (!isIsolated(loadable.job)) return;
       const taken = await deps.pool.acquire(job, loadable, handle);
-      if (!taken.ok || taken.value.state !== 'ready' || handle.killed) return;
+      if (handle.killed) throw notAllowed();
+      if (!taken.ok || taken.value.state !== 'ready') return;
       if (this.#chunks.has(objects[0]!)) preloading = taken.value.sandbox.preload(chunks);
       taken.value.sandbox.release();
     } finally {
@@ -88,8 +91,7 @@ export class MigrationPrefetch {
       this.#chunks.set(object, fetching);
       try {
         chunks.push(await fetching);
-        if (handle.killed)
-          throw new FaultError('refused', 'This tab does not allow computing now.');
+        if (handle.killed) throw notAllowed();
         if (totalLength(chunks) > prefetchedBytesMax)
           throw new FaultError('too-large', 'The saved state exceeds the size limit.');
       } catch (error) {

@@ -64,6 +64,8 @@ interface PooledSandbox extends MemoryTenant {
   reservedUntil: number;
 }
 
+const unneeded = () => failure('refused', 'The sandbox is no longer needed.');
+
 const isRewindable = ({ reuseKey, instance }: PooledSandbox) =>
   reuseKey !== undefined && instance?.rewind !== undefined;
 
@@ -82,6 +84,8 @@ export interface LoadableJob extends Pick<SandboxHost, 'codeCacheKey'> {
 export class SandboxHandle {
   #instance: Pick<SandboxInstance, 'kill' | 'throttle'> | undefined;
   #onSuspended: (() => void) | undefined;
+  #onKilled!: () => void;
+  readonly whenKilled = new Promise<void>((resolve) => (this.#onKilled = resolve));
   killed = false;
   tenant: MemoryTenant | undefined;
 
@@ -91,6 +95,7 @@ export class SandboxHandle {
   kill(): void {
     this.killed = true;
     this.#instance?.kill();
+    this.#onKilled();
   }
   throttle(onSuspended: (() => void) | undefined): void {
     this.#onSuspended = onSuspended;
@@ -122,11 +127,17 @@ export class SandboxPool {
     private readonly onProbe: (measurement: ProbeMeasurement) => void,
   ) {}
 
-  /**
-   * Returns an idle sandbox for `key`, or takes one over, or opens a new one. Killing `handle` may
-   * leave the promise unsettled.
-   */
-  async acquire(
+  /** Returns an idle sandbox for `key`, or takes one over, or opens a new one. */
+  acquire(
+    key: JobId,
+    loadable: LoadableJob,
+    handle: SandboxHandle,
+  ): Promise<Outcome<SandboxLoadResult>> {
+    // A sandbox that is killed while it loads reports nothing.
+    return Promise.race([this.#acquire(key, loadable, handle), handle.whenKilled.then(unneeded)]);
+  }
+
+  async #acquire(
     key: JobId,
     loadable: LoadableJob,
     handle: SandboxHandle,
@@ -151,7 +162,7 @@ export class SandboxPool {
     const load = await spare.instance!.rewind!();
     this.#sandboxes.delete(spare);
     if (load === undefined) spare.sandbox.kill();
-    if (handle.killed) return failure('refused', 'The sandbox is no longer needed.');
+    if (handle.killed) return unneeded();
     return this.#open(key, code, handle, load && { spare, load });
   }
 

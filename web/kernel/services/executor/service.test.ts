@@ -1016,6 +1016,20 @@ test.each<[string, World, object]>([
   expect(sandbox.alive()).toBe(0);
 });
 
+test('declines a moving item at once if its owner returns while the program loads', async () => {
+  const { clock, bus, allow, sandbox } = await setUp({
+    runtime: 'wasi',
+    isStoppable: true,
+    loadMs: 5_000,
+  });
+  const request = { job: jobs.one, objects: [codeObject] };
+  const prepared = bus.ask(executorContract, 'states', 'create', request);
+  await clock.advance(1_000);
+  expect(sandbox.alive()).toBe(1);
+  allow(0);
+  expect(await clock.finish(prepared, 100)).toMatchObject({ fault: { code: 'refused' } });
+});
+
 test('refuses a trial whose values and indices do not match', async () => {
   const { clock, bus } = await setUp();
   expect(await clock.finish(tryOf(bus, [1], [0, 1]))).toMatchObject({
