@@ -2,6 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { browserPaths } from './browser-paths.mjs';
+import { installAdvice } from './install-advice.mjs';
 import { isSnap } from './snap.mjs';
 
 const firefoxPaths = [
@@ -59,7 +60,7 @@ export function ensureBrowser() {
   const found = findBrowser() ?? (installOnDebian('chromium') ? findBrowser() : undefined);
   if (found !== undefined) return found;
   throw new Error(
-    'Chromium was not found: install it (Debian: sudo apt-get install -y chromium) or set CHROMIUM to its path.',
+    `Chromium was not found: ${installAdvice()}, or set CHROMIUM to the path of Chromium, Chrome or Edge.`,
   );
 }
 
