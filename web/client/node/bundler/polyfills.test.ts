@@ -124,6 +124,27 @@ test('descriptors read a shared file as in Node', async () => {
   expect(await run()).toEqual(await runInNode(job(file)));
 });
 
+test('a stream opens its file unasked, and reads a range of it, as in Node', async () => {
+  const job = (path: string) => `import fs from 'node:fs';
+    const path = ${JSON.stringify(path)};
+    const eventsOf = (stream, reads = true) => new Promise((resolve) => {
+      const seen = [stream.pending, stream.path === path];
+      for (const name of ['open', 'ready', 'end']) stream.on(name, () => seen.push(name));
+      if (reads) stream.on('data', (chunk) => seen.push(String(chunk)));
+      else stream.on('ready', () => stream.close());
+      stream.on('error', ({ code }) => seen.push(code)).on('close', () => resolve([...seen, stream.bytesRead]));
+    });
+    export default async () => [
+      await eventsOf(fs.createReadStream(path, { start: 2, end: 11, highWaterMark: 4 })),
+      await eventsOf(fs.createReadStream(null, { fd: fs.openSync(path), end: 4 })),
+      await eventsOf(fs.createReadStream(path), false),
+      await eventsOf(fs.createReadStream(path + '.none'), false),
+    ];`;
+  const file = fileURLToPath(import.meta.url);
+  const { run } = await bundle(job('text'), {}, { text: await readFile(file) });
+  expect(await run()).toEqual(await runInNode(job(file)));
+});
+
 test('a package that reads through descriptors finds shared files, and cannot write', async () => {
   const files = {
     'node_modules/head/index.js': `const fs = require('fs');

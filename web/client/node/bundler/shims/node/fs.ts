@@ -1,11 +1,11 @@
 // `node:fs`, for reading the job's shared files. The working folder is their root.
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { Readable } from 'node:stream';
 import { sizes } from 'virtual:job-files';
 import { noSuchFile, pathOf, preloaded, readShared } from '../files.ts';
 import { defer } from './callbacks.ts';
 import { OpenFile } from './open-file.ts';
+import { ReadStream, type ReadStreamOptions } from './read-stream.ts';
 import { readOnly, withRefusals } from './refusals.ts';
 
 type Path = string | URL;
@@ -108,18 +108,9 @@ async function readFile(source: Path | number, options?: Options): Promise<Buffe
   return contentOf(file.readToEnd(await load(file)), options);
 }
 
-function createReadStream(path: Path | null, options?: Options | object): Readable {
-  const { fd, start, end = Infinity, highWaterMark = 65_536, autoClose } = Object(options ?? {});
-  async function* chunks() {
-    const file = typeof fd === 'number' ? OpenFile.of(fd) : new OpenFile(path!);
-    const all = await load(file).finally(() => {
-      if (file.fd !== fd || autoClose !== false) file.close();
-    });
-    const bytes = (start === undefined ? file.readToEnd(all) : all).subarray(start, end + 1);
-    for (let at = 0; at < bytes.length; at += highWaterMark)
-      yield Buffer.from(bytes.subarray(at, at + highWaterMark));
-  }
-  return Readable.from(chunks(), { objectMode: false, encoding: encodingOf(options as Options) });
+function createReadStream(path: Path | null, options?: Options | object): ReadStream {
+  const settings = typeof options === 'string' ? { encoding: options } : options;
+  return new ReadStream(path, (settings ?? {}) as ReadStreamOptions, load);
 }
 
 function openSync(path: Path, flags?: string | number | null): number {
