@@ -12,7 +12,7 @@ const listensAsInBrowsers =
 
 const variableName = /\b[A-Z][A-Z\d_]*\b|(?<=\benv\W{1,3})\w+|(?<=\(\s*['"])\w+(?=['"])/g;
 /** The constant start or end of a name, as in `SCALE_${n}` or `name + '_MAX'`. */
-const nameFragment = /(?<=['"`])\w{3,}(?=\$\{|['"`]\s*\+)|(?<=\}|\+\s*['"`])\w{3,}(?=['"`])/g;
+const nameFragment = /(?<=['"`])\w+(?=\$\{|['"`]\s*\+)|(?<=\}|\+\s*['"`])\w+(?=['"`])/g;
 
 /** `ownCode` is the text of the user's own files. */
 export function footerOf(bundle: string, ownCode: string, hasItems: boolean): string {
@@ -31,9 +31,11 @@ function unsetVariablesIn(code: string, bundle: string): UnsetVariables {
   const sent = new Set(bundle.match(/\w+/g));
   const matches = (pattern: RegExp) =>
     [...new Set(code.match(pattern))].filter((word) => sent.has(word)).toSorted();
-  const set = Object.keys(process.env).join().toUpperCase();
+  const set = `^${Object.keys(process.env).join('$^')}$`.toUpperCase();
   return {
     names: matches(variableName).filter((name) => !(name in process.env)),
-    fragments: matches(nameFragment).filter((part) => !set.includes(part.toUpperCase())),
+    fragments: matches(nameFragment)
+      .flatMap((part) => [part, `^${part}`, `${part}$`])
+      .filter((part) => !set.includes(part.toUpperCase())),
   };
 }

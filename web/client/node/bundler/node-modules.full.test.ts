@@ -81,6 +81,10 @@ test.each([
     'fs.promises.rm()',
   ],
   [
+    "import { webcrypto } from 'crypto'; export default (bytes) => webcrypto.subtle.digest('SHA-1', bytes);",
+    'crypto.subtle',
+  ],
+  [
     "import { env } from 'node:process'; export default () => Number(env.PATH ?? 1);",
     'process.env',
   ],
@@ -125,9 +129,15 @@ test('a variable that is not set can be read by a computed name', async () => {
   };
   const job = `import setting from './settings.js';
     const attempt = (name) => { try { return setting(name) ?? 1; } catch ({ message }) { return message; } };
-    export default (n = 2, h = 'H') => [attempt('lull_scale'), attempt('LULL_SCALE_' + n), attempt(\`\${n}_LULL_MAX\`), attempt('PAT' + h)];`;
+    export default (n = 2, h = 'H') => [attempt('lull_scale'), attempt('LULL_SCALE_' + n), attempt(\`\${n}_LULL_MAX\`), attempt('PAT' + h), attempt('AT' + n)];`;
   const refused = expect.stringContaining('process.env');
-  expect(await (await bundle(job, files)).run()).toEqual([1, 1, 1, refused]);
+  expect(await (await bundle(job, files)).run()).toEqual([1, 1, 1, refused, 1]);
+});
+
+test('a job may set its time zone only to the one that it has', async () => {
+  const job = (zone: string) => `export default () => (process.env.TZ = '${zone}');`;
+  expect(await (await bundle(job('UTC'))).run()).toBe('UTC');
+  expect(await (await bundle(job('Asia/Tokyo'))).run()).toContain('cannot set process.env.TZ');
 });
 
 test.each([

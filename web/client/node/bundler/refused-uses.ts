@@ -116,14 +116,19 @@ export function certainRefusal(program: Program): string | undefined {
   for (const node of alwaysRun(job.body as AnyNode)) {
     const isCall = node.type === 'CallExpression' || node.type === 'NewExpression';
     const [variable, ...path] = nameOf(isCall ? node.callee : node).split('.');
-    const name = [imported.get(variable!), ...path].join('.').replace('.promises.', '/promises.');
+    const name = [imported.get(variable!), ...path]
+      .join('.')
+      .replace('.promises.', '/promises.')
+      .replace('crypto.webcrypto.', 'crypto.');
     const [module, first, second = ''] = name.split('.');
     if (
       module === 'process' &&
       (first === 'argv' || (first === 'env' && second !== 'NODE_ENV' && second in process.env))
     )
       return cannotRead(first === 'env' ? `env.${second}` : first);
-    const refusal = refusalsOf(module!).find((one) => name === `${module}.${one.name}`);
+    const refusal = refusalsOf(module!).find((one) =>
+      one.isValue ? name.startsWith(`${module}.${one.name}.`) : name === `${module}.${one.name}`,
+    );
     if (isCall && refusal) return refusal.message;
   }
   return undefined;

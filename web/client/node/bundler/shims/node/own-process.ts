@@ -5,7 +5,7 @@ import { cannotRead } from './refusals.ts';
 
 export interface UnsetVariables {
   readonly names: readonly string[];
-  /** For computed names: no variable with one of these in its name is set. */
+  /** For computed names: no variable that is set has one of these in `^NAME$`. */
   readonly fragments: readonly string[];
 }
 
@@ -16,7 +16,7 @@ function refuse(name: string): never {
 /** The job can read what it has set itself, and the variables that are `unset` for its submitter. */
 export default function ownProcess(unset: UnsetVariables): typeof process {
   const isUnset = (name: string) =>
-    unset.names.includes(name) || unset.fragments.some((part) => name.includes(part));
+    unset.names.includes(name) || unset.fragments.some((part) => `^${name}$`.includes(part));
   const known = (set: object, name: string | symbol) =>
     name in set || isUnset(String(name)) ? set : refuse(`env.${String(name)}`);
   const env = new Proxy(process.env, {
@@ -25,7 +25,12 @@ export default function ownProcess(unset: UnsetVariables): typeof process {
     has: (set, name) => name in known(set, name),
     getOwnPropertyDescriptor: (set, name) =>
       Object.getOwnPropertyDescriptor(known(set, name), name),
-    set: (set, name, value) => Reflect.set(set, name, String(value)),
+    set(set, name, value) {
+      // Node would change its time zone.
+      if (name === 'TZ' && !/^(?:Etc\/)?(?:UTC|GMT)0?$/.test(String(value)))
+        throw new Error('Jobs cannot set process.env.TZ. Pass a timeZone to Intl.DateTimeFormat.');
+      return Reflect.set(set, name, String(value));
+    },
     ownKeys: () => refuse('env'),
   });
   return Object.defineProperty({ ...process, env }, 'argv', {
