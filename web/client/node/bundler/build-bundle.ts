@@ -13,7 +13,7 @@ import { filesToPreload, jobFilesModule, sizeOf } from './job-files.ts';
 import { refusalOf } from './load-refusal.ts';
 import { extractLongStrings, stringsPath } from './long-strings.ts';
 import { packageDefaultsPlugin } from './package-defaults.ts';
-import { globalShimsFor, polyfillPlugin, shimPrefix } from './polyfills.ts';
+import { globalShimsFor, parsesUrls, polyfillPlugin, shimPrefix } from './polyfills.ts';
 import { certainRefusal } from './refused-uses.ts';
 import { runBundler, type BundlerSettings } from './run-bundler.ts';
 import { sourceEditsPlugin } from './source-edits.ts';
@@ -91,6 +91,7 @@ export async function buildBundle(
   const shims = collector ? globalShimsFor(allCode) : [];
   if (Object.keys(assets).length > 0) shims.push('fetch.ts');
   if (collector?.scripts.length) shims.push('fetch.ts', 'worker.ts');
+  if (!imports.isEmpty && parsesUrls(imports.ownCode)) shims.unshift('standard-url.ts');
   const preloaded = [
     ...(collector?.packageFiles.keys() ?? []),
     ...(collector?.readsSynchronously ? filesToPreload(sizes, allCode) : []),

@@ -145,6 +145,20 @@ test('a stream opens its file unasked, and reads a range of it, as in Node', asy
   expect(await run()).toEqual(await runInNode(job(file)));
 });
 
+test.each([`import { URL } from 'node:url';`, `import 'node:path';`])(
+  "after %s a URL is parsed as in Node, whatever the browser's parser does",
+  async (imports) => {
+    const job = `${imports}
+      export default () => {
+        const url = new URL('http://ä.example/a|b?c=1');
+        url.searchParams.append('d', 'e f');
+        return [url.href, URL.canParse('http://a b/'), url instanceof URL, URL === globalThis.URL, JSON.stringify(url),
+          url.searchParams instanceof URLSearchParams, String(new URLSearchParams(url.searchParams)), {} instanceof URL];
+      };`;
+    await expectAsInNode(job);
+  },
+);
+
 test('a package that reads through descriptors finds shared files, and cannot write', async () => {
   const files = {
     'node_modules/head/index.js': `const fs = require('fs');

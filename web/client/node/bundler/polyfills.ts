@@ -62,6 +62,10 @@ export function globalShimsFor(code: string): string[] {
   return shims;
 }
 
+/** Other than a constant one, by which a module finds its files. */
+export const parsesUrls = (code: string): boolean =>
+  /\bnew URL\((?!\s*(['"])[^'"]*\1\s*,\s*import\.meta\b)|\bURL\.(?:canParse|parse)\b/.test(code);
+
 /** Whether a module without imports may still need a polyfill. */
 export const mayNeedPolyfills = (code: string): boolean =>
   globalShimsFor(code).length > 0 || usesGlobal(code, Object.keys(nodeGlobals).join('|'));

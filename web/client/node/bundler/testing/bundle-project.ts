@@ -18,6 +18,8 @@ const { parentPort, workerData: { kept, url, shared, failsOnUncaught } } = requi
 for (const name of kept) void globalThis[name];
 for (const name of Reflect.ownKeys(globalThis)) if (typeof name === 'string' && !kept.has(name)) delete globalThis[name];
 globalThis.self = globalThis;
+// One of the ways in which Chromium's parser differs from Node's.
+globalThis.URL = class URL extends globalThis.URL { constructor(text, base) { super(String(text).replaceAll('|', '%7C'), base); } };
 if (shared) globalThis[Symbol.for('lull.readSharedFile')] = (path) => shared[path] && Promise.resolve(shared[path]);
 import(url).then((module) => Promise.race([failed, module.default()])).catch(String).then((value) => parentPort.postMessage(value));`;
 

@@ -1,6 +1,7 @@
 // `node:url`. A module's URL stands for its path in the job.
 import { resolve } from 'node:path';
 import legacy from 'unenv/node/url';
+import '../standard-url.ts';
 import { base, fileUrlOf, pathOf } from '../files.ts';
 
 const { Url, resolve: resolveUrl, resolveObject, format, urlToHttpOptions } = legacy;
@@ -27,9 +28,6 @@ export default {
   URLSearchParams,
   fileURLToPath(url: string | URL): string {
     const parsed = new URL(url);
-    // Node's parser drops this host, and Chromium's keeps it.
-    if (parsed.protocol === 'file:' && parsed.host === 'localhost')
-      return legacy.fileURLToPath(`file://${parsed.pathname}`);
     return parsed.origin === base.origin ? `/${pathOf(parsed)}` : legacy.fileURLToPath(parsed);
   },
   pathToFileURL,
