@@ -13,6 +13,8 @@ export default {
   async setup(global, options) {
     // Node's own are closer to a browser's than happy-dom's.
     const native = { Blob, File, URL, AbortController, AbortSignal };
+    // Node 25 has these too, and Vitest would keep them. Its localStorage needs a file.
+    for (const name of ['localStorage', 'sessionStorage']) Reflect.deleteProperty(global, name);
     const environment = await builtinEnvironments['happy-dom'].setup(global, options);
     Object.assign(global, native, { Path2D: drawsNothing });
     Object.assign(HTMLCanvasElement.prototype, { getContext: drawsNothing });
