@@ -57,22 +57,24 @@ export const programFlag = {
     'Path of a compiled program. Default: <name>.wasm in the working folder or on the PATH. Repeatable.',
 };
 
+export const jobFlags = {
+  '--resume':
+    'Continue the job of an identical earlier command with --resume, and print all its results.',
+  ...sharedFlag,
+  '--package <wheel>': 'Install a Python wheel for the job. Repeatable.',
+  '--cross-check <n>':
+    'Recompute n items of a Python job with your local Python, and fail if a result differs.',
+  ...programFlag,
+  '--args <json>': 'Pass this value to every item as task.args.',
+  '--reduce <module>':
+    "Combine all values with the module's default function, and print only its result.",
+  ...flagHelpOf(jobOptions),
+  '--compare <module>': "Use the module's default function to decide whether two results agree.",
+};
+
 const commonFlags = {
   Tables: tableFlags,
-  Job: {
-    '--resume':
-      'Continue the job of an identical earlier command with --resume, and print all its results.',
-    ...sharedFlag,
-    '--package <wheel>': 'Install a Python wheel for the job. Repeatable.',
-    '--cross-check <n>':
-      'Recompute n items of a Python job with your local Python, and fail if a result differs.',
-    ...programFlag,
-    '--args <json>': 'Pass this value to every item as task.args.',
-    '--reduce <module>':
-      "Combine all values with the module's default function, and print only its result.",
-    ...flagHelpOf(jobOptions),
-    '--compare <module>': "Use the module's default function to decide whether two results agree.",
-  },
+  Job: jobFlags,
   Output: {
     ...outputFlags,
     '--detach': 'Print the job id as soon as donors store the job, and exit.',
