@@ -89,9 +89,9 @@ def map(
 
     `cross_check=True` and `strict=True` also run a sample on this machine, and compare the results.
 
-    Other options are those of the SDK, such as name, priority and limits. The first failed item
-    raises ItemError at the end, unless `return_exceptions` is set. Ctrl-C cancels the job, which
-    keeps its finished results.
+    Other options are those of the SDK, such as name, priority and limits; with `local`, only those
+    that `Pool` takes. The first failed item raises ItemError at the end, unless `return_exceptions`
+    is set. Ctrl-C cancels the job, which keeps its finished results.
     """
     if options.get("local"):
         parsed = Options(LOCAL_MAP, {**options, "progress": progress})
@@ -111,7 +111,7 @@ def submit(
     progress: bool = True,
     **options: Any,
 ) -> Job:
-    """Like `map`, but returns the job without waiting for it."""
+    """Like `map`, but returns the job without waiting for it. It refuses `local` and `resume`."""
     parsed = _without_resume(options)
     with showing_uploads(current_gateway(), progress):
         submitted = submit_function(fn, Inputs(rows, parsed.table), parsed, is_detached=True)
