@@ -1,14 +1,16 @@
 // What the manual tells a Python user to run first.
-import { readFileSync } from 'node:fs';
 import { examplesOf } from './markdown-examples.ts';
 
 const page = (path: string) => new URL(`../../docs/${path}`, import.meta.url);
 
-/** The manual's command for pip, with the address of `site`. */
-export function pipCommand(site: string): string {
-  const [command] = /^pip install .*/m.exec(readFileSync(page('start/install.md'), 'utf8'))!;
-  return command.replace('https://lull.example', site);
+/** The block of the page on installing that begins with `start`, with the address of `site`. */
+export function installStep(start: string, site: string): string {
+  const { code } = examplesOf(page('start/install.md')).find((one) => one.code.startsWith(start))!;
+  return code.replace('https://lull.example', site);
 }
+
+/** The manual's command for pip. */
+export const pipCommand = (site: string): string => installStep('pip install', site).trim();
 
 /** What that command installs. */
 export const pipRequirement = (site: string): string => pipCommand(site).split('"')[1]!;

@@ -1,11 +1,10 @@
-// What the npm package contains, once npm 11 has installed it with the commands that a site shows.
+// What the npm package contains, once npm 11 has installed it with the manual's commands.
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import manifest from '../../../package.json' with { type: 'json' };
-import { installCommands, posixShell } from '../../../web/dashboard/examples/install-commands.ts';
 import { NpmProject, tool } from '../../harness/npm-project.ts';
-import { pipCommand } from '../../harness/python-guide.ts';
+import { installStep, pipCommand } from '../../harness/python-guide.ts';
 import { startServer, type Server } from '../../harness/server.ts';
 
 let server: Server;
@@ -13,14 +12,18 @@ let project: NpmProject;
 beforeAll(async () => {
   [server, project] = await Promise.all([startServer(), NpmProject.create()]);
   await project.switchToNpm(11);
-  const site = { origin: server.url, networkKey: null, fingerprint: null };
-  await project.run('sh', '-ec', installCommands(site, posixShell).install);
+  await project.run('sh', '-ec', installStep('package=', server.url));
 });
 afterAll(() => Promise.all([server.stop(), project.remove()]));
 
 test('its native dependencies load without install scripts', async () => {
   const script = 'for (const name of ["lmdb", "node-datachannel", "rolldown"]) require(name)';
   await expect(project.run('node', '-e', script)).resolves.toBe('');
+});
+
+test("the manual's variable chooses the site", async () => {
+  const script = `${installStep('export LULL_URL', server.url)}npx --no -- lull jobs --json`;
+  await expect(project.run('sh', '-ec', script)).resolves.toBe('');
 });
 
 test('a TypeScript program imports it and type-checks', async () => {
