@@ -79,7 +79,8 @@ test('a command names every file that a page gives', () => {
   const unused = [...text.matchAll(/^```(?!ts)\w+ file=(\S+)$/gm)]
     .map(([, name]) => name!)
     .filter(
-      (name) => !pages.flatMap(blocksOf).some((one) => /^sh\n/.test(one) && one.includes(name)),
+      (name) =>
+        !pages.flatMap(blocksOf).some((one) => one.startsWith('sh\n') && one.includes(name)),
     );
   expect(unused).toEqual([]);
 });

@@ -64,15 +64,15 @@ test('programs are prepared, and a prepared one runs', async () => {
   const network = await RunningNetwork.open('prepared', 1);
   const terminal = await TestTerminal.open(() => network.inNode(), { 'simulate.py': '' });
   terminal.env['PATH'] = lab.home;
-  for (const { args } of commandsOn('guides/long-jobs'))
-    if (args[0] === 'prepare') {
-      expect(await lab.lull(...args).ended).toMatch(/^exit 0/);
-      expect(isStoppable(await readFile(join(lab.home, args[2]!)))).toBe(true);
-    } else {
-      const { exitCode, stdout, stderr } = await terminal.run([...args, '--json']);
-      expect(exitCode, stderr).toBe(0);
-      expect(stdout.trimEnd().split('\n')).toHaveLength(100);
-    }
+  const commands = commandsOn('guides/long-jobs').map(({ args }) => args);
+  expect(commands.map(([name]) => name)).toEqual(['prepare', 'prepare', 'run']);
+  for (const args of commands.slice(0, -1)) {
+    expect(await lab.lull(...args).ended).toMatch(/^exit 0/);
+    expect(isStoppable(await readFile(join(lab.home, args[2]!)))).toBe(true);
+  }
+  const outcome = await terminal.run([...commands.at(-1)!, '--json']);
+  expect(outcome).toMatchObject({ exitCode: 0 });
+  expect(outcome.stdout.trimEnd().split('\n')).toHaveLength(100);
 });
 
 test('the commands that manage a job work', async () => {
@@ -95,7 +95,7 @@ test('the commands that manage a job work', async () => {
       args.map((arg) => (arg === '<id>' ? id : arg)),
       args[0] === 'jobs' ? listJobs : undefined,
     );
-    expect(exitCode, stderr).toBe(0);
+    expect({ args, exitCode, stderr }).toMatchObject({ args, exitCode: 0 });
     printed[args.join(' ')] = stdout;
   }
   expect(printed).toMatchObject({
