@@ -1,5 +1,6 @@
 """Code that never runs refuses nothing, and code that uses what was not sent fails."""
 
+import pickle
 import threading
 
 import pytest
@@ -47,6 +48,17 @@ def test_any_use_fails_its_item_even_if_it_is_caught(network, script):
     *errors, last = lull.map(main.fn, [*main.uses, callable], return_exceptions=True)
     assert [e for e in errors if "state['ids'] was not sent" not in str(e)] == []
     assert last is False
+
+
+def test_a_program_that_catches_the_refusal_of_earlier_releases_still_does(open_gateway, script):
+    fn = script("import threading\nlock = threading.Lock()\nfn = lambda x: lock.locked()").fn
+    with pytest.raises(lull.LullError, match="lock was not sent"):
+        lull.map(fn, [1])
+    with lull.Pool() as pool, pytest.raises(lull.LullError) as raised:
+        pool.map(fn, [1])
+    copy = pickle.loads(pickle.dumps(raised.value))
+    assert isinstance(copy, lull.ItemError) and isinstance(copy, lull.LullError)
+    assert (copy.code, copy.name) == ("bad-input", "UnsentValueError")
 
 
 def test_no_part_of_a_connection_is_sent():

@@ -30,6 +30,10 @@ class LullError(Exception):
 class ItemError(Exception):
     """An item failed for good. `results` has all results, with an ItemError for each failure."""
 
+    def __new__(cls, index: int, error: dict[str, Any] | None = None) -> ItemError:
+        is_unsent = cls is ItemError and error is not None and error["name"] == "UnsentValueError"
+        return super().__new__(UnsentValueItemError if is_unsent else cls)
+
     def __init__(self, index: int, error: dict[str, Any] | None = None) -> None:
         if error is None:
             # pickle passes the message alone, and then sets the attributes.
@@ -43,6 +47,10 @@ class ItemError(Exception):
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), self.args[:1], {**vars(self), "__cause__": self.__cause__}
+
+
+class UnsentValueItemError(ItemError, LullError):
+    """Up to 0.4.0 such a job was refused, and programs catch that to compute by other means."""
 
 
 def describe_failure(error: dict[str, Any]) -> str:
