@@ -9,13 +9,16 @@ import { cachedBuild } from './build-cache.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const install = ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
 
-/** The commits whose installed clients are tested against the current site. */
-export const releases = {
+/** The commits whose installed clients CI tests against the current site. */
+export const releasesInCi = {
   '0.1.0': 'f0c8a37',
   '0.2.0': '851ad735',
   'wire 4': '6de6c55c',
   'wire 10': '77b6a7af',
 } as const;
+
+/** The soak tests them all. Add each new release here. */
+export const releases = { '0.0.1': '8334c88', ...releasesInCi, '0.4.0': 'a7f4a54a' } as const;
 
 export interface BuiltRelease {
   readonly server: string;

@@ -8,7 +8,7 @@ import { builtRelease, releases, type BuiltRelease } from './past-releases.ts';
 import type { Profile } from './profile.ts';
 import { startServer } from './server.ts';
 
-interface Release extends BuiltRelease {
+export interface Release extends BuiltRelease {
   readonly url: string;
   profile(options?: PeerOptions): Promise<Profile>;
   upgrade(): Promise<void>;

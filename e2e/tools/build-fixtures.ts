@@ -2,7 +2,7 @@
 // the test beside them.
 import { preparedProgram } from '../harness/compiled-programs.ts';
 import { cachedDeno } from '../harness/deno.ts';
-import { builtRelease, releases } from '../harness/past-releases.ts';
+import { builtRelease, releasesInCi } from '../harness/past-releases.ts';
 import { wheelsFolder } from '../harness/python-wheels.ts';
 
 async function preparePrograms(): Promise<void> {
@@ -11,7 +11,7 @@ async function preparePrograms(): Promise<void> {
 }
 
 async function buildReleases(): Promise<void> {
-  for (const commit of Object.values(releases)) await builtRelease(commit);
+  for (const commit of Object.values(releasesInCi)) await builtRelease(commit);
 }
 
 // Each takes about one core.

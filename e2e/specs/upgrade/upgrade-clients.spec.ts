@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from '@playwright/test';
 import { notesProgram } from '../../../worker/engines/testing/line-programs.ts';
-import { test as base } from '../../harness/upgrade-fixture.ts';
+import { test as base, type Release } from '../../harness/upgrade-fixture.ts';
 
 const currentCli = fileURLToPath(new URL('../../../dist/terminal/main.js', import.meta.url));
 
@@ -198,25 +198,37 @@ test.describe(() => {
   });
 });
 
+async function runClientsAfterUpgrade(release: Release, shell: Shell): Promise<void> {
+  await release.upgrade();
+  const [stopGateway] = await Promise.all([
+    shell.start('The gateway is at', release.cli, 'gateway'),
+    shell.start('All are donating', release.cli, 'donors', '1'),
+  ]);
+  const outputs = await Promise.all([
+    shell.run(process.execPath, release.cli, 'map', 'square.mjs', '--range', '1..4'),
+    shell.run('python3', '-B', 'pool.py'),
+  ]);
+  expect(outputs).toEqual(['1\n4\n9\n', '[1, 2]\n']);
+  await stopGateway();
+  await shell.start('The gateway is at', currentCli, 'gateway');
+  expect(await shell.run('python3', '-B', 'pool.py'), 'with the new gateway').toBe('[1, 2]\n');
+}
+
 test.describe(() => {
   test.use({ version: 'wire 10' });
 
-  test('clients that release what they have received work against the new site, and its gateway', async ({
+  test('clients that release what they have received work against the new site, and its gateway', ({
     release,
     shell,
-  }) => {
-    await release.upgrade();
-    const [stopGateway] = await Promise.all([
-      shell.start('The gateway is at', release.cli, 'gateway'),
-      shell.start('All are donating', release.cli, 'donors', '1'),
-    ]);
-    const outputs = await Promise.all([
-      shell.run(process.execPath, release.cli, 'map', 'square.mjs', '--range', '1..4'),
-      shell.run('python3', '-B', 'pool.py'),
-    ]);
-    expect(outputs).toEqual(['1\n4\n9\n', '[1, 2]\n']);
-    await stopGateway();
-    await shell.start('The gateway is at', currentCli, 'gateway');
-    expect(await shell.run('python3', '-B', 'pool.py'), 'with the new gateway').toBe('[1, 2]\n');
-  });
+  }) => runClientsAfterUpgrade(release, shell));
+});
+
+test.describe(() => {
+  test.use({ version: '0.4.0' });
+
+  test(
+    'the clients of 0.4.0 work against the new site, and its gateway',
+    { tag: '@soak-only' },
+    ({ release, shell }) => runClientsAfterUpgrade(release, shell),
+  );
 });
