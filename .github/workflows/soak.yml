@@ -21,6 +21,7 @@ jobs:
           - soak scale
           - soak browser
           - soak field
+          - soak compatibility
           - soak windows
           - soak browser-repeated
     uses: ./.github/workflows/run.yml

@@ -81,6 +81,10 @@ export const soak = [
   },
   { name: 'browser', command: [...playwright, '--workers', '1', '--grep', '@soak'], env },
   { name: 'field', command: ['node', 'web/dev/runners/run.mjs', 'e2e/field/main.ts'], env },
+  {
+    name: 'compatibility',
+    command: ['node', 'web/dev/runners/run.mjs', 'e2e/compatibility/main.ts'],
+  },
   { name: 'windows', command: ['node', 'web/dev/runners/run.mjs', 'e2e/windows/main.ts'] },
   {
     name: 'browser-repeated',

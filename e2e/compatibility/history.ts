@@ -1,0 +1,47 @@
+// Reads a past release's files from git, and finds where they are today.
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const root = fileURLToPath(new URL('../..', import.meta.url));
+
+const git = (...args: string[]): Buffer =>
+  execFileSync('git', ['-c', 'core.quotePath=off', ...args], { cwd: root, maxBuffer: 256 << 20 });
+const linesOf = (...args: string[]): string[] =>
+  String(git(...args))
+    .split('\n')
+    .filter(Boolean);
+
+/** Includes those that are not committed yet. */
+export const currentFiles = (): string[] =>
+  linesOf('ls-files', '--cached', '--others', '--exclude-standard').filter((path) =>
+    existsSync(join(root, path)),
+  );
+
+export class PastTree {
+  #renames: string[][] | undefined;
+
+  constructor(readonly commit: string) {}
+
+  files(pattern: RegExp): string[] {
+    return linesOf('ls-tree', '-r', '--name-only', this.commit).filter((path) =>
+      pattern.test(path),
+    );
+  }
+
+  read(path: string): Buffer {
+    return git('show', `${this.commit}:${path}`);
+  }
+
+  /** Follows each commit's renames: over a whole release, files change too much to be recognised. */
+  currentPath(path: string): string | undefined {
+    if (existsSync(join(root, path))) return path;
+    this.#renames ??= linesOf(
+      ...'log --reverse --topo-order -M -l0 --diff-filter=R --name-status --format='.split(' '),
+      `${this.commit}..HEAD`,
+    ).map((line) => line.split('\t'));
+    const moved = this.#renames.reduce((now, [, from, to]) => (from === now ? to! : now), path);
+    return existsSync(join(root, moved)) ? moved : undefined;
+  }
+}

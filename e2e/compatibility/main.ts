@@ -1,0 +1,79 @@
+// Runs the programs of past releases on today's code:
+// RELEASES=0.4.0 PARTS=python,manual npm run soak -- compatibility
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { record } from '../../web/dev/runners/step-records.ts';
+import { releases } from '../harness/past-releases.ts';
+import { runPythonTests, runTypeScriptTests } from './client-tests.ts';
+import { parseExceptions, problemsOf } from './exceptions.ts';
+import { PastTree } from './history.ts';
+import { runManual, runWithCopiedSdk } from './manual-examples.ts';
+
+const runners = {
+  python: runPythonTests,
+  typescript: runTypeScriptTests,
+  manual: runManual,
+  'sdk-copy': runWithCopiedSdk,
+};
+type Part = keyof typeof runners;
+type Release = keyof typeof releases;
+
+const allParts = Object.keys(runners) as Part[];
+const partsOf: Record<Release, readonly Part[]> = {
+  '0.4.0': allParts,
+  // The parts that these three lack have no exceptions listed yet.
+  'wire 10': ['python', 'manual', 'sdk-copy'],
+  'wire 4': ['manual', 'sdk-copy'],
+  '0.2.0': ['manual', 'sdk-copy'],
+  // Their client tests need a harness that no longer exists.
+  '0.1.0': ['manual', 'sdk-copy'],
+  '0.0.1': ['manual', 'sdk-copy'],
+};
+
+function selected<T extends string>(variable: string, all: readonly T[]): T[] {
+  const names = process.env[variable]?.split(',') ?? all;
+  if (!names.every((name) => all.includes(name as T)))
+    throw new Error(`${variable} takes some of: ${all.join(',')}`);
+  return all.filter((name) => names.includes(name));
+}
+
+function exceptionsOf(release: Release, part: Part): string[] {
+  const list = new URL(`exceptions/${release.replace(' ', '-')}.txt`, import.meta.url);
+  return parseExceptions(existsSync(list) ? readFileSync(list, 'utf8') : '', partsOf[release])
+    .filter((exception) => exception.part === part)
+    .map(({ tests }) => tests);
+}
+
+async function check(release: Release, part: Part): Promise<{ passed: boolean; report: string }> {
+  const excepted = exceptionsOf(release, part);
+  const folder = mkdtempSync(join(tmpdir(), 'lull-compatibility-'));
+  const outcomes = await runners[part](new PastTree(releases[release]), folder);
+  const problems = problemsOf(outcomes, excepted);
+  const passed = problems.length === 0;
+  const successes = outcomes.filter(({ failure }) => failure === undefined);
+  for (const { id, ...result } of [...successes, ...problems])
+    record({ title: `${release} ${part}: ${id}`, ...result });
+  if (passed) rmSync(folder, { recursive: true });
+  const verdict = passed ? 'as expected' : `with these problems (its files are in ${folder}):`;
+  const report = [
+    `${release} ${part}: ${successes.length} of ${outcomes.length} pass, ${verdict}`,
+    ...problems.map(
+      ({ id, failure }) => `  ${part}: ${id}\n${failure.replaceAll(/^/gm, '      ')}`,
+    ),
+  ];
+  return { passed, report: report.join('\n') };
+}
+
+// As in playwright.config.ts.
+if (process.getuid?.() === 0) process.env['LULL_NO_SANDBOX'] = '1';
+
+const results = [];
+for (const release of selected('RELEASES', Object.keys(partsOf) as Release[]))
+  for (const part of selected('PARTS', allParts))
+    if (partsOf[release].includes(part)) results.push(await check(release, part));
+if (results.length === 0) throw new Error('These releases have none of these parts.');
+// At the end, because the runners also print the failures of exceptions.
+for (const { report } of results) console.log(report);
+// The shared browser would keep the process alive.
+process.exit(results.every(({ passed }) => passed) ? 0 : 1);

@@ -1,0 +1,180 @@
+// Runs the examples of a past release's manual on today's site, and compares their output.
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import type { Page } from '@playwright/test';
+import { startCrossOriginServer } from '../../web/client/node/chromium/cross-origin-server.ts';
+import { openCluster, type Cluster } from '../harness/cluster.ts';
+import {
+  documentedOutputOf,
+  examplesOf,
+  type MarkdownExample,
+} from '../harness/markdown-examples.ts';
+import { builtRelease } from '../harness/past-releases.ts';
+import { embeddedStorageArgs, waitForMembers } from '../harness/profile.ts';
+import type { Outcome } from './exceptions.ts';
+import { root, type PastTree } from './history.ts';
+
+interface Example extends MarkdownExample {
+  readonly id: string;
+}
+
+/** The site's address in the manual. */
+const named = 'https://lull.example';
+const lull = join(root, 'web/terminal/lull.mjs');
+const timeoutMs = 180_000;
+
+const isScript = ({ language, code }: Example): boolean =>
+  language === 'js' && documentedOutputOf(code).length > 0;
+const importsSdk = ({ code }: Example): boolean => code.includes(`${named}/sdk.js`);
+/** The others install programs. */
+const isCommand = ({ language, code, output }: Example): boolean =>
+  language === 'sh' && (output !== undefined || code.includes(named));
+
+export async function runManual(past: PastTree, folder: string): Promise<Outcome[]> {
+  const examples = await examplesIn(past, folder);
+  const inBrowser = examples.filter((one) => isScript(one) && one.info !== 'node');
+  return withDonors(async (cluster) => [
+    ...(await runInBrowser(cluster, inBrowser)),
+    ...(await runInShell(cluster.server.url, examples, folder)),
+  ]);
+}
+
+/** As in a project that has copied or bundled the release's `sdk.js`. */
+export async function runWithCopiedSdk(past: PastTree, folder: string): Promise<Outcome[]> {
+  const { site } = await builtRelease(past.commit);
+  const copy = await readFile(join(site, 'sdk.js'), 'utf8');
+  const examples = (await examplesIn(past, folder)).filter(
+    (one) => isScript(one) && importsSdk(one),
+  );
+  return withDonors((cluster) => runInBrowser(cluster, examples, copy));
+}
+
+async function examplesIn(past: PastTree, folder: string): Promise<Example[]> {
+  const examples: Example[] = [];
+  const copy = pathToFileURL(join(folder, 'page.md'));
+  for (const page of past.files(/^docs\/(?!operating).*\.md$/)) {
+    await writeFile(copy, past.read(page));
+    examples.push(...examplesOf(copy).map((one) => ({ ...one, id: `${page} > line ${one.line}` })));
+  }
+  return examples;
+}
+
+async function withDonors<T>(work: (cluster: Cluster) => Promise<T>): Promise<T> {
+  const opened = await openCluster();
+  try {
+    const donors = await Promise.all([opened.cluster.donor(), opened.cluster.donor()]);
+    await Promise.all(donors.map(({ page }) => waitForMembers(page, 2)));
+    return await work(opened.cluster);
+  } finally {
+    await opened.close();
+  }
+}
+
+/** One at a time, as a reader runs them. */
+async function outcomesOf(
+  examples: readonly Example[],
+  check: (example: Example) => Promise<void>,
+): Promise<Outcome[]> {
+  const outcomes: Outcome[] = [];
+  for (const example of examples) {
+    const startedAt = Date.now();
+    const failed = await check(example).then(
+      () => ({}),
+      (error: unknown) => ({ failure: String(error) }),
+    );
+    outcomes.push({ id: example.id, ms: Date.now() - startedAt, ...failed });
+  }
+  return outcomes;
+}
+
+async function runInBrowser(
+  cluster: Cluster,
+  examples: readonly Example[],
+  sdk?: string,
+): Promise<Outcome[]> {
+  const { url } = cluster.server;
+  const { context } = await cluster.profile({ extraArgs: embeddedStorageArgs });
+  const other = await startCrossOriginServer(sdk === undefined ? {} : { '/sdk.js': sdk });
+  const sdkUrl = `${sdk === undefined ? url : other.origin}/sdk.js`;
+  try {
+    const [elsewhere, onSite] = [await context.newPage(), await context.newPage()];
+    await elsewhere.goto(other.origin);
+    return await outcomesOf(examples, async (example) => {
+      const code = example.code.replace(`${named}/sdk.js`, sdkUrl).replaceAll(named, url);
+      const expected = documentedOutputOf(code);
+      if (importsSdk(example))
+        return assert.deepEqual(await printedBy(elsewhere, moduleOf(code)), expected);
+      await onSite.goto(url);
+      assert.deepEqual(await printedBy(onSite, code), expected);
+      await onSite.goto('about:blank');
+    });
+  } finally {
+    await context.close();
+    await other.close();
+  }
+}
+
+const moduleOf = (code: string): string =>
+  `await importFrom(URL.createObjectURL(new Blob([${JSON.stringify(code)}], { type: 'text/javascript' })));`;
+
+/** The manual shows strings verbatim, and other values as JSON. */
+const printedBy = (page: Page, code: string): Promise<string[]> =>
+  page.evaluate(`new Promise((resolve, reject) => {
+    const printed = [];
+    const shown = (part) => (typeof part === 'string' ? part : JSON.stringify(part));
+    console.log = (...parts) => printed.push(parts.map(shown).join(' '));
+    setTimeout(() => reject(new Error('It has not ended, and printed: ' + printed)), ${timeoutMs});
+    (async () => { ${code}\n})().then(() => resolve(printed), reject);
+  })`);
+
+async function runInShell(
+  url: string,
+  examples: readonly Example[],
+  cwd: string,
+): Promise<Outcome[]> {
+  // As in a project that has installed the package.
+  await mkdir(join(cwd, 'node_modules'));
+  await symlink(root, join(cwd, 'node_modules/lull'));
+  const npx = `#!/bin/sh\nshift\nexec "${process.execPath}" "${lull}" "$@"\n`;
+  await writeFile(join(cwd, 'npx'), npx, { mode: 0o755 });
+  for (const { info, code } of examples)
+    if (info.startsWith('file=')) await writeFile(join(cwd, info.slice('file='.length)), code);
+  const env = {
+    ...process.env,
+    HOME: cwd,
+    XDG_CONFIG_HOME: join(cwd, '.config'),
+    PATH: `${cwd}${delimiter}${process.env['PATH']}`,
+    LULL_URL: url,
+    LULL_IDENTITY: join(cwd, 'identity'),
+    FORCE_COLOR: '0',
+  };
+  const outputOf = async (program: string, ...args: string[]) =>
+    (await promisify(execFile)(program, args, { cwd, env, timeout: timeoutMs })).stdout;
+  const gateway = spawn(process.execPath, [lull, 'gateway'], {
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const ended = once(gateway, 'exit');
+  try {
+    assert.match(
+      String(await Promise.race([once(gateway.stdout, 'data'), ended])),
+      /gateway is at/,
+    );
+    const chosen = examples.filter((one) => isCommand(one) || one.info === 'node');
+    return await outcomesOf(chosen, async ({ language, code, output = '' }) => {
+      const here = code.replaceAll(named, url);
+      if (language === 'sh') return assert.equal(await outputOf('sh', '-ec', here), output);
+      await writeFile(join(cwd, 'example.mjs'), here);
+      const printed = await outputOf(process.execPath, 'example.mjs');
+      assert.deepEqual(printed.trimEnd().split('\n'), documentedOutputOf(here));
+    });
+  } finally {
+    gateway.kill();
+    await ended;
+  }
+}
