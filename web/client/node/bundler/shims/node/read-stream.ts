@@ -51,7 +51,7 @@ export class ReadStream extends Readable {
       (bytes) => defer(onLoad, bytes),
       (error: Error) => {
         file.close();
-        done(error);
+        defer(done, error);
       },
     );
   }
