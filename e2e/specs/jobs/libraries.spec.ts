@@ -141,6 +141,7 @@ test.describe('npm packages', { tag: '@soak-only' }, () => {
     const counts = await succeed(
       lull('map', 'loads.ts', '--range', '0..200', '--shared', 'models'),
     );
-    expect(counts.match(/^0$/gm)).toHaveLength(1);
+    // The donor may drop its polls, and insert them again if the second load is slow.
+    expect(counts.match(/^0$/gm)!.length).toBeLessThanOrEqual(3);
   });
 });
