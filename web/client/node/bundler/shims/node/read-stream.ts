@@ -47,12 +47,13 @@ export class ReadStream extends Readable {
       this.emit('open', file.fd);
       this.emit('ready');
     };
+    const onError = (error: Error) => {
+      file.close();
+      done(error);
+    };
     this.#load(file).then(
       (bytes) => defer(onLoad, bytes),
-      (error: Error) => {
-        file.close();
-        defer(done, error);
-      },
+      (error: Error) => defer(onError, error),
     );
   }
 
