@@ -1,8 +1,9 @@
 // An item with checkpoints resumes on another donor, whatever happens to the first. Uses full
 // kernels.
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { objectId, type JobId } from '../lib/ids.ts';
-import { unwrap } from '../lib/outcome.ts';
+import { queueClient } from '../clients/queue.ts';
+import { failure, unwrap } from '../lib/outcome.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { executorContract } from '../protocol/contracts/executor.ts';
@@ -173,6 +174,66 @@ it('the next donor builds on the restored state, and does not store it again', a
   const [latest, first] = unwrap(found).body.checkpoints;
   expect(latest!.before).toEqual([first!.object]);
   expect((await itemsAt(group, second, job))[0]!.unsavedMsMax / 1_000).toBeCloseTo(10, 0);
+});
+
+describe('when the only other store stalls', () => {
+  function stall({ clock, network }: TestGroup, { kernel }: TestPeer, ms: number): void {
+    network.freeze(kernel.bus.self.peer);
+    clock.after(ms, () => network.thaw(kernel.bus.self.peer));
+  }
+
+  /** The donor stops, and is killed as soon as its handover has the outcome that this returns. */
+  async function leave(group: TestGroup, donor: TestPeer) {
+    const { bus } = donor.kernel;
+    let outcome: HandoverProgress['state'] = 'sending';
+    bus.watch(schedulerContract, 'handOver', ({ state }) => void (outcome = state));
+    unwrap(
+      await group.clock.finish(
+        bus.ask(resourcesContract, 'consent', 'replace', { donating: false }),
+      ),
+    );
+    await group.clock.until(async () => outcome !== 'sending', 60_000, 'the end of the handover');
+    await group.crash(donor);
+    return outcome;
+  }
+
+  it.each([0, 3_000])('a handover that begins %i ms later loses nothing', async (delayMs) => {
+    const { group, submitter, donor, job, computed } = await longItem('stalled', stoppable);
+    await group.clock.advance(16_400);
+    stall(group, submitter, 6_000);
+    await group.clock.advance(delayMs);
+    expect(await leave(group, donor)).toBe('done');
+    await group.donate(await group.start('second'));
+    expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
+    expect(computed()).toBe(steps);
+  });
+
+  it('a handover fails if that store does not return', async () => {
+    const { group, submitter, donor } = await longItem('stalled for good', stoppable);
+    await group.clock.advance(4_400);
+    stall(group, submitter, 600_000);
+    expect(await leave(group, donor)).toBe('failed');
+  });
+
+  it('a new donor waits for its checkpoints', async () => {
+    const { group, submitter, donor, job, computed } = await longItem('slow lookup', stoppable);
+    await group.clock.advance(4_400);
+    await leave(group, donor);
+    // The new donor's own catching up has to fail too.
+    const { findCheckpoints, listCheckpoints } = queueClient;
+    const listing = vi
+      .spyOn(queueClient, 'listCheckpoints')
+      .mockResolvedValue(failure('too-late', 'No response.'));
+    vi.spyOn(queueClient, 'findCheckpoints').mockImplementationOnce((...args) => {
+      listing.mockImplementation(listCheckpoints);
+      stall(group, submitter, 3_000);
+      return findCheckpoints(...args);
+    });
+    onTestFinished(() => void vi.restoreAllMocks());
+    await group.donate(await group.start('second'));
+    expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
+    expect(computed()).toBe(steps);
+  });
 });
 
 describe('merging increments', () => {

@@ -14,10 +14,11 @@ import type { JobId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { ackStoresMin } from '../../../limits.ts';
+import { ackStoresMin, goneAfterMs } from '../../../limits.ts';
 import type { WriteOp } from '../../../platform.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import { objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
 import { queueClient } from '../../../clients/queue.ts';
 import { checkpointsPerReplyMax, type queueContract } from '../../../protocol/contracts/queue.ts';
 import {
@@ -53,6 +54,8 @@ function withObjects(all: readonly Checkpoint[], hasTrail: boolean): Checkpoint[
   const heads = furthestCheckpoints(all);
   return hasTrail ? [...new Set([...heads, ...trailOf(heads[0], all)])] : heads;
 }
+
+type FoundCheckpoints = Record<'checkpoints' | 'ends', Checkpoint[]>;
 
 export interface CheckpointStoreDeps {
   /** Whether the job has checkpoints and has not ended, as far as this tab knows. */
@@ -200,20 +203,37 @@ export class CheckpointStore {
     job: JobId,
     range: Range,
     foreign: readonly Checkpoint[] = [],
-  ): Promise<Record<'checkpoints' | 'ends', Checkpoint[]>> {
+  ): Promise<FoundCheckpoints> {
+    let lists = await this.#listsOf(this.#others(), job, range, queryTimeoutMs);
+    // Without any reply the item would start over, so a member that has only stalled is waited for.
+    if (lists.length === 0 && this.of(job, range).length === 0)
+      lists = await this.#listsOf(this.#stores(), job, range, goneAfterMs);
+    return this.#furthestOf(job, [...this.of(job, range), ...lists.flat(), ...foreign]);
+  }
+
+  /** The checkpoints of each member that replies. */
+  async #listsOf(
+    members: readonly Member[],
+    job: JobId,
+    [first, end]: Range,
+    timeoutMs: number,
+  ): Promise<Checkpoint[][]> {
     const replies = await Promise.all(
-      this.#others().map(async ({ peer }) => {
-        const reply = await queueClient.listCheckpoints(
+      members.map(({ peer }) =>
+        queueClient.listCheckpoints(
           this.context,
-          { job, range: [...range] },
-          { peer, timeoutMs: queryTimeoutMs },
-        );
-        return reply.ok ? reply.value.body.checkpoints : [];
-      }),
+          { job, range: [first, end] },
+          { peer, timeoutMs },
+        ),
+      ),
     );
+    return replies.flatMap((reply) => (reply.ok ? [reply.value.body.checkpoints] : []));
+  }
+
+  async #furthestOf(job: JobId, candidates: readonly Checkpoint[]): Promise<FoundCheckpoints> {
     const found = new Map<string, Checkpoint[]>();
     const seen = new Set<string>();
-    for (const one of [...this.of(job, range), ...replies.flat(), ...foreign]) {
+    for (const one of candidates) {
       const statement = `${keyOf(one)} ${one.by} ${one.step} ${one.object}`;
       if (one.job !== job || seen.has(statement) || !(await this.#isSigned(one))) continue;
       seen.add(statement);
@@ -263,7 +283,8 @@ export class CheckpointStore {
       return;
     this.#learned.add(job);
     evictOldest(this.#learned, learnedMax);
-    const { checkpoints, ends } = await this.queryGroup(job, [0, items]);
+    const lists = await this.#listsOf(this.#others(), job, [0, items], queryTimeoutMs);
+    const { checkpoints, ends } = await this.#furthestOf(job, lists.flat());
     for (const one of new Set([...checkpoints, ...ends.toReversed()]))
       await this.#store(one).catch(() => undefined);
   }
@@ -322,8 +343,13 @@ export class CheckpointStore {
     );
   }
 
+  /** The other members that have a store, suspected ones included. */
+  #stores(): Member[] {
+    return this.group.others().filter(({ store }) => store !== null);
+  }
+
   /** The alive members that have a store. */
-  #others() {
-    return this.group.others().filter(({ status, store }) => status === 'alive' && store !== null);
+  #others(): Member[] {
+    return this.#stores().filter(({ status }) => status === 'alive');
   }
 }

@@ -257,7 +257,7 @@ export class RunCheckpointer {
     const writing = this.move === 'ready' ? undefined : this.#write(state);
     const saving = sending.then(async (isSent) => {
       if (!isSent) await (writing ?? this.#write(state));
-      return isSent;
+      return isSent && this.#upload.outlivesTab();
     });
     await this.deps.handovers.track(saving, () => this.#upload.unsentBytes(state));
     return this.#upload.isSent(state);

@@ -18,6 +18,7 @@ import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { jobTagOf } from '../../../protocol/objects/retention-record.ts';
 import type { Bus } from '../../../service.ts';
 import { putChunk } from './put-chunk.ts';
+import { isCutOff, waitWhileCutOff } from './store-contact.ts';
 import type { CheckpointUploadBudget } from './upload-budget.ts';
 
 export interface ItemState extends Chain {
@@ -34,6 +35,8 @@ export class StateUpload {
   #merge: Merge | undefined;
   /** How much of the current chunk has been uploaded. */
   #sentBytes = 0;
+  /** How many objects were dropped because nobody received them. */
+  #undelivered = 0;
 
   constructor(
     private readonly bus: Bus,
@@ -43,12 +46,18 @@ export class StateUpload {
     private readonly replicated: readonly Checkpoint[],
   ) {}
 
-  /** Whether others have this state, or a later one. */
+  /** Whether the group has this state, or a later one. A donor that is alone is the whole group. */
   isSent({ position: { item, step }, chunks, inherited }: ItemState): boolean {
     return (
       chunks.length === inherited.length ||
       (this.#acknowledged?.item === item && this.#acknowledged.step >= step)
     );
+  }
+
+  /** Whether others could resume from the last checkpoint that was sent, without this tab. */
+  async outlivesTab(): Promise<boolean> {
+    const objects = this.#acknowledged === undefined ? [] : objectsOf(this.#acknowledged);
+    return (await Promise.all(objects.map((id) => this.#isHeld(id)))).every(Boolean);
   }
 
   unsentBytes(state: ItemState): number {
@@ -69,6 +78,7 @@ export class StateUpload {
       ({ item, step }) => item === position.item && step >= position.step,
     );
     if (ahead.length > 1 || !this.budget.allows(this.unsentBytes(state))) return false;
+    await waitWhileCutOff(this.bus, this.manifest.submitter);
     const objects = await this.#objectsOf(this.#merged(state), isCancelled);
     if (state.before > (this.#merge?.before ?? Infinity)) this.#merge = undefined;
     return objects !== undefined && this.#announce({ ...position, ...chainOf(objects) });
@@ -146,7 +156,7 @@ export class StateUpload {
     const { expires, submitter: owner } = this.manifest;
     const settings = {
       name: '',
-      type: `${checkpointType};${mark}`,
+      type: `${checkpointType};${mark}${this.#undelivered > 0 ? `;retry=${this.#undelivered}` : ''}`,
       expires,
       owner,
       job: jobTagOf(this.manifest),
@@ -155,7 +165,11 @@ export class StateUpload {
     const stored = await putChunk(this.bus, settings, chunk, onSent, isCancelled);
     this.budget.recordUpload(stored === undefined ? this.#sentBytes : chunk.length, stored?.copies);
     this.#sentBytes = 0;
-    return stored?.id;
+    if (stored?.copies !== 0 || !(await isCutOff(this.bus, owner))) return stored?.id;
+    // A checkpoint of it would replace one that others can read.
+    await blocksClient.banObjects(this.bus, { ids: [stored.id] });
+    this.#undelivered++;
+    return undefined;
   }
 
   /** Whether others could still read the object without this tab. */
