@@ -170,6 +170,27 @@ test.describe(() => {
   });
 });
 
+/** The release's own `pool.py` runs beside `otherPools`, on its gateway and then on today's. */
+async function runClients(
+  release: Release,
+  shell: Shell,
+  otherPools: readonly string[] = [],
+): Promise<void> {
+  const pools = ['pool.py', ...otherPools];
+  const [stopGateway] = await Promise.all([
+    shell.start('The gateway is at', release.cli, 'gateway'),
+    shell.start('All are donating', release.cli, 'donors', '1'),
+  ]);
+  const outputs = await Promise.all([
+    shell.run(process.execPath, release.cli, 'map', 'square.mjs', '--range', '1..4'),
+    ...pools.map((script) => shell.run('python3', '-B', script)),
+  ]);
+  expect(outputs).toEqual(['1\n4\n9\n', ...pools.map(() => '[1, 2]\n')]);
+  await stopGateway();
+  await shell.start('The gateway is at', currentCli, 'gateway');
+  expect(await shell.run('python3', '-B', 'pool.py'), 'with the new gateway').toBe('[1, 2]\n');
+}
+
 test.describe(() => {
   test.use({ version: 'wire 4' });
 
@@ -182,37 +203,9 @@ test.describe(() => {
     await mkdir(current);
     await writeFile(join(current, 'lull.py'), await (await fetch(`${release.url}/lull.py`)).text());
     await writeFile(join(current, 'pool.py'), files['pool.py']);
-    const [stopGateway] = await Promise.all([
-      shell.start('The gateway is at', release.cli, 'gateway'),
-      shell.start('All are donating', release.cli, 'donors', '1'),
-    ]);
-    const outputs = await Promise.all([
-      shell.run(process.execPath, release.cli, 'map', 'square.mjs', '--range', '1..4'),
-      shell.run('python3', '-B', 'pool.py'),
-      shell.run('python3', 'current/pool.py'),
-    ]);
-    expect(outputs).toEqual(['1\n4\n9\n', '[1, 2]\n', '[1, 2]\n']);
-    await stopGateway();
-    await shell.start('The gateway is at', currentCli, 'gateway');
-    expect(await shell.run('python3', '-B', 'pool.py'), 'with the new gateway').toBe('[1, 2]\n');
+    await runClients(release, shell, ['current/pool.py']);
   });
 });
-
-async function runClientsAfterUpgrade(release: Release, shell: Shell): Promise<void> {
-  await release.upgrade();
-  const [stopGateway] = await Promise.all([
-    shell.start('The gateway is at', release.cli, 'gateway'),
-    shell.start('All are donating', release.cli, 'donors', '1'),
-  ]);
-  const outputs = await Promise.all([
-    shell.run(process.execPath, release.cli, 'map', 'square.mjs', '--range', '1..4'),
-    shell.run('python3', '-B', 'pool.py'),
-  ]);
-  expect(outputs).toEqual(['1\n4\n9\n', '[1, 2]\n']);
-  await stopGateway();
-  await shell.start('The gateway is at', currentCli, 'gateway');
-  expect(await shell.run('python3', '-B', 'pool.py'), 'with the new gateway').toBe('[1, 2]\n');
-}
 
 test.describe(() => {
   test.use({ version: 'wire 10' });
@@ -220,7 +213,7 @@ test.describe(() => {
   test('clients that release what they have received work against the new site, and its gateway', ({
     release,
     shell,
-  }) => runClientsAfterUpgrade(release, shell));
+  }) => release.upgrade().then(() => runClients(release, shell)));
 });
 
 test.describe(() => {
@@ -229,6 +222,6 @@ test.describe(() => {
   test(
     'the clients of 0.4.0 work against the new site, and its gateway',
     { tag: '@soak-only' },
-    ({ release, shell }) => runClientsAfterUpgrade(release, shell),
+    ({ release, shell }) => release.upgrade().then(() => runClients(release, shell)),
   );
 });
