@@ -22,10 +22,9 @@ type Release = keyof typeof releases;
 const allParts = Object.keys(runners) as Part[];
 const partsOf: Record<Release, readonly Part[]> = {
   '0.4.0': allParts,
-  // The parts that these three lack have no exceptions listed yet.
-  'wire 10': ['python', 'manual', 'sdk-copy'],
-  'wire 4': ['manual', 'sdk-copy'],
-  '0.2.0': ['manual', 'sdk-copy'],
+  'wire 10': allParts,
+  'wire 4': allParts,
+  '0.2.0': allParts,
   // Their client tests need a harness that no longer exists.
   '0.1.0': ['manual', 'sdk-copy'],
   '0.0.1': ['manual', 'sdk-copy'],

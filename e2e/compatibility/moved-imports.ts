@@ -4,13 +4,38 @@ import { readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { currentFiles, root, type PastTree } from './history.ts';
 
+const sourcesOf = (pattern: RegExp): [file: string, source: string][] =>
+  currentFiles()
+    .filter((file) => pattern.test(file))
+    .map((file) => [file, readFileSync(join(root, file), 'utf8')]);
+
+const exported = sourcesOf(/^(web|worker|signaling)\/.*\.ts$/).flatMap(([file, source]) =>
+  Array.from(
+    source.matchAll(/^export (?:const|class|(?:async )?function\*?) (\w+)/gm),
+    ([, name]) => ({ name, file }),
+  ),
+);
+
 export function withMovedModules(source: string, file: string, past: PastTree): string {
   const folder = posix.dirname(file);
-  return source.replaceAll(/(?<=from '|import\('|mock\('|URL\(')\.[^'?]+/g, (target) => {
-    const path = posix.join(folder, target);
-    const moved = past.currentPath(path) ?? path;
-    return moved === path ? target : `./${posix.relative(folder, moved)}`;
-  });
+  const relative = (path: string): string => `./${posix.relative(folder, path)}`;
+  /** Nothing if the name's module has gone, so that only the tests that use it fail. */
+  function importFrom(path: string, name: string): string[] {
+    const definers = exported.filter((one) => one.name === name);
+    const module = definers.length === 1 ? definers[0]!.file : past.currentPath(path);
+    return module === undefined ? [] : [`import { ${name} } from '${relative(module)}';`];
+  }
+  return source
+    .replaceAll(/^import \{([^}]+)\} from '(\.[^']+)';/gm, (_, names: string, target: string) =>
+      Array.from(names.match(/\w[\w ]*\w|\w/g) ?? [])
+        .flatMap((name) => importFrom(posix.join(folder, target), name))
+        .join(' '),
+    )
+    .replaceAll(/(?<=from '|import\('|mock\('|URL\(')\.[^'?]+/g, (target) => {
+      const path = posix.join(folder, target);
+      const moved = past.currentPath(path) ?? path;
+      return moved === path ? target : relative(moved);
+    });
 }
 
 const fileOf = (module: string): string => `web/python/${module.replaceAll('.', '/')}.py`;
@@ -18,9 +43,10 @@ const moduleOf = (file: string): string =>
   file.slice('web/python/'.length, -'.py'.length).replaceAll('/', '.');
 
 const pythonSources = new Map(
-  currentFiles()
-    .filter((file) => /^web\/python\/lull(_worker)?\/.*\.py$/.test(file))
-    .map((file) => [moduleOf(file), readFileSync(join(root, file), 'utf8')]),
+  sourcesOf(/^web\/python\/lull(_worker)?\/.*\.py$/).map(([file, source]) => [
+    moduleOf(file),
+    source,
+  ]),
 );
 
 function currentModule(module: string, past: PastTree): string | undefined {
