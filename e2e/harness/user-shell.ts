@@ -57,8 +57,13 @@ export class Shell {
     const prints = (text: string) =>
       new Promise<void>((resolve, reject) => {
         const printed = () => output.stdout + output.stderr;
-        const check = () => printed().includes(text) && resolve();
-        for (const stream of [child.stdout, child.stderr]) stream.on('data', check);
+        const streams = [child.stdout, child.stderr];
+        const check = () => {
+          if (!printed().includes(text)) return;
+          for (const stream of streams) stream.off('data', check);
+          resolve();
+        };
+        for (const stream of streams) stream.on('data', check);
         check();
         ended.then(
           () => reject(new Error(`It ended without printing "${text}":\n${printed()}`)),
