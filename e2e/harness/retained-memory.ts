@@ -2,8 +2,7 @@
 import type { Peer } from './cluster.ts';
 import type { RunningProgram } from './user-shell.ts';
 
-/** Resolves with the bytes. */
-export type MemoryGauge = () => Promise<number>;
+export type MemoryGauge = () => Promise<{ heapBytes: number; bufferBytes: number }>;
 
 /** The environment of a program for `programGauge`. */
 export const probed = {
@@ -18,7 +17,10 @@ export function programGauge(program: RunningProgram): MemoryGauge {
   return async () => {
     process.kill(pid, 'SIGUSR2');
     await program.prints(`bytes in sample ${samples++}.`);
-    return last(/(\d+) bytes in sample/g);
+    return {
+      heapBytes: last(/(\d+) \+ \d+ bytes in sample/g),
+      bufferBytes: last(/(\d+) bytes in sample/g),
+    };
   };
 }
 
@@ -27,6 +29,6 @@ export async function tabGauge({ profile, page }: Peer): Promise<MemoryGauge> {
   return async () => {
     await devtools.send('HeapProfiler.collectGarbage');
     const { usedSize, backingStorageSize } = await devtools.send('Runtime.getHeapUsage');
-    return usedSize + backingStorageSize;
+    return { heapBytes: usedSize, bufferBytes: backingStorageSize };
   };
 }

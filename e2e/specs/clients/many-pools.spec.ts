@@ -8,11 +8,10 @@ import { lull, test as withShell } from '../../harness/shell.ts';
 const test = mergeTests(withCluster, withShell);
 
 const pools = 1_000;
-const poolsPerSample = 20;
-/** Caches fill and empty by themselves, so the least of several samples counts. */
-const samplesCompared = 5;
 /** A job stays indexed until it expires or makes room. Its inputs and results have 560 kB. */
 const bytesPerPoolMax = 40_000;
+/** Released slices stay in a gateway's buffers until its next sweeps, which are a minute apart. */
+const sweptWithinMs = 240_000;
 
 /** Runs the number of pools that each line of its input names. */
 const script = `
@@ -50,28 +49,31 @@ test(
       store: programGauge(store),
       donor: await tabGauge(donor),
     };
-    const series = Object.entries(gauges).map(([name, gauge]) => ({
-      name,
-      gauge,
-      bytes: [] as number[],
-    }));
-
     const client = await (await fetch(`${cluster.server.url}/lull.py`)).text();
     await shell.write({ 'lull.py': client, 'pools.py': script });
     const python = shell.start(['python3', 'pools.py']);
-    for (let done = poolsPerSample; done <= pools; done += poolsPerSample) {
-      python.child.stdin.write(`${poolsPerSample}\n`);
-      await python.prints(`Ran ${done} pools.`);
-      for (const { gauge, bytes } of series) bytes.push(await gauge());
-    }
+    const sample = () => Promise.all(Object.values(gauges).map((gauge) => gauge()));
+    const runHalf = async (total: number) => {
+      python.child.stdin.write(`${pools / 2}\n`);
+      await python.prints(`Ran ${total} pools.`);
+      return sample();
+    };
+    const atStart = await sample();
+    const halfway = await runHalf(pools / 2);
+    const atEnd = await runHalf(pools);
     expect(python.output.stderr).not.toContain('starting the gateway');
 
-    for (const { name, bytes } of series) {
-      const after = (count: number) =>
-        Math.min(...bytes.slice(0, count / poolsPerSample).slice(-samplesCompared));
-      const [halfway, atEnd] = [after(pools / 2), after(pools)];
-      console.log(`${name}: ${halfway} bytes halfway, ${atEnd} at the end`);
-      expect.soft((atEnd - halfway) / (pools / 2), name).toBeLessThan(bytesPerPoolMax);
+    for (const [index, [name, gauge]] of Object.entries(gauges).entries()) {
+      // The first half also compiles code and fills caches.
+      const [before, after] = [halfway[index]!.heapBytes, atEnd[index]!.heapBytes];
+      console.log(`${name}: a heap of ${before} bytes halfway, and ${after} at the end`);
+      expect.soft((after - before) / (pools / 2), `${name}'s heap`).toBeLessThan(bytesPerPoolMax);
+      await expect
+        .poll(async () => ((await gauge()).bufferBytes - atStart[index]!.bufferBytes) / pools, {
+          message: `${name}'s buffers`,
+          timeout: sweptWithinMs,
+        })
+        .toBeLessThan(bytesPerPoolMax);
     }
   },
 );
