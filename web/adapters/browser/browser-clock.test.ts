@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { afterEach, expect, test } from 'vitest';
 import { clockContract } from '../../kernel/testing/clock-contract.ts';
 import { pollUntil } from '../../kernel/testing/contract-suite.ts';
@@ -81,4 +83,18 @@ test('a delay beyond the range of setTimeout does not fire immediately', async (
   const clock = made(ticker);
   clock.after(40 * 24 * 3_600_000, () => expect.unreachable('it ran'));
   expect(ticker.orders[0]).toBeLessThan(2 ** 31);
+});
+
+test('forgets cancelled timers before they are due, and the others keep their order', async () => {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  const retained = () => (collect(), process.memoryUsage().heapUsed);
+  const clock = made(new FakeTicker());
+  const ran: number[] = [];
+  for (const ms of [400, 0, 200]) clock.after(ms, () => ran.push(ms));
+  const before = retained();
+  for (let i = 0; i < 200_000; i++) clock.after(3_600_000, () => expect.unreachable('it ran'))();
+  expect(retained() - before).toBeLessThan(2 ** 20);
+  await pollUntil(() => ran.length === 3, 5_000, 'the timers');
+  expect(ran).toEqual([0, 200, 400]);
 });

@@ -1,7 +1,12 @@
 // The Clock port in a browser. A hidden tab's timers are throttled to once a second, and later once
 // a minute, but a Worker's are not. So all timers live in a heap here, and a single Worker wakes
 // the page. Timers that are already due use a MessageChannel, which is not throttled either.
-import { popTimer, pushTimer, type Timer } from '../../kernel/lib/async/timer-heap.ts';
+import {
+  dropCancelledTimers,
+  popTimer,
+  pushTimer,
+  type Timer,
+} from '../../kernel/lib/async/timer-heap.ts';
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 import { SiteClock } from './site-clock.ts';
 
@@ -31,6 +36,7 @@ const wakeMsMax = 2 ** 30;
 export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): BrowserClock {
   const heap: Timer[] = [];
   let order = 0;
+  let cancellations = 0;
   /** When the waker fires. It stays armed during immediate timers: re-arming wakes a thread. */
   let armedFor = Infinity;
   let isImmediatePending = false;
@@ -91,6 +97,14 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
     }
   }
 
+  /** A busy tab cancels dozens of distant deadlines a second, which must not pile up. */
+  function cancel(timer: Timer): void {
+    timer.run = undefined;
+    if (++cancellations <= heap.length / 2) return;
+    cancellations = 0;
+    dropCancelledTimers(heap);
+  }
+
   const clock: BrowserClock = {
     now: () => performance.now(),
     wall: () => site.wall(),
@@ -100,9 +114,7 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
       const timer: Timer = { at: performance.now() + Math.max(0, ms), order: order++, run };
       pushTimer(heap, timer);
       arm();
-      return () => {
-        timer.run = undefined;
-      };
+      return () => cancel(timer);
     },
     stop: () => {
       stopped = true;

@@ -2,10 +2,7 @@
 export interface Timer {
   readonly at: number;
   readonly order: number;
-  /**
-   * Undefined once it has run or was cancelled. A cancelled timer stays in the heap until it is
-   * due.
-   */
+  /** Undefined once it has run or was cancelled. Cancelling does not remove it from the heap. */
   run: (() => void) | undefined;
 }
 
@@ -19,6 +16,10 @@ export function pushTimer(heap: Timer[], timer: Timer): void {
     [heap[i], heap[up]] = [heap[up]!, heap[i]!];
     i = up;
   }
+}
+
+export function dropCancelledTimers(heap: Timer[]): void {
+  for (const timer of heap.splice(0)) if (timer.run !== undefined) pushTimer(heap, timer);
 }
 
 /** Removes `heap[0]`. */
