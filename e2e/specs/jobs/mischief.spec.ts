@@ -262,6 +262,6 @@ test(
  * The allowed heap growth: lazily loaded components, plus what is retained of each job until it
  * expires.
  */
-const heapMiBMax = (jobs: number) => 8 + jobs * 0.1;
+const heapMiBMax = (jobs: number) => 4 + jobs * 0.05;
 /** The allowed excess over a freshly loaded page: those components, and the last view. */
-const leftMiBMax = 8;
+const leftMiBMax = 4;
