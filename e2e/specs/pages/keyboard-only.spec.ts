@@ -107,7 +107,11 @@ test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone',
   expect(rows[2]).toMatch(/^1,line 1,6,line 1line 1,,/);
   expect(rows[8]).toMatch(/^7,"line 7, ""quoted""",16,"line 7, ""quoted""line 7, ""quoted""",,/);
 
-  // The keyboard also scrolls the table, to its last row.
+  // The keyboard also scrolls the table, to its last row. The table may lag behind the job's state.
+  await expect(page.getByRole('table', { name: 'Results' })).toHaveAttribute(
+    'aria-rowcount',
+    '10001',
+  );
   await tabTo(page, /^Rows of results$/);
   await page.keyboard.press('End');
   await expect(page.getByRole('row').filter({ hasText: 'line 9999' }).first()).toBeVisible();
