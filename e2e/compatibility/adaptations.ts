@@ -1,5 +1,6 @@
 // Edits that fit old tests to today's harness. Each saves tests of a program's behaviour from
 // becoming exceptions, and none may change a program or its expected result.
+import { releases, type ReleaseName } from '../harness/past-releases.ts';
 
 interface Adaptation {
   readonly file: RegExp;
@@ -137,8 +138,20 @@ const forPython: readonly Adaptation[] = [
   { file: /test_sample_check\.py$/, from: 'lull._checking.recomputation,', to: 'sample_check,' },
 ];
 
-export const adapted = (source: string, path: string): string =>
-  [...forTypeScript, ...forPython].reduce(
+/** An edit applies to the release under which it stands, and to all earlier ones. */
+const upTo: Partial<Record<ReleaseName, readonly Adaptation[]>> = {
+  '0.4.0': [...forTypeScript, ...forPython],
+};
+
+function adaptationsFor(commit: string): Adaptation[] {
+  const names = Object.keys(releases) as ReleaseName[];
+  return names
+    .slice(names.findIndex((name) => releases[name] === commit))
+    .flatMap((name) => upTo[name] ?? []);
+}
+
+export const adapted = (source: string, path: string, commit: string): string =>
+  adaptationsFor(commit).reduce(
     (text, { file, from, to }) => (file.test(path) ? text.replace(from, to) : text),
     source,
   );

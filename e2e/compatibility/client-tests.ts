@@ -61,9 +61,11 @@ function overlay(past: PastTree, files: readonly string[], folder: string): void
 
 function forToday(past: PastTree, file: string): string | Buffer {
   const bytes = past.read(file);
-  if (file.endsWith('.py')) return withMovedPythonModules(adapted(String(bytes), file), past);
-  if (file.endsWith('.ts')) return withMovedModules(adapted(String(bytes), file), file, past);
-  return bytes;
+  if (!/\.(py|ts)$/.test(file)) return bytes;
+  const source = adapted(String(bytes), file, past.commit);
+  return file.endsWith('.py')
+    ? withMovedPythonModules(source, past)
+    : withMovedModules(source, file, past);
 }
 
 function run(cwd: string, commandFor: (report: string) => string[]): Outcome[] {

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { record } from '../../web/dev/runners/step-records.ts';
-import { releases } from '../harness/past-releases.ts';
+import { releases, type ReleaseName } from '../harness/past-releases.ts';
 import { runPythonTests, runTypeScriptTests } from './client-tests.ts';
 import { parseExceptions, problemsOf } from './exceptions.ts';
 import { PastTree } from './history.ts';
@@ -17,10 +17,9 @@ const runners = {
   'sdk-copy': runWithCopiedSdk,
 };
 type Part = keyof typeof runners;
-type Release = keyof typeof releases;
 
 const allParts = Object.keys(runners) as Part[];
-const partsOf: Record<Release, readonly Part[]> = {
+const partsOf: Record<ReleaseName, readonly Part[]> = {
   '0.4.0': allParts,
   'wire 10': allParts,
   'wire 4': allParts,
@@ -37,14 +36,17 @@ function selected<T extends string>(variable: string, all: readonly T[]): T[] {
   return all.filter((name) => names.includes(name));
 }
 
-function exceptionsOf(release: Release, part: Part): string[] {
+function exceptionsOf(release: ReleaseName, part: Part): string[] {
   const list = new URL(`exceptions/${release.replace(' ', '-')}.txt`, import.meta.url);
   return parseExceptions(existsSync(list) ? readFileSync(list, 'utf8') : '', partsOf[release])
     .filter((exception) => exception.part === part)
     .map(({ tests }) => tests);
 }
 
-async function check(release: Release, part: Part): Promise<{ passed: boolean; report: string }> {
+async function check(
+  release: ReleaseName,
+  part: Part,
+): Promise<{ passed: boolean; report: string }> {
   const excepted = exceptionsOf(release, part);
   const folder = mkdtempSync(join(tmpdir(), 'lull-compatibility-'));
   const outcomes = await runners[part](new PastTree(releases[release]), folder);
@@ -68,7 +70,7 @@ async function check(release: Release, part: Part): Promise<{ passed: boolean; r
 if (process.getuid?.() === 0) process.env['LULL_NO_SANDBOX'] = '1';
 
 const results = [];
-for (const release of selected('RELEASES', Object.keys(partsOf) as Release[]))
+for (const release of selected('RELEASES', Object.keys(partsOf) as ReleaseName[]))
   for (const part of selected('PARTS', allParts))
     if (partsOf[release].includes(part)) results.push(await check(release, part));
 if (results.length === 0) throw new Error('These releases have none of these parts.');

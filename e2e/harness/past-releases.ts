@@ -17,8 +17,9 @@ export const releasesInCi = {
   'wire 10': '77b6a7af',
 } as const;
 
-/** The soak tests them all. Add each new release here. */
+/** The soak tests them all. Add each new release at the end. */
 export const releases = { '0.0.1': '8334c88', ...releasesInCi, '0.4.0': 'a7f4a54a' } as const;
+export type ReleaseName = keyof typeof releases;
 
 export interface BuiltRelease {
   readonly server: string;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test as base, expect, type Page } from '@playwright/test';
 import { archiveSite } from '../../web/terminal/previous-sites.mjs';
 import { openProfile, type PeerOptions } from './cluster.ts';
-import { builtRelease, releases, type BuiltRelease } from './past-releases.ts';
+import { builtRelease, releases, type BuiltRelease, type ReleaseName } from './past-releases.ts';
 import type { Profile } from './profile.ts';
 import { startServer } from './server.ts';
 
@@ -16,7 +16,7 @@ export interface Release extends BuiltRelease {
   expectUpgraded(page: Page): Promise<void>;
 }
 
-export const test = base.extend<{ version: keyof typeof releases; release: Release }>({
+export const test = base.extend<{ version: ReleaseName; release: Release }>({
   version: ['0.1.0', { option: true }],
   release: [
     async ({ version }, use, { outputDir }) => {
