@@ -588,6 +588,14 @@ def test_a_renamed_function_is_not_computed_again_in_silence(donor, rerun, capsy
     assert "results of other code" in capsys.readouterr().err
 
 
+def test_a_run_that_saved_nothing_is_not_taken_for_other_code(donor, capsys):
+    with_executor(abs, [])
+    assert Journal("saved").keys("")
+    restart()
+    with_executor(abs, [0])
+    assert "other code" not in capsys.readouterr().err
+
+
 def test_a_failed_stage_does_not_make_the_next_a_restart(donor, script):
     main = script("SCALE = 1\ndef work(_): return SCALE", {"a": "1"})
     donor.effects = {"read": ["a"], "written": [(0, "", b"2", False)]}

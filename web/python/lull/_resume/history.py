@@ -16,7 +16,7 @@ from lull._resume.file_uses import FileUses
 from lull._resume.identity import CallIdentity
 from lull._resume.journal import Journal
 from lull._resume.numbering import round_key
-from lull._resume.records import ResultKey, ResultRecord
+from lull._resume.records import RESULT_KEY, ResultKey, ResultRecord
 
 _CHANGES_NAMED_MAX = 4
 _SEED = "the random seed"
@@ -51,9 +51,10 @@ class RunHistory:
         self._notify_once = functools.cache(notify)
         self._drawing_turns: dict[str, set[str]] = {}
         self._is_first_stage = any(
-            not journal.position(key)[0].startswith(journal.writer) for key in journal.keys("")
+            RESULT_KEY.match(key) and not journal.position(key)[0].startswith(journal.writer)
+            for key in journal.keys("")
         )
-        """In a folder that has been used before."""
+        """In a folder with the results of an earlier run."""
         atexit.register(self.finish)
 
     def begin_stage(

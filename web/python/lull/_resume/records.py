@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 from collections.abc import Collection
 from typing import Any, NamedTuple
 
@@ -10,6 +11,9 @@ from lull._base.digests import digest_of
 from lull._protocol.call_context import CAPTURED
 from lull._resume.file_state import FileState
 from lull._resume.identity import CallIdentity
+
+RESULT_KEY = re.compile(r"[0-9a-f]{64}")
+"""How the key of a result begins, also in 0.4.0."""
 
 
 def call_key(call: CallIdentity, context: str, drawn: Collection[str]) -> str:
