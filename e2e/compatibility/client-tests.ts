@@ -1,5 +1,5 @@
 // Runs a past release's client tests in a copy of today's tree, with today's harness.
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, join, posix } from 'node:path';
@@ -51,6 +51,8 @@ export function runTypeScriptTests(past: PastTree, folder: string): Outcome[] {
 }
 
 function overlay(past: PastTree, files: readonly string[], folder: string): void {
+  // Some tests take an even older client from the history.
+  execFileSync('git', ['clone', '--quiet', '--shared', '--no-checkout', root, folder]);
   for (const file of currentFiles()) cpSync(join(root, file), join(folder, file));
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   for (const file of [...files, ...past.files(cases)]) {

@@ -18,7 +18,12 @@ export const releasesInCi = {
 } as const;
 
 /** The soak tests them all. Add each new release at the end. */
-export const releases = { '0.0.1': '8334c88', ...releasesInCi, '0.4.0': 'a7f4a54a' } as const;
+export const releases = {
+  '0.0.1': '8334c88',
+  ...releasesInCi,
+  '0.4.0': 'a7f4a54a',
+  '0.5.0': '14d5c3e6',
+} as const;
 export type ReleaseName = keyof typeof releases;
 
 export interface BuiltRelease {
