@@ -28,8 +28,25 @@ export interface EarlierInput {
 export const isEarlierInput = (inputs: unknown): inputs is EarlierInput =>
   isObject(inputs) && 'job' in inputs;
 
+/** One item for each result of an earlier job, in its order. The new job starts once that has ended. */
+export interface ResultsInput<Value = unknown> {
+  /** The earlier job, or its id. */
+  readonly results:
+    | string
+    | { readonly id: string; readonly ready: Promise<void>; values(): Promise<Value[]> };
+  /**
+   * What to do if items of the earlier job have failed or have no result. 'skip' leaves them out,
+   * and the new job's `notes` say which. Default: 'refuse'.
+   */
+  readonly failed?: 'refuse' | 'skip';
+}
+
+export const isResultsInput = (inputs: unknown): inputs is ResultsInput =>
+  isObject(inputs) && 'results' in inputs;
+
 export type Inputs =
   | EarlierInput
+  | ResultsInput
   | { readonly range: readonly [first: number, end: number] }
   | { readonly items: readonly unknown[] }
   /** One item for each line of a text in UTF-8. */

@@ -1,5 +1,5 @@
 // The index of the types of the public API, `globalThis.lull`.
-export type { Inputs, ObjectRef, SharedData } from './data.ts';
+export type { Inputs, ObjectRef, ResultsInput, SharedData } from './data.ts';
 export type { JobActivity } from '../../kernel/lib/jobs/activity.ts';
 export type { JobSpec } from './job-spec.ts';
 export type { JobTiming } from '../../data/timing/time-uses.ts';
