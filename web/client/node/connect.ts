@@ -32,8 +32,8 @@ export interface NodeConnectOptions extends ConnectOptions {
   /** An embedded site keeps its jobs in this folder, for later connections. */
   readonly embeddedFolder?: string | undefined;
   /**
-   * Called when an embedded site starts, an audit cannot run, an option is unknown, or `close`
-   * finds sole copies. Default: prints to standard error.
+   * Receives Lull's warnings, such as that it computes without a site, or that a value will arrive
+   * changed. Default: prints them to standard error.
    */
   readonly onNotice?: (message: string) => void;
 }
@@ -125,6 +125,7 @@ async function open(
   const connection: Connection = createPortConnection(channel.port, opened.address.origin, {
     onEnd: ended.resolve,
     runReduce: reduceRunner(() => net.self.identity),
+    onNotice: options.onNotice,
     outerNamesOf,
     bundler: bundleModuleFile,
     beforeStart: (spec) => {

@@ -5,6 +5,7 @@ import type { ConnectOptions } from '../api/connection-types.ts';
 import type { GetOptions, PutOptions, ReduceOptions, StreamOptions } from '../api/types.ts';
 import { unknownNamesIn, type NameRules } from '../../kernel/lib/unknown-names.ts';
 import { badInput } from './errors.ts';
+import { warnOnConsole } from './lib/notifier.ts';
 
 /** The compiler keeps the names in step with the type. */
 export const namesOf = <Options>(names: Record<keyof Options, true>): string[] =>
@@ -56,11 +57,7 @@ const warned = new Set<string>();
  * Warns once of each unknown option, where earlier releases ignored them.
  * @throws LullError 'bad-input' if ignoring one would expose something
  */
-export function noticeUnknown(
-  options: unknown,
-  rules: NameRules,
-  warn = (message: string) => console.warn(`Lull: ${message}`),
-): void {
+export function noticeUnknown(options: unknown, rules: NameRules, warn = warnOnConsole): void {
   for (const { message, exposes } of unknownIn(options, rules)) {
     if (exposes) throw badInput(message);
     if (!warned.has(message)) warn(message);

@@ -5,6 +5,7 @@ import type { JobSpec } from '../../api/types.ts';
 import { alterationsOf } from '../../../data/values/altered-values.ts';
 import type { Analysis, AnalysisRequest } from './analysis-types.ts';
 import { listOf } from '../inputs/input-forms.ts';
+import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 
 export type OuterNames = (fn: object) => readonly string[];
 
@@ -15,6 +16,7 @@ export class Preflight {
   constructor(
     private readonly analyze?: (request: AnalysisRequest) => Promise<Analysis | undefined>,
     private readonly outerNamesOf: OuterNames = () => [],
+    private readonly warn: Notifier = warnOnConsole,
   ) {}
 
   /**
@@ -52,7 +54,7 @@ export class Preflight {
   }
 
   #warn(message: string): void {
-    if (!this.#warned.has(message)) console.warn(`Lull: ${message}`);
+    if (!this.#warned.has(message)) this.warn(message);
     this.#warned.add(message);
   }
 }

@@ -3,6 +3,7 @@
 import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { unsendable } from '../../../kernel/lib/encoding/unsendable-values.ts';
 import { deferred } from '../lib/deferred.ts';
+import type { Notifier } from '../lib/notifier.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import { jobStarters, submitSpec } from '../spec/spec-from-arguments.ts';
 import { JobQuota } from '../submit/job-quota.ts';
@@ -57,6 +58,8 @@ export interface ConnectionHooks {
   /** Called by `close`, after which the connection may take a moment to end. */
   readonly onClose?: () => void;
   readonly runReduce: ReduceRunner;
+  /** Receives the warnings about jobs. By default they go to the console. */
+  readonly onNotice?: Notifier | undefined;
   readonly outerNamesOf?: OuterNames;
   readonly bundler?: ModuleBundler;
   /** Awaited before a job is sent. */
@@ -100,6 +103,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
         ? (calls.call('analyze', [request]) as Promise<Analysis>)
         : undefined,
     hooks.outerNamesOf,
+    hooks.onNotice,
   );
   const { apps, take: takeApps } = remoteApps(calls, preflight);
 
