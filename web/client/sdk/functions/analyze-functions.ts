@@ -1,7 +1,7 @@
 // Finds how functions would behave differently on a donor, which has only their source.
 import type { Analysis, AnalysisRequest, Problem } from './analysis-types.ts';
 import { contextWarnings, freeNameProblem } from './missing-names.ts';
-import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
+import { isFunction, ParsedModule } from '../../../data/text/code/parsed-module.ts';
 import { parameterWarnings } from './task-parameter.ts';
 import { helperSourceOf, resemblesSetName, setName } from './transpiler-helpers.ts';
 
@@ -33,9 +33,10 @@ export function analyzeFunctions(request: AnalysisRequest): Analysis {
       if (problem !== undefined) problems.push(problem);
     }
   }
+  const fn = module.nodes.filter(isFunction).find((node) => module.depthOf(node) === 0);
   const warnings = [
     ...contextWarnings(module, request),
-    ...(request.taskAt === null ? [] : parameterWarnings(module, request.taskAt)),
+    ...(request.taskAt === null || !fn ? [] : parameterWarnings(module, fn, request.taskAt)),
   ];
   return { prelude, problems: [...problems, ...warnings.map(warning)] };
 }

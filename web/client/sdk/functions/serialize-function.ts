@@ -10,9 +10,6 @@ export const moduleSourceOf = (fn: (...args: never[]) => unknown): string =>
 export const callsModuleSourceOf = (fn: (...args: never[]) => unknown): string =>
   `const call = ${expressionOf(fn)};\nexport default (given, task) => call(...given, task);`;
 
-/**
- * Method shorthand, `name(...) {}`, is not an expression, so it is wrapped in an object literal.
- */
 export function expressionOf(fn: (...args: never[]) => unknown): string {
   const text = Function.prototype.toString.call(fn);
   if (/\{\s*\[native code\]\s*\}\s*$/.test(text))
@@ -21,6 +18,13 @@ export function expressionOf(fn: (...args: never[]) => unknown): string {
         ? 'A bound function cannot be sent: pass the original, and its bound values in `args`.'
         : 'A built-in function cannot be sent: wrap it, as in (x) => Math.sqrt(x).',
     );
+  return expressionOfText(text);
+}
+
+/**
+ * Method shorthand, `name(...) {}`, is not an expression, so it is wrapped in an object literal.
+ */
+export function expressionOfText(text: string): string {
   const method = /^(?:async\s+)?\*?\s*(?!function\b|class\b|async\b)([\w$]+)\s*\(/.exec(text);
   return method === null ? `(${text})` : `({ ${text} })[${JSON.stringify(method[1])}]`;
 }

@@ -1,7 +1,7 @@
 // A module's syntax tree, with its scopes and each node's parent.
 import { parse, type AnyNode, type Function as FunctionNode, type Identifier } from 'acorn';
 import { fullAncestor } from 'acorn-walk';
-import { analyze, type Reference, type ScopeManager } from 'eslint-scope';
+import { analyze, type Reference, type ScopeManager, type Variable } from 'eslint-scope';
 
 export const isFunction = (node: AnyNode): node is AnyNode & FunctionNode =>
   node.type.includes('Function');
@@ -57,10 +57,30 @@ export class ParsedModule {
 
   /** Where the variable that this identifier declares is read. */
   usesOf(declared: Identifier): Identifier[] {
-    const variable = this.ancestorsOf(declared)
+    const references = this.#variableOf(declared)?.references ?? [];
+    return references.filter((reference) => reference.isRead()).map(identifierOf);
+  }
+
+  /** The expressions that are assigned to the variable that this identifier declares. */
+  valuesOf(declared: Identifier): AnyNode[] {
+    const references = this.#variableOf(declared)?.references ?? [];
+    return references.flatMap(({ writeExpr }) => (writeExpr as AnyNode | undefined) ?? []);
+  }
+
+  /** The identifier that declares the variable that this one uses; undefined for a global. */
+  declarationOf(use: Identifier): Identifier | undefined {
+    // The names of `export { a }` are not among the nodes, so they have no ancestors.
+    for (const node of [...this.ancestorsOf(use), this.nodes.at(-1)]) {
+      const variable = this.#scopes.acquire(node as never, true)?.set.get(use.name);
+      if (variable !== undefined) return variable.identifiers[0] as Identifier | undefined;
+    }
+    return undefined;
+  }
+
+  #variableOf(declared: Identifier): Variable | undefined {
+    return this.ancestorsOf(declared)
       .flatMap((node) => this.#scopes.getDeclaredVariables(node as never))
       .find(({ identifiers }) => identifiers.includes(declared as never));
-    return variable?.references.filter((reference) => reference.isRead()).map(identifierOf) ?? [];
   }
 
   /** 'b' for the node `a` of `a.b` or `a['b']`. */
