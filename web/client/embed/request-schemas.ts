@@ -167,6 +167,7 @@ const argsSchemas = {
       code: text(codeBytesMax),
       taskAt: v.nullable(natural),
       outerNames: v.array(v.string()),
+      isWholeModule: v.optional(v.boolean()),
     }),
   ]),
   host: appImage,

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterAll, expect, expectTypeOf, test } from 'vitest';
+import { afterAll, expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import type { Task } from '../api/types.ts';
 import { RunningNetwork } from './testing/running-network.ts';
 
@@ -18,6 +18,13 @@ export default (n: number) => {
   return twice(n);
 };`,
   'label.mjs': `export default async (a, b, task) => a + b + (await task.text('unit'));`,
+  'size.ts': 'export default (metres: number, inFeet?: boolean) => (inFeet ? 3 * metres : metres);',
+  'size.mjs': 'export default (metres, inFeet) => (inFeet ? 3 * metres : metres);',
+  'again.ts': `export { default, default as size } from './size.ts';`,
+  'size.cjs': 'module.exports = (metres, inFeet) => (inFeet ? 3 * metres : metres);',
+  'math.cjs': 'module.exports = { add: (a, b) => a + b, multiply: (a, b = 2) => a * b, pi: 3 };',
+  'place.ts': 'export const place = (n: number, where: { index: number }) => n + where.index;',
+  'passes.ts': `import { place } from './place.ts'; export default (n, t) => place(n, t);`,
   'typo.ts': `import twice from 'twiec'; export default twice;`,
 })) {
   await mkdir(dirname(join(folder, name)), { recursive: true });
@@ -55,5 +62,51 @@ test.each([
   const refusal = { code: 'bad-input', message: expect.stringContaining(message) };
   await expect(net.map(url, [1]).ready).rejects.toMatchObject(refusal);
   await expect(net.wrap(url)(1)).rejects.toMatchObject(refusal);
+  expect(net.jobs()).toEqual([]);
+});
+
+function warningsOfTest(): unknown[] {
+  const warnings: unknown[] = [];
+  const spy = vi.spyOn(console, 'warn').mockImplementation((line) => void warnings.push(line));
+  onTestFinished(() => spy.mockRestore());
+  return warnings;
+}
+
+test('a parameter that is not meant for the task is named, however it is exported', async () => {
+  const [net, warnings] = [await connect(), warningsOfTest()];
+  const source = 'export default (metres, inFeet) => (inFeet ? 3 * metres : metres);';
+  for (const start of [
+    ...['size.ts', 'size.mjs', 'again.ts', 'size.cjs'].map(
+      (name) => () => net.map(urlOf(name), [1]).ready,
+    ),
+    () => net.submit({ code: urlOf('again.ts'), export: 'size', inputs: [1] }),
+    () => net.map(source, [1]).ready,
+  ]) {
+    await start();
+    expect(warnings.splice(0)).toEqual([expect.stringContaining('`inFeet` receives the task')]);
+  }
+  expect(await net.map(urlOf('passes.ts'), [5, 5]).values()).toEqual([5, 6]);
+  expect(warnings).toEqual([]);
+});
+
+test('a named export is called, and checked for each number of arguments', async () => {
+  const [net, warnings] = [await connect(), warningsOfTest()];
+  const multiply = net.wrap(urlOf('math.cjs'), { export: 'multiply' });
+  expect([await multiply(3, 4), net.jobs()[0]!.name]).toEqual([12, 'math.cjs#multiply']);
+  expect(warnings).toEqual([]);
+  await multiply(3);
+  expect(warnings).toEqual([expect.stringContaining('`b` receives the task')]);
+  expect(await net.map(urlOf('place.ts'), [5, 5], { export: 'place' }).values()).toEqual([5, 6]);
+});
+
+test('a missing export is refused with those that exist', async () => {
+  const net = await connect();
+  await expect(net.wrap(urlOf('math.cjs'), { export: 'pi' })()).rejects.toThrow(
+    'math.cjs exports no function "pi". It exports "add", "multiply".',
+  );
+  await expect(net.map(urlOf('again.ts'), [1], { export: 'area' }).ready).rejects.toThrow(/"size"/);
+  await expect(net.map(() => 1, [1], { export: 'size' } as object).ready).rejects.toThrow(
+    'URL of a module',
+  );
   expect(net.jobs()).toEqual([]);
 });

@@ -6,7 +6,10 @@ import type { ModuleBundler } from '../sdk/functions/module-file.ts';
 import { listSharedFiles } from '../sdk/inputs/list-shared-files.ts';
 import { blobOf } from './shared-files.ts';
 
-export const bundleModuleFile: ModuleBundler = async ({ url, spreadsItems }, shared = {}) => {
+export const bundleModuleFile: ModuleBundler = async (
+  { url, exportName, spreadsItems },
+  shared = {},
+) => {
   if (url.protocol !== 'file:')
     throw badInput(`A module must be a file, as in new URL('./job.ts', import.meta.url): ${url}`);
   listSharedFiles({ shared });
@@ -15,9 +18,13 @@ export const bundleModuleFile: ModuleBundler = async ({ url, spreadsItems }, sha
     throw badInput(`${file} cannot be read (${code}).`);
   });
   const { bundleModule } = await import('./bundler/bundle-module.ts');
-  const { code, assets, mapStack } = await bundleModule(file, text, { shared, spreadsItems });
+  const { assets, ...bundle } = await bundleModule(file, text, {
+    shared,
+    exportName,
+    spreadsItems,
+  });
   const files = { ...shared };
   for (const [path, asset] of Object.entries(assets))
     files[path] = typeof asset === 'string' ? await blobOf(asset) : asset;
-  return { code, shared: files, mapStack };
+  return { ...bundle, shared: files };
 };

@@ -28,6 +28,8 @@ export interface SubmitCommand extends SiteFlagValues, OutputOptions {
   /** 'map': `code` is the file of a module; 'run': it is a command line. */
   readonly kind: 'map' | 'run';
   readonly code: string;
+  /** The module's function, if it is not the default export. */
+  readonly exportName?: string | undefined;
   readonly input: InputSpec;
   /** The options that do not require reading a file. */
   readonly options: Partial<Omit<JobSpec, 'code' | 'inputs'>>;
@@ -146,6 +148,10 @@ ${behaviour}`,
       ...inputFlags,
     },
     ...commonFlags,
+    Job: {
+      '--export <name>': 'Call this function of a JavaScript module instead of its default one.',
+      ...jobFlags,
+    },
   },
   parse(invocation) {
     const [code, ...inputs] = invocation.words;
@@ -154,6 +160,7 @@ ${behaviour}`,
     return {
       kind: 'map',
       code,
+      exportName: invocation.flags.last('export'),
       input,
       ...parseCommonFlags(invocation, invocation.flags.has('table') ? 'csv' : 'json'),
     };

@@ -35,6 +35,8 @@ export interface JobProgram {
   readonly libraries?: readonly string[];
   readonly programs: Readonly<Record<string, File>>;
   readonly places: StackMapper;
+  /** About code that runs, but probably not as its author expects. */
+  readonly warnings?: readonly string[];
 }
 
 /** Maps positions in the job's code to the user's source files. */
@@ -47,14 +49,17 @@ export interface StackMapper {
 
 /** @throws UsageError for every problem that can be detected before submitting */
 export async function loadProgram(
-  command: Pick<SubmitCommand, 'kind' | 'code' | 'reduce' | 'shared' | 'packages' | 'programs'> & {
+  command: Pick<
+    SubmitCommand,
+    'kind' | 'code' | 'exportName' | 'reduce' | 'shared' | 'packages' | 'programs'
+  > & {
     readonly workspace?: Workspace | undefined;
   },
   files: InputFiles,
   context: SharingTerminal,
   isApp = false,
 ): Promise<JobProgram> {
-  const { workspace } = command;
+  const { workspace, exportName } = command;
   const shared = await openSharedFiles(command.shared, workspace?.files, files, context);
   const runtime = command.kind === 'run' ? 'wasi' : (runtimeOfFile(command.code) ?? defaultRuntime);
   if (command.packages.length > 0 && !takesOption(runtime, 'packages'))
@@ -63,6 +68,8 @@ export async function loadProgram(
     );
   if (command.programs.length > 0 && !takesOption(runtime, 'programs'))
     throw new UsageError('--program works only with compiled programs, as in "lull run".');
+  if (exportName !== undefined && runtime !== 'js')
+    throw new UsageError('--export works only with JavaScript modules.');
   if (!takesSource(runtime)) {
     const { line, programs } = await resolvePrograms(
       command.code,
@@ -80,8 +87,8 @@ export async function loadProgram(
       places: noStackMapping,
     };
   }
-  const loading = readers[runtime](command.code, isApp ? undefined : shared);
-  const [{ code, places, assets = {} }, reduce] = await Promise.all([
+  const loading = readers[runtime](command.code, isApp ? undefined : { shared, exportName });
+  const [{ code, places, assets = {}, warnings = [] }, reduce] = await Promise.all([
     loading,
     loadReduceStep(command.reduce, runtime),
   ]);
@@ -89,7 +96,7 @@ export async function loadProgram(
     shared[path] = typeof file === 'string' ? await files.add(file) : file;
   const packages: File[] = [];
   for (const wheel of command.packages) packages.push(await files.add(wheel));
-  const program = { runtime, code, reduce, shared, packages, programs: {}, places };
+  const program = { runtime, code, reduce, shared, packages, programs: {}, places, warnings };
   if (runtime !== 'python') return program;
   const { files: modules, libraries } = await pythonImportsOf(
     command.code,
@@ -107,13 +114,20 @@ export async function loadProgram(
 
 type Reader = (
   file: string,
-  shared?: JobProgram['shared'],
-) => Promise<Pick<JobProgram, 'code' | 'places'> & Partial<Pick<BundledModule, 'assets'>>>;
+  job?: { readonly shared: JobProgram['shared']; readonly exportName: string | undefined },
+) => Promise<
+  Pick<JobProgram, 'code' | 'places' | 'warnings'> & Partial<Pick<BundledModule, 'assets'>>
+>;
 
 const readers: Readonly<Record<SourceRuntime, Reader>> = {
-  js: async (file, shared) => {
-    const module = await bundleModule(file, await readTextFile(file), { shared });
-    return { code: module.code, places: moduleStackMapper(module), assets: module.assets };
+  js: async (file, job) => {
+    const module = await bundleModule(file, await readTextFile(file), job);
+    return {
+      code: module.code,
+      places: moduleStackMapper(module),
+      assets: module.assets,
+      warnings: job ? module.parameterWarnings(1) : [],
+    };
   },
   python: async (file) => ({ code: await readTextFile(file), places: pythonStackMapper(file) }),
 };

@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { jobSpecError } from '../../client/api/job-spec.ts';
 import { descriptorOf } from '../../client/api/runtimes.ts';
+import { moduleNameOf } from '../../client/sdk/functions/module-file.ts';
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import { jobNameCharsMax } from '../../kernel/limits.ts';
 import type { Inputs, JobSpec } from '../../client/api/types.ts';
@@ -70,6 +71,7 @@ export async function prepareSubmission(
   const error = jobSpecError({ ...spec, inputs: { items: [] } });
   if (error !== undefined) throw new UsageError(error);
   const warn = stderrReporter(context);
+  for (const warning of program.warnings ?? []) warn(warning);
   const source = await openItemSource(
     command.input,
     stdin,
@@ -110,12 +112,12 @@ async function withAdditions(
 }
 
 async function specOf(
-  { kind, code: raw, options, compare }: SubmitCommand,
+  { kind, code: raw, exportName, options, compare }: SubmitCommand,
   program: JobProgram,
 ): Promise<PreparedSubmission['spec']> {
   const { runtime, code, reduce, shared, packages, programs } = program;
   return {
-    name: (kind === 'run' ? raw : basename(raw)).slice(0, jobNameCharsMax),
+    name: kind === 'run' ? raw.slice(0, jobNameCharsMax) : moduleNameOf(basename(raw), exportName),
     ...options,
     runtime,
     code,

@@ -18,7 +18,7 @@ import { certainRefusal } from './refused-uses.ts';
 import { runBundler, type BundlerSettings } from './run-bundler.ts';
 import { sourceEditsPlugin } from './source-edits.ts';
 import { parse } from './syntax.ts';
-import { trialLoad, type FileReader } from './trial-load.ts';
+import { ownExportsName, trialLoad, type FileReader } from './trial-load.ts';
 
 export interface BundledModule {
   readonly code: string;
@@ -26,6 +26,13 @@ export interface BundledModule {
   readonly assets: Readonly<Record<string, string | File>>;
   /** Maps a stack trace from the sandbox to the user's source files. */
   readonly mapStack: (stack: string) => string;
+  /** For a function that gets the task as the argument at this position. */
+  readonly parameterWarnings: (taskAt: number) => readonly string[];
+}
+
+export interface BuiltBundle extends Omit<BundledModule, 'parameterWarnings'> {
+  /** The text of the function that items call, if the trial has found it. */
+  readonly calledText?: string | undefined;
 }
 
 export interface BundleOptions {
@@ -33,6 +40,8 @@ export interface BundleOptions {
   readonly shared?: JobSpec['shared'] | undefined;
   /** Each item is a list of arguments. */
   readonly spreadsItems?: boolean;
+  /** The export that items call, instead of the default one. */
+  readonly exportName?: string | undefined;
 }
 
 /** Above this, long strings leave the code, which every worker parses. */
@@ -53,8 +62,8 @@ export async function buildBundle(
   file: string,
   text: string,
   options: BundleOptions & Pick<BundlerSettings, 'build'> & { readonly mustChange: boolean },
-): Promise<BundledModule | undefined> {
-  const { shared, build } = options;
+): Promise<BuiltBundle | undefined> {
+  const { shared, build, exportName } = options;
   const entry = await realpath(file);
   const folder = dirname(entry);
   const imports = new ImportTracker(entry, shared !== undefined);
@@ -78,6 +87,7 @@ export async function buildBundle(
   ];
 
   let chunk = await bundle(entry);
+  const declaredExports = chunk.exports;
   const certain = certainRefusal(parse(text, file));
   if (certain !== undefined)
     throw badInput(`${basename(file)} would fail on every item. ${certain}`);
@@ -102,8 +112,8 @@ export async function buildBundle(
     ...(preloaded.length > 0 ? ['\0lull:preload'] : []),
     ...(collector?.scripts ?? []),
   ];
-  if (prelude.length > 0 || options.spreadsItems) {
-    modules.set(jobId, () => jobModule(entry, prelude, options.spreadsItems === true));
+  if (prelude.length > 0 || options.spreadsItems || exportName !== undefined) {
+    modules.set(jobId, () => jobModule(entry, prelude, options));
     chunk = await bundle(jobId);
   } else if (imports.isEmpty && !options.mustChange) return undefined;
 
@@ -120,7 +130,7 @@ export async function buildBundle(
     );
 
   const locate = sourceLocator(chunk, folder);
-  const thrown = await trialLoad(code, readersOf(shared ?? {}, assets, sizes));
+  const { thrown, functions } = await trialLoad(code, readersOf(shared ?? {}, assets, sizes));
   if (thrown !== undefined) {
     const files = [...thrown.stack.matchAll(codeLocation)].flatMap(
       ([, line, column]) => locate(line!, column!)?.file ?? [],
@@ -129,23 +139,40 @@ export async function buildBundle(
     // Node may fail where the sandbox would not, but a second choice has to prove itself.
     if (refusal !== undefined || build === 'portable') throw badInput(refusal ?? thrown.message);
   }
+  // Those of CommonJS are known only once it has loaded.
+  const exported = functions
+    ? [...functions.keys()]
+    : declaredExports.join() === 'default'
+      ? undefined
+      : declaredExports;
+  if (exportName !== undefined && exported?.includes(exportName) === false)
+    throw badInput(
+      `${basename(file)} exports no function "${exportName}". It exports ${exported.map(quote).join(', ') || 'none at all'}.`,
+    );
   const mapStack = (stack: string) =>
     stack.replaceAll(codeLocation, (before, line: string, column: string) => {
       const place = locate(line, column);
       return place ? `${relative(folder, place.file)}:${place.line}:${place.column}` : before;
     });
-  return { code, assets, mapStack };
+  return { code, assets, mapStack, calledText: functions?.get(exportName ?? 'default') };
 }
 
 const preloadModule = (paths: readonly string[]) =>
   `import { preload } from ${quote(`${shimPrefix}files.ts`)};
 await preload(${quote([...new Set(paths)].toSorted())});`;
 
-const jobModule = (entry: string, prelude: readonly string[], spreadsItems: boolean) =>
-  `${prelude.map((id) => `import ${quote(id)};`).join('\n')}
+function jobModule(
+  entry: string,
+  prelude: readonly string[],
+  { spreadsItems, exportName }: BundleOptions,
+): string {
+  const called = exportName === undefined ? 'job.default' : `job[${quote(exportName)}]`;
+  return `${prelude.map((id) => `import ${quote(id)};`).join('\n')}
 import * as job from ${quote(entry)};
 export * from ${quote(entry)};
-export default ${spreadsItems ? '(args, task) => job.default(...args, task)' : 'job.default'};`;
+export default ${spreadsItems ? `(args, task) => ${called}(...args, task)` : called};
+${spreadsItems || exportName !== undefined ? `export { job as ${ownExportsName} };` : ''}`;
+}
 
 function sourceLocator({ map }: OutputChunk, folder: string) {
   // Decoding takes a while, and only errors need it.

@@ -1,7 +1,7 @@
 // Bundles a job's module with all its imports, because the sandbox has no file system or network to
 // load them from.
 import { basename, extname } from 'node:path';
-import type { BundledModule, BundleOptions } from './build-bundle.ts';
+import type { BuiltBundle, BundledModule, BundleOptions } from './build-bundle.ts';
 import { mayNeedPolyfills } from './polyfills.ts';
 
 export type { BundledModule };
@@ -15,12 +15,33 @@ export async function bundleModule(
   text: string,
   options: BundleOptions = {},
 ): Promise<BundledModule> {
+  const [{ calledText, ...bundle }, { taskParameterWarnings }] = await Promise.all([
+    bundleOf(file, text, options),
+    import('../../sdk/functions/task-parameter.ts'),
+  ]);
+  const { exportName } = options;
+  const warnings: string[][] = [];
+  const parameterWarnings = (taskAt: number) =>
+    (warnings[taskAt] ??= taskParameterWarnings(bundle.code, {
+      taskAt,
+      exportName,
+      text: calledText,
+    }));
+  return { ...bundle, parameterWarnings };
+}
+
+async function bundleOf(file: string, text: string, options: BundleOptions): Promise<BuiltBundle> {
   const plain = {
     code: text,
     assets: {},
     mapStack: (stack: string) => stack.replaceAll(/\bcode(?=:\d+:\d+)/g, () => basename(file)),
   };
-  const mustChange = options.spreadsItems === true || /^\.([cm]?ts|[jt]sx)$/.test(extname(file));
+  const isCommonJs = /\bexports\b/.test(text) && !/(?:^|[;}])\s*export\b/m.test(text);
+  const mustChange =
+    options.spreadsItems === true ||
+    options.exportName !== undefined ||
+    isCommonJs ||
+    /^\.([cm]?ts|[jt]sx)$/.test(extname(file));
   if (!mustChange && !/\b(import|from|require)\b/.test(text) && !mayNeedPolyfills(text))
     return plain;
   // Loaded lazily, because most modules import nothing.

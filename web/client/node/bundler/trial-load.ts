@@ -6,6 +6,9 @@ import { donorGlobals } from '../../../data/values/allowed-globals.ts';
 /** The sandbox's time limit for loading code. */
 const loadMsMax = 4_000;
 
+/** A bundle whose default export is not the module's own has the module's exports under this name. */
+export const ownExportsName = 'lull$exports';
+
 const workerScript = `
 import process from 'node:process';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -29,12 +32,13 @@ globalThis[Symbol.for('lull.readSharedFile')] = (path) => workerData.paths.has(p
   parentPort.postMessage({ path });
 }) : undefined;
 
-const end = (error) => parentPort.postMessage({ thrown: error && { name: String(error.name), message: String(error.message ?? error), stack: String(error.stack).replaceAll(workerData.url, 'code') } });
+const end = (error, functions) => parentPort.postMessage({ functions, thrown: error && { name: String(error.name), message: String(error.message ?? error), stack: String(error.stack).replaceAll(workerData.url, 'code') } });
 // An error in a callback matters only if it leaves the module waiting forever.
 let stray;
 for (const event of ['unhandledRejection', 'uncaughtException']) process.on(event, (error) => (stray ??= error));
 process.once('beforeExit', () => end(stray));
-import(workerData.url).then(() => end(), end);`;
+const functionsOf = (exports) => new Map(Object.entries(exports).filter(([, value]) => typeof value === 'function').map(([name, fn]) => [name, Function.prototype.toString.call(fn)]));
+import(workerData.url).then((module) => functionsOf(module.${ownExportsName} ?? module)).then((functions) => end(undefined, functions), end);`;
 
 export interface ModuleLoadError {
   readonly name: string;
@@ -43,14 +47,21 @@ export interface ModuleLoadError {
   readonly stack: string;
 }
 
+/** Empty if the trial has timed out or given up. */
+export interface Trial {
+  /** What the module has thrown while loading. */
+  readonly thrown?: ModuleLoadError;
+  /** The text of each function that it exports. */
+  readonly functions?: ReadonlyMap<string, string>;
+}
+
 /** Gives nothing for a file that is not worth reading here, which ends the trial. */
 export type FileReader = () => Promise<Uint8Array | undefined>;
 
-/** The error that the module throws while loading; undefined if it loads or times out. */
 export async function trialLoad(
   code: string,
   files: ReadonlyMap<string, FileReader>,
-): Promise<ModuleLoadError | undefined> {
+): Promise<Trial> {
   // Captures the module's output, so that it does not mix with the results.
   const worker = new Worker(new URL(asUrl(workerScript)), {
     stdout: true,
@@ -64,10 +75,10 @@ export async function trialLoad(
     },
   });
   const timer = setTimeout(() => void worker.terminate(), loadMsMax);
-  const outcome = await new Promise<ModuleLoadError | undefined>((resolve) => {
-    const giveUp = () => resolve(undefined);
-    worker.on('message', ({ path, thrown }: { path?: string; thrown?: ModuleLoadError }) => {
-      if (path === undefined) return resolve(thrown);
+  const outcome = await new Promise<Trial>((resolve) => {
+    const giveUp = () => resolve({});
+    worker.on('message', ({ path, ...trial }: Trial & { path?: string }) => {
+      if (path === undefined) return resolve(trial);
       files.get(path)!().then(
         (bytes) => (bytes ? worker.postMessage({ path, bytes }) : giveUp()),
         giveUp,

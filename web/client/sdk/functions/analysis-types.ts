@@ -2,12 +2,14 @@
 // the parser.
 
 export interface AnalysisRequest {
-  /** A module that was made from functions (serialize-function.ts). */
+  /** A module, by default one that was made from functions (serialize-function.ts). */
   readonly code: string;
   /** The position of the argument that is the task; null for an app. */
   readonly taskAt: number | null;
   /** The variables of the scopes around the functions, where the platform reveals them. */
   readonly outerNames: readonly string[];
+  /** The user has written the whole module, so only its function's parameters are in doubt. */
+  readonly isWholeModule?: boolean | undefined;
 }
 
 export interface Problem {

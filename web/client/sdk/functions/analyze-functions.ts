@@ -2,12 +2,14 @@
 import type { Analysis, AnalysisRequest, Problem } from './analysis-types.ts';
 import { contextWarnings, freeNameProblem } from './missing-names.ts';
 import { isFunction, ParsedModule } from '../../../data/text/code/parsed-module.ts';
-import { parameterWarnings } from './task-parameter.ts';
+import { parameterWarnings, taskParameterWarnings } from './task-parameter.ts';
 import { helperSourceOf, resemblesSetName, setName } from './transpiler-helpers.ts';
 
 const warning = (message: string): Problem => ({ message, isFatal: false });
 
 export function analyzeFunctions(request: AnalysisRequest): Analysis {
+  if (request.isWholeModule)
+    return { prelude: '', problems: taskParameterWarnings(request.code).map(warning) };
   let module: ParsedModule;
   try {
     module = new ParsedModule(request.code);

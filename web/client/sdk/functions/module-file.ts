@@ -1,4 +1,5 @@
 // A module on disk as a job's code. Only Node can read and bundle one.
+import { jobNameCharsMax } from '../../../kernel/limits.ts';
 import type { JobSpec } from '../../api/types.ts';
 import { badInput } from '../errors.ts';
 
@@ -8,10 +9,17 @@ export interface ModuleBundle {
   readonly shared: NonNullable<JobSpec['shared']>;
   /** Maps a stack trace from a donor to the source files. */
   mapStack(stack: string): string;
+  /** For a function that gets the task as the argument at this position. */
+  parameterWarnings(taskAt: number): readonly string[];
 }
 
 /** @throws LullError 'bad-input' if the module cannot work on donors */
 export type ModuleBundler = (file: ModuleFile, shared: JobSpec['shared']) => Promise<ModuleBundle>;
+
+export interface ModuleOptions {
+  /** The exported function to call. Default: the default export. */
+  readonly export?: string | undefined;
+}
 
 export class ModuleFile {
   #bundle: Promise<ModuleBundle> | undefined;
@@ -19,11 +27,12 @@ export class ModuleFile {
   /** @param spreadsItems each item is a list of arguments, as for a wrapped function */
   constructor(
     readonly url: URL,
+    readonly exportName?: string,
     readonly spreadsItems = false,
   ) {}
 
   get name(): string {
-    return decodeURIComponent(this.url.pathname.split('/').at(-1)!);
+    return moduleNameOf(decodeURIComponent(this.url.pathname.split('/').at(-1)!), this.exportName);
   }
 
   /** Bundles once, so that all jobs of a wrapped function run the same code. */
@@ -34,5 +43,24 @@ export class ModuleFile {
   }
 }
 
-export const moduleFileOf = (code: unknown): ModuleFile | undefined =>
-  code instanceof URL ? new ModuleFile(code) : code instanceof ModuleFile ? code : undefined;
+/** The default name of a module's job. */
+export const moduleNameOf = (file: string, exportName: string | undefined): string =>
+  (exportName === undefined ? file : `${file}#${exportName}`).slice(0, jobNameCharsMax);
+
+/**
+ * The module that a job's code refers to, if any.
+ * @throws LullError 'bad-input' for an invalid `export`
+ */
+export function moduleFileOf(
+  code: unknown,
+  options: object | undefined,
+  spreadsItems = false,
+): ModuleFile | undefined {
+  if (code instanceof ModuleFile) return code;
+  const name: unknown = (options as ModuleOptions | undefined)?.export;
+  if (name !== undefined && typeof name !== 'string')
+    throw badInput('"export" must be the name of a function that the module exports.');
+  if (code instanceof URL) return new ModuleFile(code, name, spreadsItems);
+  if (name !== undefined) throw badInput('"export" works only with the URL of a module.');
+  return undefined;
+}

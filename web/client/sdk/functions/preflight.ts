@@ -1,22 +1,33 @@
 // Checks functions and values before they are sent. It runs on the caller's side, where values
 // still have their classes and the user sees the console.
+import { codeBytesMax } from '../../../kernel/limits.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { JobSpec } from '../../api/types.ts';
 import { alterationsOf } from '../../../data/values/altered-values.ts';
 import type { Analysis, AnalysisRequest } from './analysis-types.ts';
+import type { ModuleBundle, ModuleBundler, ModuleFile } from './module-file.ts';
 import { listOf } from '../inputs/input-forms.ts';
 import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 
 export type OuterNames = (fn: object) => readonly string[];
 
+const sourceIsChecked = Symbol('sourceIsChecked');
+/** Among a job's options, it says that the source was checked when it was linked or bundled. */
+export const checkedSource: object = { [sourceIsChecked]: true };
+
 export class Preflight {
   readonly #warned = new Set<string>();
+  /** A program often sends the same large bundle with each of its jobs. */
+  #lastSource:
+    | { readonly code: string; readonly analysis: Promise<Analysis | undefined> }
+    | undefined;
 
   /** @param analyze gives nothing if the site is too old to analyse functions */
   constructor(
     private readonly analyze?: (request: AnalysisRequest) => Promise<Analysis | undefined>,
     private readonly outerNamesOf: OuterNames = () => [],
     private readonly warn: Notifier = warnOnConsole,
+    private readonly bundler?: ModuleBundler,
   ) {}
 
   /**
@@ -28,11 +39,7 @@ export class Preflight {
       if (code.includes(`.${key}`))
         this.#warn(`The function's property \`${key}\` is not sent. Pass the value in \`args\`.`);
     const outerNames = functions.flatMap(this.outerNamesOf).filter((name) => code.includes(name));
-    // A page may be unable to load the parser, as while its server is down. Jobs still run then.
-    const analysis = await this.analyze?.({ code, taskAt, outerNames }).catch((error: unknown) => {
-      if (error instanceof LullError && error.code === 'aborted') throw error;
-      this.#warn(`The function was not checked: ${String(error)}`);
-    });
+    const analysis = await this.#analyze({ code, taskAt, outerNames });
     if (analysis === undefined) return code;
     const messages = analysis.problems.map(({ message }) => message);
     for (const { name } of functions as readonly { name: string }[])
@@ -43,6 +50,35 @@ export class Preflight {
     return analysis.prelude + code;
   }
 
+  /**
+   * @param taskAts the positions at which the module's function will get the task
+   * @throws LullError 'bad-input' if the module cannot work on donors
+   */
+  async bundle(
+    file: ModuleFile,
+    shared: JobSpec['shared'],
+    taskAts: readonly number[],
+  ): Promise<ModuleBundle> {
+    const bundle = await file.bundle(this.bundler, shared);
+    for (const taskAt of taskAts)
+      for (const message of bundle.parameterWarnings(taskAt)) this.#warn(message);
+    return bundle;
+  }
+
+  /** For a job whose code was given as text. */
+  async checkSource(spec: JobSpec): Promise<void> {
+    const { code, runtime = 'js' } = spec;
+    if (runtime !== 'js' || sourceIsChecked in spec) return;
+    // Invalid code is refused later, with the proper message.
+    if (typeof code !== 'string' || code.length > codeBytesMax) return;
+    if (this.#lastSource?.code !== code) {
+      const analysis = this.#analyze({ code, taskAt: 1, outerNames: [], isWholeModule: true });
+      this.#lastSource = { code, analysis };
+    }
+    for (const { message } of (await this.#lastSource.analysis)?.problems ?? [])
+      this.#warn(message);
+  }
+
   checkValues(value: unknown): void {
     for (const message of alterationsOf(value)) this.#warn(message);
   }
@@ -51,6 +87,17 @@ export class Preflight {
     // Each job gets its own warnings. Those of a wrapped function were given with its calls.
     if (!transient) this.#warned.clear();
     this.checkValues({ inputs: listOf(inputs), args });
+  }
+
+  async #analyze(request: AnalysisRequest): Promise<Analysis | undefined> {
+    try {
+      return await this.analyze?.(request);
+    } catch (error) {
+      if (error instanceof LullError && error.code === 'aborted') throw error;
+      // A page may be unable to load the parser, as while its server is down. Jobs still run then.
+      this.#warn(`The function was not checked: ${String(error)}`);
+      return undefined;
+    }
   }
 
   #warn(message: string): void {

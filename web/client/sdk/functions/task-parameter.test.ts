@@ -30,6 +30,7 @@ it.each([
   'let current; const draw = () => current.random(); export default (n, t) => ((current = t), draw());',
   'const f = ({ ctx }) => ctx.index; export default (n, ctx) => f({ ctx });',
   'function timed(f) { return function () { return f.apply(this, arguments); }; } export default timed((n, t) => t.index);',
+  'const f = (a, b, t) => b.size; export default (all, task) => f(...all, task);',
   'const loop = (...all) => loop(...all); export default loop;',
   'export default (n, 1',
 ])('does not warn of %s', (source) => {

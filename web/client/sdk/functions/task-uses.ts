@@ -77,6 +77,8 @@ function evidenceOfUse(module: ParsedModule, use: AnyNode, seen: Set<AnyNode>): 
   if (parent.type === 'Property') return evidenceOfMember(module, nameOf(parent.key));
   if (parent.type !== 'CallExpression' && parent.type !== 'NewExpression') return [];
   const at = parent.arguments.findIndex((argument) => argument === use);
+  if (at < 0 || parent.arguments.slice(0, at).some(({ type }) => type === 'SpreadElement'))
+    return [];
   const evidence = functionsOf(module, parent.callee).map((fn) =>
     evidenceOfPattern(module, fn.params[at], seen),
   );

@@ -9,6 +9,7 @@ import { jobLifeMsDefault } from '../../../kernel/limits.ts';
  */
 export const laterMethods: readonly string[] = [
   'analyze',
+  'analyze-modules',
   'encodedInputs',
   'cells',
   'findApps',

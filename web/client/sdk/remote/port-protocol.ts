@@ -78,7 +78,13 @@ export const netMethods = [
 ] as const;
 export type NetMethod = (typeof netMethods)[number];
 /** A frame lists these among its methods. */
-export const portFeatures = ['encoded-completed', 'transient', 'omit-ids', 'item-pieces'] as const;
+export const portFeatures = [
+  'analyze-modules',
+  'encoded-completed',
+  'transient',
+  'omit-ids',
+  'item-pieces',
+] as const;
 
 /** The last two are those of `Job.encodedResults`. */
 export type ResultOrder = 'input' | 'completed' | 'encoded' | 'encoded-completed';

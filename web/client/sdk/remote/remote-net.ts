@@ -99,11 +99,12 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   const soleCopies = new SoleCopies(calls);
   const preflight = new Preflight(
     async (request) =>
-      calls.supports('analyze')
+      calls.supports(request.isWholeModule ? 'analyze-modules' : 'analyze')
         ? (calls.call('analyze', [request]) as Promise<Analysis>)
         : undefined,
     hooks.outerNamesOf,
     hooks.onNotice,
+    hooks.bundler,
   );
   const { apps, take: takeApps } = remoteApps(calls, preflight);
 
@@ -195,9 +196,12 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
         preflight.checkJob(spec);
         job.checkItems = (items) => preflight.checkValues(items);
       }
-      const file = moduleFileOf(spec.code);
+      const file = moduleFileOf(spec.code, spec);
+      Reflect.deleteProperty(plain, 'export');
       if (file !== undefined) {
-        const { code, shared, mapStack } = await file.bundle(hooks.bundler, spec.shared);
+        // A wrapped function is checked with its calls.
+        const taskAts = file.spreadsItems ? [] : [1];
+        const { code, shared, mapStack } = await preflight.bundle(file, spec.shared, taskAts);
         Object.assign(plain, { code, shared });
         job.mapStack = mapStack;
       }
@@ -206,6 +210,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       if (!calls.supports('transient')) delete plain.transient;
       if (!calls.supports('release')) delete plain.autoRelease;
       if (fn !== undefined) plain.code = await preflight.link(spec.code as string, [fn], 1);
+      else await preflight.checkSource(spec);
       await hooks.beforeStart?.(spec);
       throwIfAborted(signal);
       await quota

@@ -24,21 +24,21 @@ export const jobStarters = (
   run: (command, options) => begin(runSpec(command, options)) as Job<never>,
 });
 
-const nameOf = (code: unknown) =>
-  (typeof code === 'function' ? code : moduleFileOf(code))?.name || 'map';
+const nameOf = (code: unknown, options: object | undefined) =>
+  (typeof code === 'function' ? code : moduleFileOf(code, options))?.name || 'map';
 
 /** @throws LullError 'bad-input' */
 export function submitSpec(spec: Parameters<Lull['submit']>[0]): JobSpec {
   if (typeof spec !== 'object' || spec === null)
     throw badInput('A job must be an object: { name, code, inputs }.');
-  return { name: nameOf(spec.code), ...spec, inputs: inputsOf(spec.inputs) };
+  return { name: nameOf(spec.code, spec), ...spec, inputs: inputsOf(spec.inputs) };
 }
 
 /** @throws LullError 'bad-input' for invalid options or a function that cannot be sent */
 function mapSpec(fn: MapArguments[0], inputs: MapArguments[1], options: MapArguments[2]): JobSpec {
   checkOptions(options);
   return {
-    name: nameOf(fn),
+    name: nameOf(fn, options),
     ...options,
     code: typeof fn === 'function' ? moduleSourceOf(fn) : fn,
     inputs: inputsOf(inputs),

@@ -88,7 +88,7 @@ export class JobSubmitter {
     if (fn !== undefined) {
       this.preflight.checkJob(spec);
       spec = { ...spec, code: await this.preflight.link(spec.code as string, [fn], 1) };
-    }
+    } else await this.preflight.checkSource(spec);
     await this.host.started;
     const staged = new StagedUploads(this.host, handle.uploads.track);
     const uploads = new JobUploads(this.host, spec, staged);

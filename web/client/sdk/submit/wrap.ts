@@ -10,12 +10,12 @@ import { CallReceipts } from '../release/call-receipts.ts';
 import { badInput, ItemError, LullError } from '../errors.ts';
 import { jobEndedError } from '../results/collect.ts';
 import { hintAtLogs } from '../results/log-hint.ts';
-import { ModuleFile } from '../functions/module-file.ts';
+import { ModuleFile, moduleFileOf } from '../functions/module-file.ts';
 import { callsModuleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from '../../api/types.ts';
 import { bisectOnError } from '../lib/bisect-on-error.ts';
-import type { Preflight } from '../functions/preflight.ts';
+import { checkedSource, type Preflight } from '../functions/preflight.ts';
 
 /** Each call searches the job's own events, which is faster in smaller jobs. */
 const appendsMax = appendsPerJobMax / 4;
@@ -61,8 +61,11 @@ export function wrap(
   checkOptions(options);
   if (typeof fn !== 'function' && !(fn instanceof URL))
     throw badInput('wrap() takes a function. For module source, use map().');
-  const code = fn instanceof URL ? new ModuleFile(fn, true) : fn;
-  const link = code instanceof ModuleFile ? () => code : linkerOf(code, preflight);
+  const code = moduleFileOf(fn, options, true) ?? (fn as (...args: never[]) => unknown);
+  const link =
+    code instanceof ModuleFile
+      ? bundlerOf(code, preflight, options?.shared)
+      : linkerOf(code, preflight);
   const codeFor: CodeFor = async (items) => {
     preflight.checkValues(items);
     return link(items);
@@ -73,18 +76,31 @@ export function wrap(
     transient: true,
     autoRelease: options?.expiresAt === undefined,
     ...options,
+    ...checkedSource,
   });
   return Object.assign((...args: unknown[]) => calls.call(args), { close: () => calls.close() });
 }
 
+/** Which parameter receives the task depends on the number of arguments. */
+const argumentCountsOf = (items: readonly (readonly unknown[])[]) => [
+  ...new Set(items.map(({ length }) => length)),
+];
+
+function bundlerOf(file: ModuleFile, preflight: Preflight, shared: JobSpec['shared']): CodeFor {
+  return async (items) => {
+    await preflight.bundle(file, shared, argumentCountsOf(items));
+    return file;
+  };
+}
+
 function linkerOf(fn: (...args: never[]) => unknown, preflight: Preflight): CodeFor {
   const source = callsModuleSourceOf(fn);
-  // Which parameter receives the task depends on the number of arguments.
   const linked: Promise<string>[] = [];
   return async (items) => {
-    const counts = [...new Set(items.map(({ length }) => length))];
     const [code] = await Promise.all(
-      counts.map((count) => (linked[count] ??= preflight.link(source, [fn], count))),
+      argumentCountsOf(items).map(
+        (count) => (linked[count] ??= preflight.link(source, [fn], count)),
+      ),
     );
     return code!;
   };
