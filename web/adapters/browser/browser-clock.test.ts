@@ -78,6 +78,12 @@ test('an immediate timer does not arm the Worker again', async () => {
   expect(ticker.orders.length).toBe(1);
 });
 
+test('rounds a delay up, because setTimeout would wake the page too early', () => {
+  const ticker = new FakeTicker();
+  made(ticker).after(50_000.5, () => undefined);
+  expect(ticker.orders).toEqual([Math.trunc(ticker.orders[0]!)]);
+});
+
 test('a delay beyond the range of setTimeout does not fire immediately', async () => {
   const ticker = new FakeTicker();
   const clock = made(ticker);

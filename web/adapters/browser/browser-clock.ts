@@ -92,8 +92,9 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
       immediate.port2.postMessage(0);
     } else if (next.at < armedFor) {
       armedFor = next.at;
-      // setTimeout fires immediately if the delay is longer than this.
-      waker.wake(Math.min(ms, wakeMsMax));
+      // setTimeout truncates a delay, so the page and the Worker would spin for its last fraction of a
+      // millisecond. It fires immediately if the delay is too long.
+      waker.wake(Math.min(Math.ceil(ms), wakeMsMax));
     }
   }
 
