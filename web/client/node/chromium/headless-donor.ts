@@ -93,6 +93,8 @@ export class HeadlessDonor {
   async close(): Promise<void> {
     this.#closed.abort();
     await this.#supervising;
+    // A browser that exits tells no peer, so each would wait for this donor's replies.
+    await this.page.close().catch(() => undefined);
     await this.profile.close();
   }
 
