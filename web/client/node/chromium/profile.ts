@@ -1,9 +1,10 @@
 // A browser profile for one donor or submitter: either a dedicated Chromium, whose process can be
 // killed to simulate a crash, or a context in a Chromium shared by this process's profiles.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core';
+import type { Browser, BrowserContext, BrowserType, Page } from 'playwright-core';
 import { ensureBrowser } from './browser.mjs';
 import { launchSandboxed } from './launch-sandboxed.ts';
 import { isSnap, snapDataFolder } from './snap.mjs';
@@ -13,6 +14,9 @@ declare global {
   // oxlint-disable-next-line no-var -- a global can only be declared so
   var lull: Lull;
 }
+
+// An import takes twice as long, because Node first scans the whole package for its exports.
+const { chromium } = createRequire(import.meta.url)('playwright-core') as { chromium: BrowserType };
 
 export const chromiumArgs = [
   '--disable-background-networking',
