@@ -222,7 +222,7 @@ async function run(): Promise<void> {
   });
   // The service worker caches every page. Without one, this tab has to load them itself.
   if (import.meta.env.PROD)
-    void registerServiceWorker().then((registered) =>
+    void registerServiceWorker(isHeadless() ? 'headless' : 'visible').then((registered) =>
       registered || isHeadless() ? undefined : prefetchPages(),
     );
   reloadOnNewerSite(snapshots, {
