@@ -37,6 +37,7 @@ import { merging, stoppable } from './program-checkpoints.ts';
 import { blackout, keyPress } from './program-moves.ts';
 import { terminal } from './cli-overhead.ts';
 import { transfer } from './transfer.ts';
+import { workerThread } from './worker-thread.ts';
 import { faults } from './anomaly-detection.ts';
 
 const figures = [
@@ -69,6 +70,7 @@ const figures = [
   'packages',
   'once',
   'payoff',
+  'thread',
   'rounds',
   'feed',
   'ising',
@@ -155,6 +157,7 @@ try {
     await donate((await open()).page);
     await payoff(server.url);
   });
+  await measure('thread', workerThread);
   await measure('rounds', rounds);
   await measure('feed', feed);
   await measure('ising', smallOperations);

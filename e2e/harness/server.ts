@@ -8,6 +8,8 @@ const entry = fileURLToPath(new URL('../../dist/server/main.js', import.meta.url
 export interface Server {
   readonly url: string;
   readonly port: number;
+  /** Changes with a restart. */
+  pid(): number;
   /** Kills it immediately, like a crash. */
   kill(): Promise<void>;
   /** Stops it gracefully, and returns the exit code. */
@@ -34,6 +36,7 @@ export async function startServer(
   return {
     url: `http://localhost:${port}`,
     port,
+    pid: () => child.pid!,
     kill: async () => void (await end('SIGKILL')),
     stop: () => end('SIGTERM'),
     restart: async () => {
