@@ -41,8 +41,11 @@ export interface ResultsInput<Value = unknown> {
   readonly failed?: 'refuse' | 'skip';
 }
 
+/** Beside another form, `results` is an unknown option, which earlier releases ignored. */
 export const isResultsInput = (inputs: unknown): inputs is ResultsInput =>
-  isObject(inputs) && 'results' in inputs;
+  isObject(inputs) &&
+  'results' in inputs &&
+  !['job', 'range', 'items', 'lines', 'chunks', 'table', 'files'].some((form) => form in inputs);
 
 export type Inputs =
   | EarlierInput
@@ -78,4 +81,4 @@ export const code: OptionDomain = {
 };
 
 export const invalidInputsMessage =
-  'Inputs must be a list, { items }, { range: [first, end] }, { lines }, { chunks, bytes }, { table } or { files }. For a Set, a typed array or a generator, pass [...values].';
+  'Inputs must be a list, { items }, { range: [first, end] }, { lines }, { chunks, bytes }, { table }, { files } or { results }. For a Set, a typed array or a generator, pass [...values].';

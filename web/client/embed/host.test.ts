@@ -93,6 +93,15 @@ it("derives the activity of an older site's job from its message", () => {
   ]);
 });
 
+it("says that an older site cannot take a job's results as input", async () => {
+  const { page, host } = ports();
+  const { net } = createPortConnection(page, 'https://lull.example', { onEnd() {}, runReduce });
+  closing.push(() => net.close());
+  host.postMessage({ t: 'up', kept: true, methods: ['start', 'find'], state: {} });
+  const job = net.map('export default (n) => n', { results: 'a'.repeat(64) });
+  await expect(job.ready).rejects.toMatchObject({ code: 'not-built' });
+});
+
 describe('an embedding page', () => {
   it('acknowledges what it has read even if it closes at once, but not what was prefetched', async () => {
     const { group, net, givers } = await served('acknowledge', 1);
@@ -373,15 +382,16 @@ describe('an embedding page', () => {
     page.postMessage({ t: 'call', id: 900, method: 'source', job: theirs.id, args: [] });
     page.postMessage({ t: 'open', id: 901, job: theirs.id, order: 'input' });
     page.postMessage({ t: 'pull', id: 901, max: 10 });
+    const spec = { code: 'export default (n) => n', inputs: { results: theirs.id } };
+    page.postMessage({ t: 'call', id: 902, method: 'start', job: null, args: [1, spec] });
     await group.clock.until(
-      () => messages.filter(({ t }) => t === 'fault').length >= 2,
+      () => messages.filter(({ t }) => t === 'fault').length >= 3,
       5_000,
       'the refusals',
     );
-    expect(messages.filter(({ t }) => t === 'fault')).toEqual([
-      expect.objectContaining({ fault: expect.objectContaining({ code: 'not-found' }) }),
-      expect.objectContaining({ fault: expect.objectContaining({ code: 'not-found' }) }),
-    ]);
+    expect(messages.filter(({ t }) => t === 'fault')).toMatchObject(
+      [900, 901, 902].map(() => ({ fault: { code: 'not-found' } })),
+    );
   });
 
   it('is disconnected for an invalid message, or for too many', async () => {

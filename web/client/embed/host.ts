@@ -404,6 +404,8 @@ export class EmbedHost {
 
   /** A list is used once. */
   #inputsOf(inputs: WireInputs): Inputs {
+    // Its own job would show the page the results of another identity.
+    if ('results' in inputs) this.#jobs.of(inputs.results);
     if (!('list' in inputs)) return inputs as Inputs;
     const list = this.#lists.get(inputs.list);
     if (list === undefined || !list.whole)

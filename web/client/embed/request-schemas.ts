@@ -94,6 +94,7 @@ const plainInputsSchema = v.union(
     v.strictObject({ range: v.strictTuple([v.number(), v.number()]) }),
     v.strictObject({ lines: fileSchema }),
     v.strictObject({ job: v.string(), failed: v.exactOptional(v.boolean()) }),
+    v.strictObject({ results: v.string(), failed: v.optional(v.picklist(['refuse', 'skip'])) }),
     v.strictObject({ chunks: fileSchema, bytes: v.number() }),
   ],
   invalidInputsMessage,

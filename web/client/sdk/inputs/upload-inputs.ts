@@ -49,7 +49,7 @@ export interface UploadedInput {
   /** A table's column order, which its row objects may not preserve. */
   readonly columns?: readonly string[];
   readonly rerun?: Rerun;
-  /** For a table: what was omitted or read as text. */
+  /** What was omitted, or read as text. */
   readonly notes?: readonly string[];
   /**
    * How many other stores have just acknowledged the input: 0 if it was stored earlier, null if
@@ -200,7 +200,7 @@ async function uploadTable(
 const uploadItems = (upload: InputUploadContext, items: readonly unknown[]) =>
   uploadPages(upload, () => pagesOf(upload, items), items.length);
 
-/** For `count` items that are already encoded. @throws LullError */
+/** For items that are already encoded: `count`, or a few less. @throws LullError */
 export const uploadEncoded = (
   upload: InputUploadContext,
   items: () => AsyncIterable<Uint8Array>,
@@ -239,9 +239,9 @@ async function* pagesOfEncoded(
 async function uploadPages(
   upload: InputUploadContext,
   pages: () => AsyncIterable<PackedPage> | Iterable<PackedPage>,
-  items: number,
+  expectedItems: number,
 ): Promise<UploadedInput> {
-  checkedCount(items);
+  checkedCount(expectedItems);
   let perSegment: number[] = [];
   async function* segments(): AsyncGenerator<Uint8Array> {
     perSegment = [];
@@ -261,6 +261,7 @@ async function uploadPages(
     expires: upload.expires,
     signal: upload.signal,
   });
+  const items = perSegment.reduce((sum, inSegment) => sum + inSegment, 0);
   return {
     input: { kind: 'items', object: stored.object, items, perSegment },
     copies: stored.copies,

@@ -41,12 +41,12 @@ export class EarlierResults {
   }
 
   /** In input order. */
-  async *stream({ encoded = false }: StreamOptions): AsyncGenerator<Result, void> {
+  async *stream(options: StreamOptions): AsyncGenerator<Result, void> {
     if (this.items.size === 0) return;
     let next = 0;
     let reason = 'It has ended without this result.';
     try {
-      for await (const result of (await this.find()).stream({ encoded })) {
+      for await (const result of (await this.find()).stream({ ...options, order: 'input' })) {
         yield* this.#lost([next, result.index], reason);
         next = result.index + 1;
         if (this.items.has(result.index)) yield result;

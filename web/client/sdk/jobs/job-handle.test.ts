@@ -89,6 +89,7 @@ class World extends FakeResults {
       resultBlobs: new ResultBlobCache(),
       after: () => () => undefined,
       nextChange: () => new Promise<void>((resolve) => void this.#waiting.push(resolve)),
+      find: () => Promise.reject(new Error('This job is the only one.')),
       changed: () => undefined,
       identityOf: () => '' as const,
       upload: async () => ({ input: this.manifest.input, copies: 1 }),

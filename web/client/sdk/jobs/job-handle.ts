@@ -27,6 +27,8 @@ import { Transfers } from '../storage/transfers.ts';
 import { rangesToRetry } from './ranges-to-retry.ts';
 import { writeSetting, type Setting } from '../lib/write-setting.ts';
 import { inputsOf, listOf } from '../inputs/input-forms.ts';
+import { isResultsInput } from '../../api/data.ts';
+import { waitForEarlierJob } from '../inputs/earlier-job.ts';
 import { JobView } from './job-view.ts';
 import { renewalOf } from '../../../kernel/protocol/jobs/job-life.ts';
 import { extendJob, renewJob } from '../release/job-expiry.ts';
@@ -231,7 +233,9 @@ export class JobHandle extends JobView implements Job {
   }
 
   async append(inputs: Inputs | readonly unknown[]): Promise<number> {
-    await this.#requireSubmitter();
+    const { id } = await this.#requireSubmitter();
+    if (isResultsInput(inputs) && this.open)
+      await waitForEarlierJob(inputs, this.host.find, { id });
     throwIfStopped(this);
     if (!this.open) throw new LullError('job-ended', 'The job is closed.');
     const first = await this.lifecycle.explainDelay(this.#appends.append(inputsOf(inputs)));

@@ -18,6 +18,8 @@ export interface JobHost {
   earliestWall(): number;
   /** Resolves on the next change to the ledger's jobs, when `sooner` resolves, or after `ms`. */
   nextChange(ms: number, sooner?: Promise<void>): Promise<void>;
+  /** Looks in all groups. @throws LullError 'not-found' */
+  readonly find: (id: string) => Promise<Job>;
   /** Called whenever the job's snapshot may have changed. */
   changed(job: Job): void;
   identityOf(peer: string): IdentityId | '';

@@ -45,6 +45,8 @@ const transitions: Record<Phase['name'], readonly Phase['name'][]> = {
 interface LocalFacts {
   /** The last message from the preparation of its programs. Only a warning outlasts that. */
   preparation?: string;
+  /** Why it waits for the job whose results are its input, or ''. */
+  earlierJob?: string;
   upload?: (Transfer & { readonly isBehind: boolean }) | undefined;
   download?: Download | undefined;
   unreadable?: 'offline-results' | 'evictable-results' | undefined;
@@ -104,6 +106,8 @@ export class JobLifecycle {
     if (phase.name === 'rejected')
       return { kind: 'failed', cause: 'submission', message: phase.message };
     if (phase.name === 'removed') return { kind: 'removed', message: phase.message };
+    if (phase.name === 'preparing' && this.#facts.earlierJob)
+      return { kind: 'preparing', message: this.#facts.earlierJob };
     // An unfinished transfer may well be the cause of what the ledger reports.
     if (state !== 'paused' && !wasStopped(this)) {
       if (upload && state !== 'done') return { kind: 'uploading', ...upload };

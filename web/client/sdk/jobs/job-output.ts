@@ -15,11 +15,17 @@ import type { Job, Result, StreamOptions } from '../../api/types.ts';
 import type { AutoRelease } from '../release/auto-release.ts';
 import { throwIfRemoved } from '../release/removal.ts';
 import { ResultDownload } from '../results/result-download.ts';
+import type { ValueDecoder } from '../inputs/read-item-input.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobLifecycle } from './job-lifecycle.ts';
 import type { Withdrawals } from './withdrawals.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { uncovered } from '../../../kernel/lib/collections/uncovered-ranges.ts';
+
+export interface ReadOptions extends StreamOptions {
+  /** Within the SDK: makes each value from its bytes, and throws if they are invalid. */
+  readonly decode?: ValueDecoder;
+}
 
 export class JobOutput {
   readonly streams: ResultStreams;
@@ -65,11 +71,10 @@ export class JobOutput {
 
   async *stream(
     handle: Pick<Job, 'state' | 'reason'>,
-    { order, encoded, ...others }: StreamOptions = {},
+    { order, encoded, decode = encoded ? decodeForPython : undefined, ...others }: ReadOptions = {},
   ): AsyncGenerator<Result, void> {
     noticeUnknown(others, optionNames.stream);
     if (!this.streams.isActive) this.#download = undefined;
-    const decode = encoded ? decodeForPython : undefined;
     const results =
       order === 'completed'
         ? this.streams.inCompletionOrder(this.autoRelease.received, decode)

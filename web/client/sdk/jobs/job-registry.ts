@@ -9,6 +9,8 @@ import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
 import type { PutSource } from '../storage/put-get-objects.ts';
 import { StagedUploads } from '../storage/staged-uploads.ts';
+import { isResultsInput } from '../../api/data.ts';
+import { copyResults } from './copy-results.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
 import { JobHandle } from './job-handle.ts';
 import { RerunHandle } from './rerun-handle.ts';
@@ -54,6 +56,7 @@ export class JobRegistry implements JobFeed {
       resultBlobs: new ResultBlobCache(),
       runsCode: host.runsCode !== false,
       after: (ms, run) => host.clock.after(ms, run),
+      find,
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
       upload: (inputs, { expires, memoryMiB, transient, submitter, nonce }, track, items) =>
         kernel.retryOnRestart(() => {
@@ -70,7 +73,10 @@ export class JobRegistry implements JobFeed {
           const hold = (file: ObjectId) => holdFile(bus(), file, nonce, expires);
           const context = { bus: bus(), put, hold, codec: host.codec, expires, memoryMiB };
           return uploads.abandonOnError(async () => {
-            const uploaded = await uploadInputs({ ...context, signal: undefined }, inputs);
+            const upload = { ...context, signal: undefined };
+            const uploaded = await (isResultsInput(inputs)
+              ? copyResults(upload, inputs, find)
+              : uploadInputs(upload, inputs));
             const copies = (await uploads.finish()) ?? (early ? null : uploaded.copies);
             return { ...uploaded, copies };
           });

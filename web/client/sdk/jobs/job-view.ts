@@ -31,7 +31,6 @@ import type {
   JobStatus,
   JobTiming,
   Standing,
-  StreamOptions,
 } from '../../api/types.ts';
 import type { Finding } from '../../api/usage-types.ts';
 import { jobFindings } from '../status/anomaly-findings.ts';
@@ -41,7 +40,7 @@ import type { JobActivity } from '../../../kernel/lib/jobs/activity.ts';
 import { describeActivity } from '../../../data/text/describe-activity.ts';
 import type { JobHost } from './job-host.ts';
 import { JobLifecycle } from './job-lifecycle.ts';
-import { JobOutput } from './job-output.ts';
+import { JobOutput, type ReadOptions } from './job-output.ts';
 import { JobPoller } from './job-poller.ts';
 import { noProgress } from './job-snapshot.ts';
 import { decodeArgs } from '../lib/decode-args.ts';
@@ -172,7 +171,7 @@ export abstract class JobView extends JobResults {
     return () => this.#listeners.delete(listener);
   }
 
-  stream(options?: StreamOptions): AsyncGenerator<Result, void> {
+  stream(options?: ReadOptions): AsyncGenerator<Result, void> {
     return this.output.stream(this, options);
   }
 

@@ -5,14 +5,7 @@ import { unknownInput } from '../../../data/text/csv/missing-result.ts';
 import { originalRange, readIndices } from '../../../kernel/formats/rerun-indices.ts';
 import { isWaitingFor, type JobActivity } from '../../../kernel/lib/jobs/activity.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type {
-  JobStatus,
-  Overview,
-  Progress,
-  Result,
-  Span,
-  StreamOptions,
-} from '../../api/types.ts';
+import type { JobStatus, Overview, Progress, Result, Span } from '../../api/types.ts';
 import type { Finding } from '../../api/usage-types.ts';
 import { checkIndices, checkItemRange } from '../argument-checks.ts';
 import { LullError, messageOf } from '../errors.ts';
@@ -22,6 +15,7 @@ import { mergeAdjacentSpans } from '../status/overview.ts';
 import { fetchSegment } from '../storage/put-get-objects.ts';
 import { EarlierResults, isGone } from './earlier-results.ts';
 import { JobHandle } from './job-handle.ts';
+import type { ReadOptions } from './job-output.ts';
 
 /** Looking for a job that is gone takes seconds, so not every read does. */
 const findAgainAfterMs = 30_000;
@@ -70,7 +64,7 @@ export class RerunHandle extends JobHandle {
     );
   }
 
-  override async *stream(options: StreamOptions = {}): AsyncGenerator<Result, void> {
+  override async *stream(options: ReadOptions = {}): AsyncGenerator<Result, void> {
     const { indices, inherited } = await this.#loaded();
     const earlier = inherited.stream(options);
     let next = await earlier.next();

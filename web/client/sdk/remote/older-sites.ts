@@ -32,6 +32,7 @@ export const laterMethods: readonly string[] = [
   'request',
   'serve',
   'removeService',
+  'results-input',
 ];
 
 /** Such a site sends only a message. Node must recognise an audit, or it would never start one. */

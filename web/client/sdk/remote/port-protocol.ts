@@ -84,6 +84,7 @@ export const portFeatures = [
   'transient',
   'omit-ids',
   'item-pieces',
+  'results-input',
 ] as const;
 
 /** The last two are those of `Job.encodedResults`. */

@@ -1,6 +1,7 @@
 // `Job` over a port: properties come from snapshots that the site's frame sends, and methods are
 // forwarded to it.
 import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-methods.ts';
+import { isResultsInput, type ResultsInput } from '../../api/data.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { badInput, LullError } from '../errors.ts';
 import { allValues } from '../results/collect.ts';
@@ -21,6 +22,7 @@ import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { JobPromises } from '../jobs/job-promises.ts';
+import type { Waiter } from '../inputs/earlier-job.ts';
 import { inputsOf, listOf } from '../inputs/input-forms.ts';
 import { snapshotFields } from '../jobs/job-snapshot.ts';
 
@@ -45,6 +47,7 @@ export interface RemoteJobHost {
    * lists are in flight.
    */
   withInputs<T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>): Promise<T>;
+  waitForEarlierJob(inputs: ResultsInput, waiter: Waiter): Promise<void>;
 }
 
 /** A program may exit without waiting for these, which must still free its job. */
@@ -125,6 +128,11 @@ export class RemoteJob extends JobResults implements Job {
     return this.#promises.untilEnded(signal);
   }
 
+  /** Only until the site's frame knows the job. */
+  markPreparing(message: string): void {
+    this.update({ ...this.#snapshot, activity: { kind: 'preparing', message }, reason: message });
+  }
+
   markSubmitted(): void {
     this.#promises.ready.resolve();
   }
@@ -196,6 +204,7 @@ export class RemoteJob extends JobResults implements Job {
     this.checkItems?.(listOf(raw));
     // Waiting lists would otherwise take every slot, and leave none for the job's own input.
     if (!this.#isAnnounced) await this.ready;
+    if (isResultsInput(raw)) await this.host.waitForEarlierJob(raw, { id: this.id });
     return this.host.withInputs(raw, (sent) => this.#call('append', sent) as Promise<number>);
   }
 

@@ -25,6 +25,8 @@ import { Preflight, type OuterNames } from '../functions/preflight.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { noProgress } from '../jobs/job-snapshot.ts';
 import type { IdentityId } from '../../../kernel/lib/ids.ts';
+import { isResultsInput, type ResultsInput } from '../../api/data.ts';
+import { waitForEarlierJob, type Waiter } from '../inputs/earlier-job.ts';
 import { listOf } from '../inputs/input-forms.ts';
 import { withLaterFields } from './older-sites.ts';
 import { SoleCopies } from './sole-copies.ts';
@@ -140,7 +142,18 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     runReduce: hooks.runReduce,
     withInputs: <T>(inputs: Inputs, call: (sendInputs: SentInputs) => Promise<T>) =>
       lists.run(async () => call(await sendInputs(inputs))),
+    waitForEarlierJob: waitForResults,
   };
+
+  /** The frame would wait too, but the call would hold a slot that the earlier job may need. */
+  async function waitForResults(inputs: ResultsInput, waiter: Waiter): Promise<void> {
+    if (!calls.supports('results-input'))
+      throw new LullError(
+        'not-built',
+        "The site runs an older version of Lull, which cannot take a job's results as input. Pass the job's values instead.",
+      );
+    await waitForEarlierJob(inputs, async (id) => net.job(id) ?? net.find(id), waiter);
+  }
 
   async function sendInputs(inputs: Inputs): Promise<SentInputs> {
     const raw: unknown = inputs;
@@ -212,6 +225,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       if (fn !== undefined) plain.code = await preflight.link(spec.code as string, [fn], 1);
       else await preflight.checkSource(spec);
       await hooks.beforeStart?.(spec);
+      if (isResultsInput(inputs))
+        await waitForResults(inputs, { signal, report: (message) => job.markPreparing(message) });
       throwIfAborted(signal);
       await quota
         .take(() =>

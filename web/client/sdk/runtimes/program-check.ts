@@ -7,6 +7,7 @@ import {
   sampleRow,
 } from '../../../data/values/wasi/command-line-check.ts';
 import { parseCommandLine } from '../../../data/values/wasi/command-line-parser.ts';
+import { isResultsInput } from '../../api/data.ts';
 import { badInput } from '../errors.ts';
 import type { JobSpec } from '../../api/types.ts';
 
@@ -42,8 +43,8 @@ export function checkPlaceholders({ code, inputs }: JobSpec, columns?: readonly 
 }
 
 function sampleItems(inputs: unknown): readonly unknown[] {
-  if (typeof inputs !== 'object' || inputs === null || 'table' in inputs || 'job' in inputs)
-    return [];
+  if (typeof inputs !== 'object' || inputs === null) return [];
+  if ('table' in inputs || 'job' in inputs || isResultsInput(inputs)) return [];
   if ('items' in inputs) return Array.isArray(inputs.items) ? inputs.items : [];
   // An open job may start with an empty range, and get rows later.
   if ('range' in inputs && Array.isArray(inputs.range) && inputs.range[0] === inputs.range[1])

@@ -21,7 +21,8 @@ import { JobQuota } from './job-quota.ts';
 import { JobUploads } from './job-uploads.ts';
 import { checkSpec } from '../spec/validate-spec.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
-import { isEarlierInput } from '../../api/data.ts';
+import { isEarlierInput, isResultsInput } from '../../api/data.ts';
+import { waitForEarlierJob } from '../inputs/earlier-job.ts';
 import type { JobSpec } from '../../api/types.ts';
 import { uploadJob, type JobUploadDeps } from './upload-job.ts';
 import type { Preflight } from '../functions/preflight.ts';
@@ -90,6 +91,14 @@ export class JobSubmitter {
       spec = { ...spec, code: await this.preflight.link(spec.code as string, [fn], 1) };
     } else await this.preflight.checkSource(spec);
     await this.host.started;
+    if (isResultsInput(spec.inputs)) {
+      // A mistake in the options must not wait for the earlier job.
+      checkSpec(spec);
+      await waitForEarlierJob(spec.inputs, this.jobs.find, {
+        signal: spec.signal,
+        report: (message) => handle.lifecycle.report('earlierJob', message),
+      });
+    }
     const staged = new StagedUploads(this.host, handle.uploads.track);
     const uploads = new JobUploads(this.host, spec, staged);
     try {

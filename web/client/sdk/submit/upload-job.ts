@@ -9,7 +9,8 @@ import { checkingFields } from './checking-manifest-fields.ts';
 import { badInput, cannotSend, LullError } from '../errors.ts';
 import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
-import { isEarlierInput } from '../../api/data.ts';
+import { isEarlierInput, isResultsInput } from '../../api/data.ts';
+import { copyResults } from '../jobs/copy-results.ts';
 import { copyInput } from './copy-input.ts';
 import type { JobHandle } from '../jobs/job-handle.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
@@ -82,7 +83,11 @@ export async function uploadJob(
       : uploadCode(host, spec.reduce, `${stem}.reduce.mjs`, storage),
     isEarlierInput(spec.inputs)
       ? copyInput(inputUpload, spec.inputs, findJob)
-      : uploadInputs(inputUpload, spec.inputs),
+      : isResultsInput(spec.inputs)
+        ? copyResults(inputUpload, spec.inputs, findJob, (message) =>
+            lifecycle.report('earlierJob', message),
+          )
+        : uploadInputs(inputUpload, spec.inputs),
     storeSharedFiles(storage, sharedObjects),
   ]).catch((error: unknown) => {
     storing.abort();

@@ -2,7 +2,7 @@
 // converted to JavaScript. Donors write the results, so any shape must be expected.
 
 /** The only key of a result that also has printed output or files. */
-const effectsKey = 'lull:effects';
+export const effectsKey = 'lull:effects';
 /** The only key of the result of a call that raised. */
 export const raisedKey = 'lull:raised';
 
