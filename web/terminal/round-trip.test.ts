@@ -57,6 +57,21 @@ test('the results of a rerun include those of the job before it', async () => {
   });
 });
 
+test("a job's results are the next job's items, without the failed ones only on request", async () => {
+  const { lull } = await terminalWith({
+    'invert.mjs': 'export default (n) => 6n / BigInt(n);',
+    'type.mjs': 'export default (n) => `${typeof n} ${n}`;',
+  });
+  const { stdout } = await lull('map', 'invert.mjs', '--range', '0..3', '--detach');
+  const next = ['map', 'type.mjs', '--results-of', stdout.trim()];
+  await expect(lull(...next)).rejects.toThrow('1 failed or missing result among its 3 items');
+  expect(await lull(...next, '--skip-failed')).toMatchObject({
+    exitCode: 0,
+    stdout: '"bigint 6"\n"bigint 3"\n',
+    stderr: expect.stringContaining('Skipped its item 0.'),
+  });
+});
+
 test('only a submitter whose output was delivered releases its job', async () => {
   const { lull, lullWith, network } = await terminalWith({ 'job.mjs': 'export default (n) => n' });
   const mayGo = async (isDelivered: boolean) => {

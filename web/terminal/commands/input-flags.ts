@@ -1,6 +1,8 @@
 // Parses the flags that select the items of `lull map` and `lull run`.
+import type { ResultsInput } from '../../client/api/types.ts';
 import { separatorNames, separators } from '../../data/text/table/separators.ts';
 import type { ColumnType, TableOptions } from '../../data/text/table/options.ts';
+import { isHex64 } from '../../kernel/lib/ids.ts';
 import {
   flagName,
   parseIntegerArgument,
@@ -30,6 +32,7 @@ export type InputSpec =
   /** '-': standard input. */
   | { readonly table: string; readonly options: TableOptions }
   | { readonly files: readonly string[] }
+  | ResultsInput
   /** The Cartesian product of the lists. */
   | { readonly lists: readonly ArgumentList[]; readonly colsep?: RegExp };
 
@@ -37,6 +40,11 @@ export const inputFlags = {
   '--range <first..end>': 'One item per integer from first up to, but not including, end.',
   '--table <file>':
     'One item per row of a CSV, TSV or .xlsx file; "-" reads standard input. Reports how the table was parsed on standard error.',
+};
+
+export const resultsFlags = {
+  '--results-of <job>': 'One item per result of an earlier job, once that job has ended.',
+  '--skip-failed': 'With --results-of: leave out failed and missing items, and list them.',
 };
 
 export const tableFlags = {
@@ -53,6 +61,16 @@ export const tableFlags = {
 export function parseMapInput(raw: readonly string[], invocation: Invocation): InputSpec {
   const { flags, ignore } = invocation;
   const [file, more] = raw;
+  const results = flags.last('results-of');
+  if (results !== undefined) {
+    const other = file ?? ['range', 'table'].find((name) => flags.has(name))?.replace(/^/, '--');
+    if (other !== undefined)
+      throw new UsageError(`Cannot read items from both ${other} and --results-of. Use only one.`);
+    if (!isHex64(results)) throw new UsageError('--results-of needs a job id (64 hex digits).');
+    ignore(['lines', 'files', ...Object.keys(tableFlags).map(flagName)], 'with --results-of');
+    return { results, failed: flags.has('skip-failed') ? 'skip' : 'refuse' };
+  }
+  ignore(['skip-failed'], 'without --results-of');
   if (flags.has('files')) {
     if (file === undefined)
       throw new UsageError('--files needs at least one file: lull map job.mjs --files data/*.txt');

@@ -10,6 +10,7 @@ import {
 } from './definition.ts';
 import {
   inputFlags,
+  resultsFlags,
   parseMapInput,
   parseRunInput,
   tableFlags,
@@ -146,6 +147,7 @@ ${behaviour}`,
       '--lines': 'Read each line as a string, not as JSON.',
       '--files': 'Treat the inputs as files, one item per file.',
       ...inputFlags,
+      ...resultsFlags,
     },
     ...commonFlags,
     Job: {

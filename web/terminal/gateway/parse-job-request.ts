@@ -118,9 +118,18 @@ const literalFields = new Set([
   'separator',
   'encoding',
   'decimal',
+  'results',
+  'failed',
 ]);
 const keywordOrNumberFields = new Set(['skip', 'redundancy']);
-const inputFields = new Set(['range', 'table', 'files', ...Object.keys(tableOptionsEntries)]);
+const inputFields = new Set([
+  'range',
+  'table',
+  'files',
+  'results',
+  'failed',
+  ...Object.keys(tableOptionsEntries),
+]);
 
 const bytesOf = async (file: File) => new Uint8Array(await file.arrayBuffer());
 const textOf = async (value: FormDataEntryValue) =>

@@ -194,6 +194,11 @@ const inputs: Schema = {
       'One item per row of a CSV, TSV or .xlsx file, as an object keyed by column.',
     ),
     object({ files: list(data) }, ['files'], 'One item per file.'),
+    object(
+      { results: text('The id of a job.'), failed: { type: 'string', enum: ['refuse', 'skip'] } },
+      ['results'],
+      'One item per result of that job. The request waits until it has ended.',
+    ),
   ],
 };
 

@@ -46,7 +46,7 @@ async function* itemsOf(inputs: RawInputs): AsyncGenerator {
     const bytes = new Uint8Array(await inputs.table.arrayBuffer());
     const table = await readUnambiguousTable(bytes, inputs.options);
     for (const row of table.lines) yield rowOf(table.cellsAt(row));
-  } else yield* 'items' in inputs ? inputs.items : inputs.lines;
+  } else if (!('results' in inputs)) yield* 'items' in inputs ? inputs.items : inputs.lines;
 }
 
 function format({ commands, from, to, stdin }: ExpandedCommand): string {

@@ -215,6 +215,8 @@ class JobRunner {
       // Programs of long items are rewritten first, which takes a while.
       await this.#withProgress(job, () => (command.detach ? job.ready : untilStarted(job)));
       this.context.signal.throwIfAborted();
+      // The notes on a table were printed when it was read.
+      if ('results' in first.inputs) for (const note of job.notes) this.#report(note);
       if (!command.quiet && !this.net.embedded) this.#announce(job, command);
       const fed = this.#isFeeding ? this.#feed(job, submission, parse) : Promise.resolve();
       const feeding =

@@ -1,5 +1,6 @@
 // Reads a job's items: all together, or in batches from a pipe.
 import { createReadStream } from 'node:fs';
+import type { ResultsInput } from '../../client/api/types.ts';
 import { LineReader } from '../../data/text/split-lines.ts';
 import type { TableOptions } from '../../data/text/table/options.ts';
 import type { ArgumentList, InputSpec } from '../commands/input-flags.ts';
@@ -15,6 +16,7 @@ type Argument = string | File;
  * supports.
  */
 export type RawInputs =
+  | ResultsInput
   | { readonly range: readonly [first: number, end: number] }
   | { readonly lines: readonly string[]; readonly are: 'json' | 'texts' }
   | { readonly table: Blob; readonly options: TableOptions; readonly columns: readonly string[] }
@@ -51,6 +53,7 @@ export async function openItemSource(
   warn = report,
 ): Promise<ItemSource> {
   if ('range' in input) return singleBatch({ range: input.range });
+  if ('results' in input) return singleBatch(input);
   if ('table' in input) {
     const name = input.table === '-' ? 'The table' : input.table;
     const bytes = await readTableBytes(name, input.table, stdin);
