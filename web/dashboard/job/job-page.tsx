@@ -41,6 +41,7 @@ import { JobDonorTable } from './progress/donor-table.tsx';
 import { TimelineCard } from '../timeline/timeline-card.tsx';
 import { AnomaliesCard } from '../usage/anomalies-card.tsx';
 import { StatementCard } from '../usage/statement-card.tsx';
+import { InputNotes } from './status/input-notes.tsx';
 import { ExpiryNotice } from './status/expiry-notice.tsx';
 import { hasLocalWork } from '../../kernel/lib/jobs/item-counts.ts';
 
@@ -202,6 +203,7 @@ function FoundJob({ job }: { job: Job }) {
       </div>
       <FirstJobNextSteps job={job} />
       <ExpiryNotice job={job} mine={mine} />
+      <InputNotes job={job} />
       <StatusNotice
         job={job}
         mine={mine}

@@ -12,6 +12,7 @@ import { Notice } from '../../shell/shell.tsx';
 import { hasReleasedResults, isJobOfCalls } from '../calls.ts';
 import { downloadResults, type DownloadKind } from '../results/download-results.ts';
 import { jobNotifications, type NotifyState } from './notify-when-done.ts';
+import { ResultsAsInput } from './results-as-input.tsx';
 import { ShareJob } from './share-job.tsx';
 
 export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
@@ -66,6 +67,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
           onDownload={download}
           onDelete={() => setDeleting(true)}
         />
+        <ResultsAsInput job={job} />
         {(hasReleasedResults(summary) ? [] : mainKinds(usual)).map((kind) => (
           <button
             key={kind}

@@ -1,6 +1,6 @@
 // The job's input as entered in the form, and its validation.
 import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
-import type { Inputs } from '../../../client/api/types.ts';
+import type { Inputs, ResultsInput } from '../../../client/api/types.ts';
 import { isHex64 } from '../../../kernel/lib/ids.ts';
 import { itemMiBRange } from '../../../kernel/limits.ts';
 import { rowOf } from '../../../data/values/table-row-codec.ts';
@@ -23,11 +23,12 @@ export const inputKinds = [
   'object',
   'job',
   'failed',
+  'results',
 ] as const;
 export type InputKind = (typeof inputKinds)[number];
 /** Their text is the id of a job. They are reached from that job's page, and cannot be chosen. */
-export const isEarlierKind = (kind: InputKind): kind is 'job' | 'failed' =>
-  kind === 'job' || kind === 'failed';
+export const isEarlierKind = (kind: InputKind): kind is 'job' | 'failed' | 'results' =>
+  kind === 'job' || kind === 'failed' || kind === 'results';
 export type TextKind = Exclude<InputKind, 'file' | 'files'>;
 /** How a file or an object is split into items. */
 export type InputSplit = 'lines' | 'chunks';
@@ -55,6 +56,7 @@ export const emptyInput: InputDraft = {
     object: '',
     job: '',
     failed: '',
+    results: '',
   },
   file: null,
   tableFile: null,
@@ -80,6 +82,7 @@ const chunkKiBMax = 1024;
  */
 export type ValidatedInputs =
   | Extract<Inputs, { range: unknown } | { items: unknown } | { job: unknown }>
+  | (ResultsInput & { readonly results: string })
   | { readonly file: File; readonly chunkBytes: number | null }
   | { readonly object: string; readonly chunkBytes: number | null }
   | { readonly generator: string }
@@ -199,9 +202,13 @@ export function validateInput(
     }
     case 'job':
     case 'failed':
-      return isHex64(text[kind])
-        ? { job: text[kind], failed: kind === 'failed' }
-        : { message: 'The earlier job is unknown. Choose another input type.' };
+    case 'results':
+      if (!isHex64(text[kind]))
+        return { message: 'The earlier job is unknown. Choose another input type.' };
+      // The form shows which items are skipped.
+      return kind === 'results'
+        ? { results: text.results, failed: 'skip' }
+        : { job: text[kind], failed: kind === 'failed' };
   }
 }
 

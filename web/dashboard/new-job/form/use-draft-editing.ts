@@ -53,6 +53,7 @@ export function useDraftEditing() {
   const fillFromAddress = ({ searchParams: params, hash }: URL) => {
     const sample = sampleById(params.get('sample'));
     const job = params.get('from');
+    const results = params.get('results');
     const fragment = /^#job=([\w-]+)$/.exec(hash)?.[1];
     if (sample !== undefined) void fillSample(sample);
     else if (job !== null)
@@ -68,6 +69,16 @@ export function useDraftEditing() {
             ? `Edit the code of ${old.name}, then submit it to compute the items without a result.`
             : `Cloned from ${old.name}: change what you like.`,
           message: text,
+        };
+      });
+    else if (results !== null)
+      void fill(async () => {
+        const { id, name } = await lull.find(results);
+        // The user may have written the next step's code already.
+        const { draft } = draftStore.current();
+        return {
+          draft: { ...draft, kind: 'results', text: { ...draft.text, results: id } },
+          from: `The results of ${name} are the input. Write the code for one of them.`,
         };
       });
     else if (fragment !== undefined)

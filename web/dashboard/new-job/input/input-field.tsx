@@ -13,6 +13,7 @@ import {
   type InputKind,
 } from '../draft/input-draft.ts';
 import { inputFromFiles, filesMax } from '../files/input-from-files.ts';
+import { JobResultsField } from './job-results-field.tsx';
 import { TableField } from './table-field.tsx';
 import { useLastParsedTable } from '../draft/parse-table.ts';
 
@@ -66,6 +67,11 @@ const kinds: Record<InputKind, { label: string; hint: string; placeholder: strin
   failed: {
     label: 'An earlier job’s failed items',
     hint: 'Only these are computed. The results form one table with the earlier ones.',
+    placeholder: '',
+  },
+  results: {
+    label: 'An earlier job’s results',
+    hint: 'Each result is an item, exactly as it was returned.',
     placeholder: '',
   },
 };
@@ -132,7 +138,9 @@ export function InputField({
       <label htmlFor={id}>
         {kind === 'file' ? 'Input file' : kind === 'files' ? 'Input files' : 'Input'}
       </label>
-      {isEarlierKind(kind) ? (
+      {kind === 'results' ? (
+        <JobResultsField id={id} job={draft.text.results} />
+      ) : isEarlierKind(kind) ? (
         <EarlierInput id={id} job={draft.text[kind]} failed={kind === 'failed'} />
       ) : kind === 'files' ? (
         <InputFilesField

@@ -18,7 +18,7 @@ import { codeOf, type DraftValidation, type Draft } from '../draft/draft.ts';
 import { coresOffered, estimateDuration } from './duration-estimate.ts';
 import { resolveDraftFiles } from '../submit/resolve-files.ts';
 import { LongItemAdvice } from './long-item-advice.tsx';
-import { pickEarlierItems, pickTrialItems } from './trial-items.ts';
+import { pickEarlierItems, pickResults, pickTrialItems } from './trial-items.ts';
 import { trialItemMsMax, type TrialResult } from '../../sources/trial-source.ts';
 
 /** The latest trial, with its draft and that draft's item count. */
@@ -67,11 +67,13 @@ export function TrialBar({
       const chosen =
         'job' in inputs
           ? await pickEarlierItems(await lull.find(inputs.job), inputs.failed)
-          : await pickTrialItems(
-              inputs,
-              (object) => objects.head(object),
-              (body) => trials.generate(body, checked.args),
-            );
+          : 'results' in inputs
+            ? await pickResults(await lull.find(inputs.results))
+            : await pickTrialItems(
+                inputs,
+                (object) => objects.head(object),
+                (body) => trials.generate(body, checked.args),
+              );
       if (chosen.values.length === 0) throw new Error('There is no item to try yet.');
       const tried = await trials.run(
         {

@@ -1,12 +1,13 @@
 // Picks the items of a trial: the first, middle and last, or the first three if only the start of a
 // file is read.
 import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
-import type { EarlierInput } from '../../../client/api/data.ts';
+import type { EarlierInput, ResultsInput } from '../../../client/api/data.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { cellsOf } from '../../../data/values/table-row-codec.ts';
 import { countItems, subtract, takeFirst } from '../../../kernel/lib/collections/range-list.ts';
 import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import type { ValidatedInputs } from '../draft/input-draft.ts';
+import { firstResults } from '../input/earlier-results.ts';
 import { readFileHead, linesInHead, type FileHead } from '../files/file-head.ts';
 
 export interface TrialItems {
@@ -23,7 +24,7 @@ export type ObjectHeadReader = (object: string) => Promise<FileHead>;
  * yields nothing
  */
 export async function pickTrialItems(
-  inputs: Exclude<ValidatedInputs, EarlierInput>,
+  inputs: Exclude<ValidatedInputs, EarlierInput | ResultsInput>,
   head: ObjectHeadReader,
   generate: (body: string) => Promise<readonly unknown[]>,
 ): Promise<TrialItems> {
@@ -87,6 +88,12 @@ export async function pickEarlierItems(job: Job, failed = false): Promise<TrialI
     return cellsOf(input) ? input : (await job.encodedInputs(index, 1))[0];
   };
   return { indices, values: await Promise.all(indices.map(exactInput)), of: countItems(ranges) };
+}
+
+/** The first three items of a job over this one's results. */
+export async function pickResults(job: Job): Promise<TrialItems> {
+  const values = (await firstResults(job)).map(({ value }) => value);
+  return { indices: [...values.keys()], values, of: job.progress.committed };
 }
 
 function firstLines(beginning: FileHead): TrialItems {

@@ -1,0 +1,23 @@
+import type { Job } from '../../../client/api/types.ts';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { useJobSummary } from '../../shell/deps.ts';
+import { navigate } from '../../shell/router.tsx';
+import { hasReleasedResults, isJobOfCalls } from '../calls.ts';
+
+/** Opens the form with the results of a job that has ended as its input. */
+export function ResultsAsInput({ job }: { job: Job }) {
+  const summary = useJobSummary(job.id);
+  const isGone = hasReleasedResults(summary) || summary?.release?.state === 'discarded';
+  if (isGone || isJobOfCalls(summary) || !hasEnded(job) || job.progress.committed === 0)
+    return null;
+  return (
+    <button
+      type="button"
+      className="btn ghost"
+      title="Starts a new job with one item for each of these results."
+      onClick={() => navigate(`/jobs/new?results=${job.id}`)}
+    >
+      Use as input
+    </button>
+  );
+}

@@ -1,0 +1,32 @@
+// Reads what the form shows and tries of the job whose results are its input.
+import type { Job } from '../../../client/api/types.ts';
+import { withoutEffects } from '../../../data/text/json/without-effects.ts';
+import { describeSkipped } from '../../../data/text/describe-skipped.ts';
+import { subtract } from '../../../kernel/lib/collections/range-list.ts';
+import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { previewedMax, type PreviewedResult } from './results-preview.tsx';
+
+/**
+ * Python values stay encoded, so that a trial gets their types.
+ * @throws Error with a user-facing message
+ */
+export async function firstResults(job: Job): Promise<PreviewedResult[]> {
+  if (!hasEnded(job)) throw new Error(`${job.name} has not ended yet.`);
+  const first: PreviewedResult[] = [];
+  for await (const result of job.stream({ encoded: true })) {
+    if ('value' in result) first.push({ index: result.index, value: withoutEffects(result.value) });
+    if (first.length >= Math.min(previewedMax, job.progress.committed)) break;
+  }
+  return first;
+}
+
+export async function notesOnSkipped(job: Job): Promise<string[]> {
+  const { items, committed } = job.progress;
+  if (committed === items && !wasStopped(job)) return [];
+  const succeeded = (await job.overview()).spans.filter(({ state }) => state === 'committed');
+  const skipped = subtract(
+    [[0, items]],
+    succeeded.map(({ range }) => range),
+  );
+  return [describeSkipped(job, skipped)];
+}

@@ -1,0 +1,38 @@
+import { formatInline, count } from '../../../data/text/format.ts';
+import { shownValue } from '../../../data/text/json/python-json.ts';
+import { Notice } from '../../shell/shell.tsx';
+
+export interface PreviewedResult {
+  /** In the earlier job. */
+  readonly index: number;
+  readonly value: unknown;
+}
+
+export const previewedMax = 3;
+
+/** The first results as the code will receive them, and notes on what is skipped or changed. */
+export function ResultsPreview({
+  results,
+  notes,
+}: {
+  results: readonly PreviewedResult[];
+  notes: readonly string[];
+}) {
+  return (
+    <>
+      <ul className="results-preview sm" aria-label="First results">
+        {results.slice(0, previewedMax).map(({ index, value }) => (
+          <li key={index}>
+            <span className="mute">#{count(index)}</span>{' '}
+            <code>{formatInline(shownValue(value), 120)}</code>
+          </li>
+        ))}
+      </ul>
+      {notes.map((note) => (
+        <Notice key={note} tone="dusk">
+          {note}
+        </Notice>
+      ))}
+    </>
+  );
+}
