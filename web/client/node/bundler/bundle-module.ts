@@ -17,7 +17,7 @@ export async function bundleModule(
 ): Promise<BundledModule> {
   const [{ calledText, ...bundle }, { taskParameterWarnings }] = await Promise.all([
     bundleOf(file, text, options),
-    import('../../sdk/functions/task-parameter.ts'),
+    import('../../api/task-parameter.ts'),
   ]);
   const { exportName } = options;
   const warnings: string[][] = [];

@@ -2,7 +2,7 @@
 import type { Analysis, AnalysisRequest, Problem } from './analysis-types.ts';
 import { contextWarnings, freeNameProblem } from './missing-names.ts';
 import { isFunction, ParsedModule } from '../../../data/text/code/parsed-module.ts';
-import { parameterWarnings, taskParameterWarnings } from './task-parameter.ts';
+import { parameterWarnings, taskParameterWarnings } from '../../api/task-parameter.ts';
 import { helperSourceOf, resemblesSetName, setName } from './transpiler-helpers.ts';
 
 const warning = (message: string): Problem => ({ message, isFatal: false });

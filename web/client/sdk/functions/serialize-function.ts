@@ -1,5 +1,6 @@
 // Serialises a function as the source of an ES module. Variables that it closes over are not
 // included.
+import { expressionOfText } from '../../../data/text/code/function-expression.ts';
 import { badInput } from '../errors.ts';
 
 /** A module whose default export is `fn`. */
@@ -19,12 +20,4 @@ export function expressionOf(fn: (...args: never[]) => unknown): string {
         : 'A built-in function cannot be sent: wrap it, as in (x) => Math.sqrt(x).',
     );
   return expressionOfText(text);
-}
-
-/**
- * Method shorthand, `name(...) {}`, is not an expression, so it is wrapped in an object literal.
- */
-export function expressionOfText(text: string): string {
-  const method = /^(?:async\s+)?\*?\s*(?!function\b|class\b|async\b)([\w$]+)\s*\(/.exec(text);
-  return method === null ? `(${text})` : `({ ${text} })[${JSON.stringify(method[1])}]`;
 }

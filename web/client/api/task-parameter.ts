@@ -1,9 +1,9 @@
 // Finds a parameter that receives the task although its author expects something else, such as its
 // default value or the index that `Array.prototype.map` passes.
 import type { AnyNode, Function as FunctionNode } from 'acorn';
-import { exportOf, functionsOf, nameOf } from '../../../data/text/code/find-functions.ts';
-import { isFunction, ParsedModule } from '../../../data/text/code/parsed-module.ts';
-import { expressionOfText } from './serialize-function.ts';
+import { exportOf, functionsOf, nameOf } from '../../data/text/code/find-functions.ts';
+import { isFunction, ParsedModule } from '../../data/text/code/parsed-module.ts';
+import { expressionOfText } from '../../data/text/code/function-expression.ts';
 import { isMeantForTask, keysOf } from './task-uses.ts';
 
 export interface CalledFunction {

@@ -1,8 +1,8 @@
 // Decides from a parameter's uses whether its author expects the task in it.
 import type { AnyNode, Identifier, ObjectPattern } from 'acorn';
-import type { Task } from '../../api/types.ts';
-import { functionsOf, nameOf } from '../../../data/text/code/find-functions.ts';
-import type { ParsedModule } from '../../../data/text/code/parsed-module.ts';
+import type { Task } from './types.ts';
+import { functionsOf, nameOf } from '../../data/text/code/find-functions.ts';
+import type { ParsedModule } from '../../data/text/code/parsed-module.ts';
 
 const taskMembers: Record<keyof Task, 'value' | 'method'> = {
   index: 'value',
