@@ -1,0 +1,34 @@
+// Converts between a module as it was written and the code that runs. The compiler is loaded on
+// first use.
+import { codeBytesMax } from '../../../kernel/limits.ts';
+import { attachedSourceOf, attachSource, withoutSourceMap } from './attached-source.ts';
+
+const loadCompiler = () =>
+  import('./compile-module.ts').catch(() => {
+    throw new Error(
+      'The compiler could not be loaded. Check your connection, and reload the page.',
+    );
+  });
+
+/**
+ * The code to submit: JavaScript unchanged, and TypeScript compiled, with its source attached.
+ * @throws CodeError if it cannot be parsed
+ */
+export async function compileModule(source: string): Promise<string> {
+  // Pages refuse such a text for its size, and parsing it would freeze them.
+  if (source.length > codeBytesMax) return source;
+  const javascript = (await loadCompiler()).toJavaScript(source);
+  // A byte order mark would be lost when the code is read back, which must give the same text.
+  return javascript === source ? source : attachSource(javascript.replace(/^\uFEFF/, ' '), source);
+}
+
+/** The attached source if it compiles to exactly this code, and otherwise the code itself. */
+export async function writtenSourceOf(code: string): Promise<string> {
+  const source = attachedSourceOf(code);
+  if (source === undefined) return code;
+  try {
+    return withoutSourceMap(await compileModule(source)) === withoutSourceMap(code) ? source : code;
+  } catch {
+    return code;
+  }
+}
