@@ -17,6 +17,10 @@ test.each([
   );
 });
 
+test('finds a generator whose type was erased', () => {
+  expect(fixedSeedLine('const rng      = mulberry32(42);')).toBe('const rng = mulberry32(42);');
+});
+
 test.each([
   'rng ??= mulberry32(42);',
   'if (!rng) rng = seedrandom("x");',

@@ -13,8 +13,10 @@ const seedVariable = /^(?:let|var) (\w*(?:seed|rng|rand)\w*|state) ?= ?\d/i;
 const onFirstUse =
   /(?:\w ?(?:\?\?|\|\|)=|\bif ?\(!?([\w$.]{1,60})(?: ?===? ?(?:undefined|null))?\)[\s{]{0,40}\1 ?=) ?(?:new )?([\w$.]+)\( ?(?:\d|['"`]|SEED)/g;
 
-/** The first such line of `code`, if there is one. */
-export function fixedSeedLine(code: string): string | undefined {
+/** The first such line of `source`, if there is one. */
+export function fixedSeedLine(source: string): string | undefined {
+  // The New job form overwrites types with spaces.
+  const code = source.replaceAll(/(?<=\S) {2,}/g, ' ');
   const lazy = [...code.matchAll(onFirstUse)].find(([, , called]) => generatorName.test(called!));
   if (lazy !== undefined) return lineAt(code, lazy.index + lazy[0].length);
   return code.split('\n').find((line) => {
