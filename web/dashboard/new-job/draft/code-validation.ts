@@ -1,5 +1,6 @@
 // Static checks of a job's code. Each returns a message, or null if the code passes.
 import { namesBoundBy, parsePython } from '../../../data/text/code/python-statements.ts';
+import { pythonSyntaxError } from '../../../data/text/code/python-syntax.ts';
 import { codeBytesMax } from '../../../kernel/limits.ts';
 
 const tooLong = `The code exceeds ${codeBytesMax / 2 ** 20} MiB. Move large data into a shared file.`;
@@ -11,7 +12,10 @@ export function moduleError(code: string, shape: string): string | null {
   // In a bundle, "/*" within a string can seem to comment out the export.
   if (!hasDefaultExport(bare) && !/^export \{[^}]* as default\b/m.test(code))
     return `The code exports no default function. Write: export default ${shape}`;
-  if (/^\s*import\b(?!\s*[.(])/m.test(bare) && /\bfrom\s*['"]|^\s*import\s*['"]/m.test(bare))
+  if (
+    /^\s*import\b(?!\s*[.(]|\s+type\s*\{)/m.test(bare) &&
+    /\bfrom\s*['"]|^\s*import\s*['"]/m.test(bare)
+  )
     return 'The code imports other modules, but the sandbox has no network. Open all your files here together, or use npx lull map job.mjs in a terminal to bundle npm packages.';
   return null;
 }
@@ -24,6 +28,8 @@ export function pythonError(code: string, name: 'run' | 'reduce' = 'run'): strin
   const shape = name === 'run' ? 'def run(item, task):' : 'def reduce(values, task):';
   if (code.trim() === '') return `There is no code. Write: ${shape}`;
   if (code.length > codeBytesMax) return tooLong;
+  const syntaxError = pythonSyntaxError(code);
+  if (syntaxError !== undefined) return syntaxError.message;
   // Whether it is callable and global only shows at run time.
   const names = parsePython(code)
     .filter(

@@ -2,15 +2,25 @@
 import type { CompletionResult } from '@codemirror/autocomplete';
 import { javascript } from '@codemirror/lang-javascript';
 import type { Diagnostic } from '@codemirror/lint';
-import type { EditorState, Extension } from '@codemirror/state';
+import type { EditorState, Extension, Text } from '@codemirror/state';
 import { hoverTooltip, type EditorView } from '@codemirror/view';
 import type { TaskMember } from 'virtual:task-members';
+import type { CodeError } from '../../../data/text/code/code-error.ts';
 import { parseJsonField } from '../draft/parse-json-field.ts';
+import type { CodeDiagnostic } from './diagnostics.ts';
 import { fullSyntaxTree } from './full-syntax-tree.ts';
 
 export interface EditorLanguage {
   readonly extensions: Extension;
   check(view: EditorView): readonly Diagnostic[];
+  /** Causes of wrong results, which are shown without hovering. */
+  warnings?(view: EditorView): readonly string[];
+}
+
+export function diagnosticOf({ position, message }: CodeError, doc: Text): CodeDiagnostic {
+  const at = doc.line(Math.min(position.line, doc.lines)).from + position.column - 1;
+  const from = Math.max(0, Math.min(at, doc.length - 1));
+  return { from, to: Math.min(from + 1, doc.length), severity: 'error', message };
 }
 
 /** JSON has no completions. */

@@ -3,8 +3,10 @@ import { autocompletion, type CompletionContext } from '@codemirror/autocomplete
 import { globalCompletion, localCompletionSource, python } from '@codemirror/lang-python';
 import type { EditorState } from '@codemirror/state';
 import { taskMembers, type TaskMember } from 'virtual:task-members';
+import { pythonSyntaxError } from '../../../data/text/code/python-syntax.ts';
 import { pythonError } from '../draft/code-validation.ts';
 import {
+  diagnosticOf,
   memberHelp,
   syntaxErrors,
   memberCompletions,
@@ -62,8 +64,10 @@ export const pythonLanguage = (name: 'run' | 'reduce'): EditorLanguage => ({
   check({ state }) {
     const { remarks, hasMixedTabs } = analysisOf(state);
     // Mixed tabs break the parse, so further syntax errors would be noise.
-    const errors = hasMixedTabs
-      ? []
+    if (hasMixedTabs) return remarks;
+    const certain = pythonSyntaxError(state.doc.toString());
+    const errors = certain
+      ? [diagnosticOf(certain, state.doc)]
       : syntaxErrors({ state: withoutTrailingPoints(state) }, 'Python');
     const error =
       errors.length > 0 || state.doc.length === 0 ? null : pythonError(state.doc.toString(), name);
