@@ -2,6 +2,8 @@
 import { useState, useCallback, type FormEvent } from 'react';
 import { splitLibrary } from '../samples/apps/app-sample.ts';
 import type { App, AppInfo } from '../../client/api/app-types.ts';
+import { withoutSourceMap } from '../../data/text/code/attached-source.ts';
+import { compileModule, writtenSourceOf } from '../../data/text/code/lazy-compiler.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
@@ -15,8 +17,15 @@ const shownCharsMax = 100_000;
 /** If `owned` is given, renders the upgrade form. */
 export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
   const { lull } = useDeps();
+  const isOwned = owned !== undefined;
+  const isModule = info.runtime === 'js';
   const { value: text, error } = useLoaded(
-    useCallback(async () => (await lull.get(info.code)).text(), [lull, info.code]),
+    useCallback(async () => {
+      const stored = await (await lull.get(info.code)).text();
+      if (!isModule) return stored;
+      const { code, library } = splitLibrary(stored);
+      return (isOwned ? await writtenSourceOf(code) : withoutSourceMap(code)) + library;
+    }, [lull, info.code, isOwned, isModule]),
   );
   if (text === null)
     return error === '' ? (
@@ -24,8 +33,7 @@ export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
     ) : (
       <ErrorMessage>{error}</ErrorMessage>
     );
-  if (owned !== undefined)
-    return <UpgradeForm app={owned} compiled={info.runtime !== 'js'} text={text} />;
+  if (owned !== undefined) return <UpgradeForm app={owned} compiled={!isModule} text={text} />;
   const shown = splitLibrary(text).code.slice(0, shownCharsMax);
   return (
     <>
@@ -51,8 +59,9 @@ function UpgradeForm({ app, compiled, text }: { app: App; compiled: boolean; tex
     event.preventDefault();
     run(async () => {
       const { programs, shared } = program;
+      const module = compiled ? program.code : await compileModule(program.code);
       setStatus('Starting the new version.');
-      const { version, from } = await app.upgrade(program.code + library, {
+      const { version, from } = await app.upgrade(module + library, {
         ...(programs && { programs }),
         ...(shared && { shared }),
         onStatus: setStatus,

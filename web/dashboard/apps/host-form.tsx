@@ -1,6 +1,7 @@
 // The form for hosting a new app.
 import { useState, type FormEvent } from 'react';
 import type { Apps } from '../../client/api/app-types.ts';
+import { compileModule } from '../../data/text/code/lazy-compiler.ts';
 import { formValuesOf, ErrorMessage } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { NoDonorNotice } from './no-donor-notice.tsx';
@@ -34,7 +35,8 @@ export function HostForm({
     event.preventDefault();
     const entered = formValuesOf(event.currentTarget);
     run(async () => {
-      const { code, programs } = program;
+      const { programs } = program;
+      const code = compiled ? program.code : await compileModule(program.code);
       if (compiled && programs === undefined)
         throw new Error('Choose the program first: a .wasm file.');
       setStatus('Looking for donors to run the app.');

@@ -1,4 +1,4 @@
-// Form fields for an app's code: JavaScript, or a command line with its programs.
+// Form fields for an app's code: a module, or a command line with its programs.
 import { CodeField } from '../new-job/editor/code-field.tsx';
 import { Field } from '../components/form-fields.tsx';
 import { bytes } from '../../data/text/format.ts';

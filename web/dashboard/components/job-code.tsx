@@ -1,18 +1,19 @@
 // All that a job runs, for its submitter and its donors. Rendered as text, so none of it runs here.
-import { useCallback, useMemo, useState } from 'react';
+import { useCallback, useMemo, useState, type ReactNode } from 'react';
+import { descriptorOf, type Runtime } from '../../client/api/runtimes.ts';
 import type { ObjectId, JobId } from '../../kernel/lib/ids.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { sharedFilesOf, type SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { bytes } from '../../data/text/format.ts';
 import { objectDisplayName, pathOfObject } from '../formatting/object-names.ts';
-import { useDeps } from '../shell/deps.ts';
+import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { useLoaded } from '../shell/use-loaded.ts';
 import { usePolled } from '../shell/use-polled.ts';
+import { CodeText } from './code-text.tsx';
+import { ModuleCode } from './module-code.tsx';
 import { Skeleton } from './widgets.tsx';
 
-/** Laying out more at once would freeze the page. */
-const charsPerStep = 100_000;
 const pollMs = 2_000;
 const sourceFile = /\.(py|[cm]?js)$/;
 const roles: readonly (readonly [SharedFile['role'], string])[] = [
@@ -25,9 +26,16 @@ const roles: readonly (readonly [SharedFile['role'], string])[] = [
 
 export function JobCode({ job }: { job: JobSummary }) {
   const { manifest } = job;
+  const isAuthor = useSnapshot((snapshot) => snapshot.self?.identity === manifest.submitter);
+  const view = (label: string, runtime: Runtime) => (code: string) =>
+    runtime === 'js' ? (
+      <ModuleCode label={label} code={code} isAuthor={isAuthor} />
+    ) : (
+      <CodeText label={label} text={code} />
+    );
   return (
     <>
-      <StoredCode label="Code" object={manifest.code} />
+      <StoredCode object={manifest.code} view={view('Code', manifest.runtime)} />
       {manifest.runtime === 'python' && manifest.open ? (
         <CodeOfCalls job={job.id} isReleased={(job.release?.received?.length ?? 0) > 0} />
       ) : null}
@@ -35,45 +43,30 @@ export function JobCode({ job }: { job: JobSummary }) {
       {manifest.comparator === undefined ? null : (
         <>
           <h3>Comparison function</h3>
-          <CodeText label="Comparison" text={manifest.comparator} />
+          <ModuleCode label="Comparison" code={manifest.comparator} isAuthor={isAuthor} />
         </>
       )}
       {manifest.reduce === null ? null : (
         <>
           <h3>Reduce step</h3>
-          <StoredCode label="Reduce step" object={manifest.reduce} />
+          <StoredCode
+            object={manifest.reduce}
+            view={view('Reduce step', descriptorOf(manifest.runtime).reducesIn)}
+          />
         </>
       )}
     </>
   );
 }
 
-export function CodeText({ label, text }: { label: string; text: string }) {
-  const [shown, setShown] = useState(charsPerStep);
-  return (
-    <>
-      <pre className="code-read" tabIndex={0} aria-label={label}>
-        {text.slice(0, shown)}
-      </pre>
-      {text.length <= shown ? null : (
-        <p className="sm">
-          <button type="button" className="link" onClick={() => setShown(2 * shown)}>
-            Show more ({bytes(text.length - shown)} left)
-          </button>
-        </p>
-      )}
-    </>
-  );
-}
-
-function StoredCode({ label, object }: { label: string; object: ObjectId }) {
+function StoredCode({ object, view }: { object: ObjectId; view: (code: string) => ReactNode }) {
   const { lull } = useDeps();
   const { value, error } = useLoaded(
     useCallback(async () => (await lull.get(object)).text(), [lull, object]),
   );
   if (error !== '') return <p className="wrong sm">Could not load the code: {error}</p>;
   if (value === null) return <Skeleton lines={5} label="The code is being fetched" />;
-  return <CodeText label={label} text={value} />;
+  return view(value);
 }
 
 /** A pool sends each further function with the calls that need it. */
@@ -136,7 +129,9 @@ function SharedFileRow({ file: { path, object, bytes: size } }: { file: SharedFi
           {isOpen ? 'Hide' : 'Show'} its code
         </button>
       ) : null}
-      {isOpen ? <StoredCode label={path} object={object} /> : null}
+      {isOpen ? (
+        <StoredCode object={object} view={(code) => <CodeText label={path} text={code} />} />
+      ) : null}
     </li>
   );
 }

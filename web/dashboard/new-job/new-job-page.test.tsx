@@ -117,6 +117,59 @@ test('empty code is refused', async () => {
   expect(lull.jobs()).toEqual([]);
 });
 
+test('code that cannot be parsed is refused with its line and column, in each field', async () => {
+  const { lull, page } = await openForm('Broken');
+  await page.toggle('Check the results');
+  await page.fillAll({ Input: 'a', 'Results agree if': 'module', Comparison: 'export default (' });
+  await page.write('Code', 'type N = number;\nexport default (n: N) => n +* 2;');
+  await page.write('Reduce step', 'export default (all: 1[]) => ];');
+  await page.click('Submit job');
+  for (const place of ['Line 2, column 29', 'Line 1, column 30', 'Line 1, column 17'])
+    await page.shows(`${place}: Unexpected token`);
+  await page.toggle('Python');
+  await page.write('Code', 'def run(item)\n    return item');
+  await page.click('Submit job');
+  await page.shows("Line 1, column 14: Expected ':'.");
+  expect(lull.jobs()).toEqual([]);
+});
+
+test('a parameter that would get the task is named, in typed code and in a file', async () => {
+  const { page } = await openForm('Optional');
+  await page.write('Code', 'export default (price, vat = 0.2) => price * (1 + vat);');
+  await page.shows('The parameter vat receives the task');
+  const typed = 'export default (metres: number, inFeet?: boolean) => (inFeet ? 3 : 1) * metres;\n';
+  await page.chooseFiles('Code, a program or a saved job', new File([typed], 'length.ts'));
+  await page.shows('The parameter inFeet receives the task');
+  expect(draftStore.current().draft.code.js).toBe(typed);
+});
+
+test('typed code is submitted once, shown to others as it runs, and cloned as written', async () => {
+  const { net, lull, page } = await openForm('Typed', 60_000);
+  const code = 'export default (word: string) => word;';
+  const reduce = 'export default (words: string[]) => words;';
+  const module = 'export default (a: string, b: string) => a === b;';
+  await page.write('Code', code);
+  await page.write('Reduce step', reduce);
+  await page.toggle('Check the results');
+  await page.fillAll({ Input: 'a', 'Results agree if': 'module', Comparison: module });
+  const button = await page.find('button', 'Submit job');
+  for (const _ of ['click', 'double click']) fireEvent.click(button);
+  await page.shows('Code and arguments');
+  expect(lull.jobs()).toHaveLength(1);
+  const { id } = lull.jobs()[0]!;
+  await page.expand('Code and arguments');
+  for (const text of [code, reduce, module]) await page.shows(text);
+
+  const other = openPage(net, net.tabs[1]!, `/jobs/${id}`);
+  await other.expand('Code and arguments');
+  await other.shows(/\(word +\) => word;\s*This is the JavaScript that runs/);
+  await other.stopsShowing(/sourceMappingURL|: string/);
+
+  await openPage(net, net.tabs[1]!, `/jobs/new?from=${id}`).shows('Cloned from Typed');
+  const { draft } = draftStore.current();
+  expect([draft.code.js, draft.reduce, draft.checking.module]).toEqual([code, reduce, module]);
+});
+
 test('checkpoints are suggested after a trial with a long item, until the code has them', async () => {
   const { page } = await openForm('Long', 10_500);
   await page.write('Code', 'export default (item) => item;');

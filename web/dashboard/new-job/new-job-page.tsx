@@ -7,7 +7,8 @@ import { useDeps } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { CodeCard } from './form/code-card.tsx';
-import { validateDraft, forTrial, specOf } from './draft/draft.ts';
+import { compileDraft } from './draft/compile-draft.ts';
+import { forTrial, specOf } from './draft/draft.ts';
 import { draftStore, isPristine, useDraft, type DraftState } from './draft/draft-store.ts';
 import { resolveDraftFiles } from './submit/resolve-files.ts';
 import { InputField } from './input/input-field.tsx';
@@ -36,8 +37,8 @@ export function NewJobPage() {
   const isSubmitting = submission !== undefined && submission.step.kind !== 'failed';
   const form = useRef<HTMLFormElement>(null);
 
-  const check = (checkedDraft = draft) => {
-    const checked = validateDraft(checkedDraft);
+  const check = async (written = draft) => {
+    const checked = await compileDraft(written);
     setErrors(checked.ok ? [] : checked.errors);
     if (!checked.ok)
       requestAnimationFrame(() =>
@@ -47,8 +48,9 @@ export function NewJobPage() {
   };
   const submit = async (event: FormEvent) => {
     event.preventDefault();
-    const checked = check();
-    if (!checked.ok) return;
+    const checked = await check();
+    // A second click may have come while the compiler was loading.
+    if (!checked.ok || submissions.isUnderWay(draft)) return;
     draftStore.cancelFill();
     // Request persistent storage: a returning submitter is recognised by the identity stored in
     // this browser.
@@ -59,7 +61,7 @@ export function NewJobPage() {
         lookUp: (object) => objects.reference(object),
         generate: (body) => trials.generate(body, checked.args),
       },
-      specOf(draft, checked, Date.now() - snapshots.getState().clockAheadMs),
+      specOf(checked.draft, checked, Date.now() - snapshots.getState().clockAheadMs),
       checked.inputs,
       () => resolveDraftFiles(draft, deps),
       draft,

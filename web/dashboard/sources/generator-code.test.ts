@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { generatedItemsMax, generatorModule, generatorError } from './generator-code.ts';
+import { compileGenerator, generatedItemsMax, generatorError } from './generator-code.ts';
 
 type Generate = (
   list: unknown,
@@ -7,7 +7,7 @@ type Generate = (
 ) => Promise<unknown[]>;
 
 async function items(body: string, args: unknown = null): Promise<unknown[]> {
-  const url = `data:text/javascript;charset=utf-8,${encodeURIComponent(generatorModule(body))}`;
+  const url = `data:text/javascript;charset=utf-8,${encodeURIComponent(await compileGenerator(body))}`;
   const { default: generate } = (await import(/* @vite-ignore */ url)) as { default: Generate };
   return generate([], { args, random: () => 0.25, now: () => 7 });
 }
@@ -28,6 +28,12 @@ it('provides the arguments and seeded randomness, and supports await', async () 
       times: 2,
     }),
   ).toEqual([0.25, 1.25]);
+});
+
+it('takes TypeScript, and reports a syntax error with its place in the body', async () => {
+  expect(await items('const n: number = 2;\nyield n;')).toEqual([2]);
+  await expect(items('yield 1;\nyield (;')).rejects.toThrow('Line 2, column 8: Unexpected token.');
+  await expect(items('for (;;) {\nyield 1;')).rejects.toThrow('Line 2, column 9');
 });
 
 it('stops an infinite generator', async () => {

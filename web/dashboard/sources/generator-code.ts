@@ -1,5 +1,7 @@
 // The "Generator" input: the user's code becomes the body of a generator function, which runs once
 // in this tab's sandbox.
+import { CodeError, positionAt } from '../../data/text/code/code-error.ts';
+import { compileModule } from '../../data/text/code/lazy-compiler.ts';
 
 /**
  * The error below says "a million". Larger lists are slow to hold; the job's own code should derive
@@ -20,9 +22,10 @@ export function generatorError(body: string): string | null {
 }
 
 /** A module that returns the list of items. `args` are the job's, and the body may use `await`. */
-export const generatorModule = (
-  body: string,
-): string => `export default async function generate(_, { args, random, now }) {
+const generatorModule = (body: string): string => `async function* made(args, random, now) {
+${body}
+}
+export default async function generate(_, { args, random, now }) {
   const items = [];
   for await (const item of made(args, random, now)) {
     if (items.length === ${generatedItemsMax}) throw new Error('The generator yields more than a million items.');
@@ -30,7 +33,19 @@ export const generatorModule = (
   }
   return items;
 }
-async function* made(args, random, now) {
-${body}
-}
 `;
+
+/** @throws Error with the line and column in `body`, if it cannot be parsed */
+export async function compileGenerator(body: string): Promise<string> {
+  try {
+    return await compileModule(generatorModule(body));
+  } catch (error) {
+    if (!(error instanceof CodeError)) throw error;
+    const { line, column } = error.position;
+    const end = positionAt(body, body.length);
+    // A bracket that is left open shows only in the lines after the body.
+    const position = line - 1 > end.line ? end : { line: line - 1, column };
+    const { message } = new CodeError(error.reason, position);
+    throw new Error(`The input generator cannot be read. ${message}`, { cause: error });
+  }
+}

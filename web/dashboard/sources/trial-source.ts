@@ -17,7 +17,7 @@ import type { Bus } from '../../kernel/service.ts';
 import type { JobSpec } from '../../client/api/types.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
-import { generatorModule } from './generator-code.ts';
+import { compileGenerator } from './generator-code.ts';
 import { readFileBytes } from './read-file-bytes.ts';
 
 export interface TrialItemResult {
@@ -146,9 +146,10 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
     return [bus().self.identity, ...(reply.ok ? reply.value.body.known : [])];
   },
   async generate(body, args) {
+    const code = await compileGenerator(body);
     const reply = await executorClient.evaluate(
       bus(),
-      { code: generatorModule(body), args: encodeValue(args), values: [], itemMs: generateMsMax },
+      { code, args: encodeValue(args), values: [], itemMs: generateMsMax },
       { timeoutMs: generateMsMax + 10_000 },
     );
     const { body: evaluated, buffers } = unwrap(reply);

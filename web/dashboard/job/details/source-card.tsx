@@ -2,7 +2,8 @@ import { useState } from 'react';
 import { defaultRuntime, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Job } from '../../../client/api/types.ts';
-import { CodeText, JobCode } from '../../components/job-code.tsx';
+import { CodeText } from '../../components/code-text.tsx';
+import { JobCode } from '../../components/job-code.tsx';
 import { Skeleton } from '../../components/widgets.tsx';
 import { formatMultiline } from '../../../data/text/format.ts';
 

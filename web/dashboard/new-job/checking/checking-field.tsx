@@ -172,5 +172,5 @@ const hints: Readonly<Record<CheckingDraft['compare'], string>> = {
     'Browsers differ in the last digit of functions like Math.sin. If your code uses them, choose another comparison.',
   sameEngine: 'Only browsers that compute the same last digits as this one take part.',
   close: 'A relative tolerance, for every number in a result.',
-  module: 'A JavaScript module that gets two results of one item, and returns true or false.',
+  module: 'A module whose default export gets two results of one item, and returns true or false.',
 };

@@ -29,7 +29,7 @@ export const defaultChecking: CheckingDraft = {
   method: 'adaptive',
   compare: 'exact',
   close: '1e-9',
-  module: 'export default (a, b) =>\n  Math.abs(a - b) < 0.001;\n',
+  module: 'export default (a: number, b: number) =>\n  Math.abs(a - b) < 0.001;\n',
 };
 
 /**

@@ -1,6 +1,7 @@
 // Builds a draft from a sample, or from an earlier job.
 import type { Job } from '../../../client/api/types.ts';
 import { fromManifest } from '../../../client/api/from-manifest.ts';
+import { writtenSourceOf } from '../../../data/text/code/lazy-compiler.ts';
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';
 import { hasPlaceholders, toEditable } from '../../../data/text/json/editable-json.ts';
 import { linesOf } from '../../../data/text/split-lines.ts';
@@ -113,6 +114,7 @@ export async function draftOfJob(
   const kept = { ...rest, ...(!(logsFileUse && layers?.length === 1) && { layers }) };
   const { json, stored } = toEditable(decodeForPython(summary.manifest.args) ?? null);
   const args = json === 'null' ? '' : json;
+  const checking = checkingOf({ redundancy, wrongMax, compare });
   const draft: Draft = {
     ...emptyDraft,
     ...typed,
@@ -122,14 +124,14 @@ export async function draftOfJob(
     purpose: purpose?.text ?? '',
     purposeLink: purpose?.link ?? '',
     runtime,
-    code: { ...emptyDraft.code, [runtime]: code },
-    reduce: reduce ?? '',
+    code: { ...emptyDraft.code, [runtime]: await writtenSourceOf(code) },
+    reduce: await writtenSourceOf(reduce ?? ''),
     args,
     storedArgs: { ...stored, [args]: hexOf(summary.manifest.args) },
     open: job.open && !failed,
     logsFileUse,
     checked: redundancy !== undefined,
-    checking: checkingOf({ redundancy, wrongMax, compare }),
+    checking: { ...checking, module: await writtenSourceOf(checking.module) },
   };
   if (summary.release?.state === 'discarded' && (shared.length > 0 || input.kind !== 'range'))
     return {

@@ -28,8 +28,13 @@ const quoted = (path: string) => (path.includes("'") ? JSON.stringify(path) : `'
 
 export const runtimeForms: Readonly<Record<Runtime, RuntimeForm>> = {
   js: {
-    choice: 'JavaScript',
-    template: 'export default function run(item, task) {\n  return item;\n}\n',
+    choice: 'TypeScript / JavaScript',
+    template: `import type { Task } from 'lull';
+
+export default function run(item: string, task: Task) {
+  return item;
+}
+`,
     filesHint:
       'For example a lookup table, a model or a genome. Files may be large: they are read on demand.',
     readsFile: (path) => `await task.text(${quoted(path)})`,
@@ -59,7 +64,7 @@ export const editors: Readonly<
   js: {
     code: {
       language: 'js',
-      hint: 'A JavaScript module whose default export is called once per item.',
+      hint: 'The default export is called once per item. Types are optional, and not checked.',
       check: (code) => moduleError(code, '(item, task) => result'),
     },
     reduce: {

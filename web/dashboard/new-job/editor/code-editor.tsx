@@ -74,6 +74,7 @@ const colours = HighlightStyle.define([
   { tag: [tags.keyword, tags.modifier, tags.operatorKeyword], color: 'var(--coral-ink)' },
   { tag: [tags.string, tags.special(tags.string), tags.regexp], color: 'var(--tide-ink)' },
   { tag: [tags.number, tags.bool, tags.null], color: 'var(--dusk-ink)' },
+  { tag: tags.typeName, color: 'var(--dusk-ink)', fontStyle: 'italic' },
   { tag: tags.comment, color: 'var(--mute)', fontStyle: 'italic' },
   {
     tag: [
@@ -127,6 +128,8 @@ export interface CodeEditorProps {
   readonly hint: string;
   readonly language: CodeLanguage;
   readonly onChange: (value: string) => void;
+  /** Must not change. */
+  readonly onWarnings: (warnings: readonly string[]) => void;
 }
 
 /** Tab indents. After Escape it moves the focus, so the editor is no keyboard trap. */
@@ -138,6 +141,7 @@ export function CodeEditor({
   hint,
   language,
   onChange,
+  onWarnings,
 }: CodeEditorProps) {
   const host = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView | null>(null);
@@ -146,7 +150,11 @@ export function CodeEditor({
   useEffect(() => {
     const element = host.current!;
     const root = element.shadowRoot ?? element.attachShadow({ mode: 'open', delegatesFocus: true });
-    const { extensions, check } = languages[language];
+    const support = languages[language];
+    const check = (checked: EditorView) => {
+      onWarnings(support.warnings?.(checked) ?? []);
+      return support.check(checked);
+    };
     const editor = new EditorView({
       root,
       parent: root,
@@ -163,7 +171,7 @@ export function CodeEditor({
           indentUnit.of(language === 'python' ? '    ' : '  '),
           bracketMatching(),
           closeBrackets(),
-          extensions,
+          support.extensions,
           typeOver,
           linter(check, { delay: 400 }),
           keymap.of([

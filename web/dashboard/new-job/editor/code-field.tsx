@@ -1,4 +1,5 @@
-import { lazy, Suspense, useId } from 'react';
+import { lazy, Suspense, useId, useState } from 'react';
+import { Notice } from '../../shell/shell.tsx';
 import type { CodeLanguage } from '../draft/runtime-forms.ts';
 import type { CodeEditorProps } from './code-editor.tsx';
 
@@ -43,6 +44,7 @@ export function CodeField({
   onChange: (value: string) => void;
 }) {
   const id = useId();
+  const [warnings, setWarnings] = useState<readonly string[]>([]);
   const shared: CodeEditorProps = {
     label,
     value,
@@ -51,6 +53,7 @@ export function CodeField({
     hint,
     language,
     onChange,
+    onWarnings: setWarnings,
   };
   return (
     <div className={rows > 8 ? 'field code-field tall' : 'field code-field'}>
@@ -80,6 +83,15 @@ export function CodeField({
       >
         {error ?? hint}
       </span>
+      <div className="code-warnings" aria-live="polite">
+        {warnings.map((warning) => (
+          <Notice key={warning} tone="dusk">
+            {warning
+              .split('`')
+              .map((part, i) => (i % 2 === 0 ? part : <code key={i}>{part}</code>))}
+          </Notice>
+        ))}
+      </div>
     </div>
   );
 }

@@ -1,33 +1,67 @@
-// JavaScript support for the code editor: completion, hover help and diagnostics.
+// TypeScript and JavaScript support for the code editor: completion, hover help and diagnostics.
 import { autocompletion, type CompletionContext } from '@codemirror/autocomplete';
 import {
   javascript,
   localCompletionSource,
   scopeCompletionSource,
 } from '@codemirror/lang-javascript';
-import type { Diagnostic } from '@codemirror/lint';
-import type { EditorView } from '@codemirror/view';
+import { Text } from '@codemirror/state';
 import { taskMembers } from 'virtual:task-members';
+import { taskParameterWarnings } from '../../../client/api/task-parameter.ts';
+import { CodeError } from '../../../data/text/code/code-error.ts';
+import { toJavaScript } from '../../../data/text/code/compile-module.ts';
+import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
 import { moduleError } from '../draft/code-validation.ts';
+import type { CodeDiagnostic } from './diagnostics.ts';
 import {
-  memberHelp,
-  syntaxErrors,
+  diagnosticOf,
   memberCompletions,
+  memberHelp,
   type EditorLanguage,
 } from './language-support.ts';
-import { analyseTask } from './task-analysis.ts';
 import { globalDiagnostics, sandboxScope } from './sandbox-globals.ts';
-import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
+import { analyseTask } from './task-analysis.ts';
 
-/** Undefined while the code has a syntax error. */
-function analysisOf(code: string) {
+function compile(doc: Text): string | CodeError {
   try {
-    const module = new ParsedModule(code);
-    return { ...analyseTask(module, taskMembers), globals: globalDiagnostics(module) };
+    return toJavaScript(doc.toString());
   } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
+    if (error instanceof CodeError) return error;
     throw error;
   }
+}
+
+/** The offset in `to` with the same line and column. */
+function translate(offset: number, from: Text, to: Text): number {
+  const line = from.lineAt(Math.min(offset, from.length));
+  const target = to.line(Math.min(line.number, to.lines));
+  return Math.min(target.from + offset - line.from, target.to);
+}
+
+/** Analyses the document's compiled `code`, in which an enum may have made a line longer. */
+function analyse(doc: Text, code: string) {
+  const compiled = Text.of(code.split('\n'));
+  const module = new ParsedModule(code);
+  const task = analyseTask(module, taskMembers);
+  const inDoc = <T extends { from: number; to: number }>(span: T): T => ({
+    ...span,
+    from: translate(span.from, compiled, doc),
+    to: translate(span.to, compiled, doc),
+  });
+  return {
+    remarks: [...globalDiagnostics(module), ...task.remarks].map(inDoc),
+    isTask: (from: number) => task.isTask(translate(from, doc, compiled)),
+    memberAt(at: number) {
+      const mention = task.memberAt(translate(at, doc, compiled));
+      return mention && inDoc(mention);
+    },
+  };
+}
+
+/** Undefined while the code has a syntax error. */
+function analysisOf(doc: Text) {
+  const code = compile(doc);
+  return code instanceof CodeError ? undefined : analyse(doc, code);
 }
 
 /** Completes members after a dot on the task, whatever the code names it. */
@@ -36,7 +70,7 @@ export function completeTask(context: CompletionContext) {
   if (before === null) return null;
   // A placeholder makes `task.` valid. If the code is broken elsewhere too, only the name can tell.
   const { state, pos } = context;
-  const analysis = analysisOf(`${state.sliceDoc(0, pos)}_${state.sliceDoc(pos)}`);
+  const analysis = analysisOf(state.doc.replace(pos, pos, Text.of(['_'])));
   if (!(analysis?.isTask(before.from) ?? /^task\b/.test(before.text))) return null;
   return memberCompletions(before, taskMembers);
 }
@@ -44,40 +78,40 @@ export function completeTask(context: CompletionContext) {
 const completeGlobals = scopeCompletionSource(sandboxScope());
 
 /** Reports syntax errors and misused names. */
-function check(view: EditorView, shape: string): Diagnostic[] {
-  const { doc } = view.state;
-  const text = doc.toString();
-  const found: Diagnostic[] = syntaxErrors(view, 'JavaScript');
-  const error = text.trim() === '' || found.length > 0 ? null : moduleError(text, shape);
-  if (error !== null)
-    found.push({
-      from: 0,
-      to: Math.min(doc.length, doc.line(1).to),
-      severity: 'error',
-      message: error,
-    });
-  const { globals = [], remarks = [] } = analysisOf(text) ?? {};
-  return [...found, ...globals, ...remarks];
+export function checkModule(doc: Text, shape: string): CodeDiagnostic[] {
+  const code = compile(doc);
+  if (code instanceof CodeError) return [diagnosticOf(code, doc)];
+  const { remarks } = analyse(doc, code);
+  const message = code.trim() === '' ? null : moduleError(code, shape);
+  if (message === null) return remarks;
+  return [{ from: 0, to: doc.line(1).to, severity: 'error', message }, ...remarks];
 }
 
 /** `shape`: the signature that the module must export, for error messages. */
 export const javascriptLanguage = (shape: string): EditorLanguage => ({
   extensions: [
-    javascript(),
+    javascript({ typescript: true }),
     autocompletion({
       override: [completeTask, localCompletionSource, completeGlobals],
       icons: false,
     }),
-    memberHelp((state, at) => analysisOf(state.doc.toString())?.memberAt(at)),
+    memberHelp((state, at) => analysisOf(state.doc)?.memberAt(at)),
   ],
-  check: (view) => check(view, shape),
+  check: ({ state }) => checkModule(state.doc, shape),
+  warnings({ state }) {
+    const code = compile(state.doc);
+    return code instanceof CodeError ? [] : taskParameterWarnings(code);
+  },
 });
 
 /** An app has no default export, and its `task` differs from a job's. */
 export const appLanguage: EditorLanguage = {
   extensions: [
-    javascript(),
+    javascript({ typescript: true }),
     autocompletion({ override: [localCompletionSource, completeGlobals], icons: false }),
   ],
-  check: (view) => syntaxErrors(view, 'JavaScript'),
+  check({ state: { doc } }) {
+    const code = compile(doc);
+    return code instanceof CodeError ? [diagnosticOf(code, doc)] : [];
+  },
 };

@@ -6,10 +6,11 @@ import { gallery } from '../../samples/gallery.ts';
 import { templates } from '../../samples/templates.ts';
 import { analyseTask } from './task-analysis.ts';
 import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
-import { completeTask } from './javascript-support.ts';
+import { toJavaScript } from '../../../data/text/code/compile-module.ts';
+import { checkModule, completeTask } from './javascript-support.ts';
 import { globalDiagnostics } from './sandbox-globals.ts';
 
-const read = (code: string) => analyseTask(new ParsedModule(code), taskMembers);
+const read = (code: string) => analyseTask(new ParsedModule(toJavaScript(code)), taskMembers);
 const message = (code: string) =>
   read(code).remarks.map(({ from, to, message }) => `${code.slice(from, to)}: ${message}`);
 const body = (text: string) => `export default function run(item, task) {\n  ${text}\n}\n`;
@@ -98,6 +99,7 @@ describe('diagnostics for `task`', () => {
     [body('if (task.'), true],
     ['export default (item, it) => it.', true],
     [body('item.'), false],
+    ['enum E { A }\nexport default (n: E, it: Task) => it.', true],
   ])('completes members after the dot in %j: %s', (doc, completes) => {
     const context = new CompletionContext(EditorState.create({ doc }), doc.indexOf('.') + 1, false);
     expect(completeTask(context) !== null).toBe(completes);
@@ -112,9 +114,20 @@ test.each(
     const reduced: [string, string] = [`${id}, reduced`, reduce ?? ''];
     return runtime === 'wasi' ? [reduced] : [[id, code], reduced];
   }),
-)('accepts the JavaScript of the sample %s', (_, code) => {
+)('accepts the code of the sample %s', (_, code) => {
   expect(message(code)).toEqual([]);
   expect(
-    globalDiagnostics(new ParsedModule(code)).filter(({ severity }) => severity !== 'info'),
+    globalDiagnostics(new ParsedModule(toJavaScript(code))).filter(
+      ({ severity }) => severity !== 'info',
+    ),
   ).toEqual([]);
+});
+
+test.each([
+  ['export default (n: number, it: Task) =>\n  it.indx as number;', 'indx'],
+  ["import type { Task } from 'lull';\nenum E { A }\nexport default (n: E) => window;", 'window'],
+  ['enum E { A }\nexport default (n: E) => n +* 1;', '*'],
+])('marks the place of the mistake in %j', (source, marked) => {
+  const found = checkModule(EditorState.create({ doc: source }).doc, '');
+  expect(found.map(({ from, to }) => source.slice(from, to))).toEqual([marked]);
 });

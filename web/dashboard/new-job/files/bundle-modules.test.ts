@@ -57,6 +57,7 @@ import { one } from './one';
 export default (row: Row): number => twice(row.n as number) + one;`,
       'twice.ts': 'export const twice = (n: number): number => 2 * n;',
       'one.ts': 'export const one = 1 satisfies number;',
+      'globals.d.ts': 'export const version: string;',
       'row.ts': 'export interface Row { n: number }',
     };
     expect(await runs(texts, { n: 4 })).toBe(9);
@@ -69,9 +70,8 @@ export default (row: Row): number => twice(row.n as number) + one;`,
       main: 'a.mjs',
       joined: ['a.mjs'],
     });
-    expect(joinModules(files({ 'a.ts': 'export default (n: number) => n;\n' })).code).toBe(
-      'export default (n) => n;\n',
-    );
+    const typed = "import { Task } from 'lull';\nexport default (n: number, task: Task) => n;\n";
+    expect(joinModules(files({ 'a.ts': typed })).code).toBe(typed);
   });
 
   it.each([
@@ -89,6 +89,7 @@ export default (row: Row): number => twice(row.n as number) + one;`,
       'a.js and b.js both have a default function',
     ],
     [{ 'a.ts': 'export default (n: number => n;' }, 'a.ts cannot be read as TypeScript'],
+    [{ 'a.ts': 'namespace N { f(); }' }, 'Line 1, column 1: A namespace may hold only types'],
   ])('reports the problem with %j', (texts, message) =>
     expect(() => joinModules(files(texts as Record<string, string>))).toThrow(message),
   );

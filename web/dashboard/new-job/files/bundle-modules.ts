@@ -1,6 +1,7 @@
-// Bundles modules into one, because the sandbox cannot import. Strips TypeScript's types.
-import { javascriptLanguage, typescriptLanguage } from '@codemirror/lang-javascript';
+// Bundles modules into one, because the sandbox cannot import.
+import { javascriptLanguage } from '@codemirror/lang-javascript';
 import { transform } from 'sucrase';
+import { stripTypes } from '../../../data/text/code/typescript/strip-types.ts';
 import { hasDefaultExport } from '../draft/code-validation.ts';
 
 export interface ModuleFile {
@@ -13,21 +14,18 @@ const isTypeScript = (path: string) => /\.[mc]?ts$/i.test(path);
 const isJson = (path: string) => /\.json$/i.test(path);
 
 /** A module's import specifiers, as written. */
-export function importsOf({ path, text }: ModuleFile): string[] {
+function importsOf({ path, text }: ModuleFile): string[] {
   if (isJson(path)) return [];
   const names: string[] = [];
-  (isTypeScript(path) ? typescriptLanguage : javascriptLanguage).parser.parse(text).iterate({
+  javascriptLanguage.parser.parse(text).iterate({
     enter: ({ name, node }) => {
       const isImport = name === 'ImportDeclaration' || name === 'ExportDeclaration';
-      // `import type` is erased.
-      if (isImport && node.getChild('type') !== null) return false;
       const from = isImport
         ? node.getChild('String')
         : name === 'DynamicImport'
           ? node.nextSibling?.getChild('String')
           : null;
       if (from) names.push(text.slice(from.from + 1, from.to - 1));
-      return true;
     },
   });
   return names;
@@ -35,15 +33,16 @@ export function importsOf({ path, text }: ModuleFile): string[] {
 
 /**
  * Bundles `files` into one module. The entry point is the module with a default export that no
- * other imports.
+ * other imports. If it imports nothing, it stays as it was written.
  * @throws Error with a user-facing message if an import is missing, or there is not exactly one
  * entry point
  */
-export function joinModules(files: readonly ModuleFile[]): {
+export function joinModules(written: readonly ModuleFile[]): {
   readonly code: string;
   readonly main: string;
   readonly joined: readonly string[];
 } {
+  const files = written.map((file) => ({ ...file, text: withoutTypes(file) }));
   const byPath = new Map(files.map((file) => [file.path, file]));
   /** For each module, the resolved path of each import specifier. */
   const links = new Map<string, Record<string, string>>();
@@ -68,7 +67,7 @@ export function joinModules(files: readonly ModuleFile[]): {
   const used = reachable(main.path, links);
   if (used.length === 1)
     return {
-      code: isTypeScript(main.path) ? transpile(main, ['typescript']) : main.text,
+      code: written[files.indexOf(main)]!.text,
       main: main.path,
       joined: used,
     };
@@ -76,7 +75,7 @@ export function joinModules(files: readonly ModuleFile[]): {
     const file = byPath.get(path)!;
     const text = isJson(path)
       ? `module.exports = ${file.text.trim()};`
-      : transpile(file, isTypeScript(path) ? ['typescript', 'imports'] : ['imports']);
+      : converted(file, toCommonJs);
     return `${JSON.stringify(path)}: [${JSON.stringify(links.get(path))}, (require, exports, module) => {\n${text.trimEnd()}\n}],\n`;
   });
   return {
@@ -100,12 +99,20 @@ function load(path) {
 }
 `;
 
-function transpile({ path, text }: ModuleFile, transforms: ('typescript' | 'imports')[]): string {
+function withoutTypes(file: ModuleFile): string {
+  if (/\.d\.[mc]?ts$/i.test(file.path)) return '';
+  return isTypeScript(file.path) ? converted(file, stripTypes) : file.text;
+}
+
+const toCommonJs = (code: string) =>
+  transform(code, { transforms: ['imports'], disableESTransforms: true }).code;
+
+function converted({ path, text }: ModuleFile, convert: (code: string) => string): string {
   try {
-    return transform(text, { transforms, disableESTransforms: true }).code;
+    return convert(text);
   } catch (error) {
     throw new Error(
-      `${path} cannot be read as ${isTypeScript(path) ? 'TypeScript' : 'JavaScript'}: ${error instanceof Error ? error.message : ''}`,
+      `${path} cannot be read as ${isTypeScript(path) ? 'TypeScript' : 'JavaScript'}. ${error instanceof Error ? error.message : ''}`,
     );
   }
 }

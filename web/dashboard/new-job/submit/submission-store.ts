@@ -91,6 +91,8 @@ export const submissions = {
       return null;
     }
   },
+  isUnderWay: (of: unknown): boolean =>
+    store.getState().some((each) => each.of === of && each.step.kind !== 'failed'),
   dismiss: drop,
 };
 

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'react';
 import { descriptorOf } from '../../../client/api/runtimes.ts';
 import { itemMsDefault } from '../../../kernel/limits.ts';
 import { usesCheckpoints } from '../../../data/text/code/uses-checkpoints.ts';
+import { compileDraft } from '../draft/compile-draft.ts';
 import { codeOf, type Draft } from '../draft/draft.ts';
 import { runtimeForms } from '../draft/runtime-forms.ts';
 import type { TrialResult } from '../../sources/trial-source.ts';
@@ -12,12 +13,14 @@ const longMs = 10_000;
 
 export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: TrialResult }) {
   const { runtime } = draft;
-  const code = codeOf(draft);
   const hasLongItems = tried.items.some(({ tookMs }) => tookMs >= longMs);
   const [savesState, setSavesState] = useState(true);
   useEffect(() => {
-    if (hasLongItems) void usesCheckpoints(runtime, code).then(setSavesState);
-  }, [hasLongItems, runtime, code]);
+    if (!hasLongItems) return;
+    void compileDraft(draft)
+      .then((compiled) => usesCheckpoints(draft.runtime, codeOf(compiled.draft)))
+      .then(setSavesState);
+  }, [hasLongItems, draft]);
   const isTransparent = descriptorOf(runtime).checkpoints === 'transparent';
   const isSaved = isTransparent
     ? (draft.kept.checkpoints ?? Number(draft.itemMinutes) * 60_000 > itemMsDefault)

@@ -14,7 +14,8 @@ import {
   formatInline,
 } from '../../../data/text/format.ts';
 import { errorText, resultFilesOf, programOutput } from '../../../data/text/program-output.ts';
-import { codeOf, type DraftValidation, type Draft } from '../draft/draft.ts';
+import type { CompiledDraft } from '../draft/compile-draft.ts';
+import { codeOf, type Draft } from '../draft/draft.ts';
 import { coresOffered, estimateDuration } from './duration-estimate.ts';
 import { resolveDraftFiles } from '../submit/resolve-files.ts';
 import { LongItemAdvice } from './long-item-advice.tsx';
@@ -51,7 +52,7 @@ export function TrialBar({
   children,
 }: {
   draft: Draft;
-  check: () => DraftValidation;
+  check: () => Promise<CompiledDraft>;
   onTried: (trial: Trial) => void;
   children: ReactNode;
 }) {
@@ -59,7 +60,7 @@ export function TrialBar({
   const { lull, trials, objects } = deps;
   const [state, setState] = useState<State>({ kind: 'none' });
   const run = async () => {
-    const checked = check();
+    const checked = await check();
     if (!checked.ok) return;
     setState({ kind: 'under', stamp: draft });
     try {
@@ -79,7 +80,7 @@ export function TrialBar({
         {
           ...checked.options,
           runtime: draft.runtime,
-          code: codeOf(draft),
+          code: codeOf(checked.draft),
           files: await resolveDraftFiles(draft, deps),
         },
         checked.args,

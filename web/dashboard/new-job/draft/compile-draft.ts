@@ -1,0 +1,40 @@
+// Turns the code of a draft, as it was written, into the code that is tried and submitted.
+import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
+import { compileModule } from '../../../data/text/code/lazy-compiler.ts';
+import { checkingOptions } from './checking-draft.ts';
+import {
+  codeOf,
+  validateDraft,
+  type Draft,
+  type DraftValidation,
+  type FieldError,
+} from './draft.ts';
+
+export type CompiledDraft = DraftValidation & { readonly draft: Draft };
+
+/** Validates the draft with its modules compiled. `draft` in the result has the compiled code. */
+export async function compileDraft(written: Draft): Promise<CompiledDraft> {
+  const errors: FieldError[] = [];
+  const compile = async (field: string, runtime: Runtime, source: string) => {
+    if (runtime !== 'js') return source;
+    try {
+      return await compileModule(source);
+    } catch (error) {
+      errors.push({ field, message: (error as Error).message });
+      return source;
+    }
+  };
+  const { runtime, code, reduce, checking } = written;
+  const comparator = checkingOptions(written).compare?.module;
+  const draft: Draft = {
+    ...written,
+    code: { ...code, [runtime]: await compile('Code', runtime, codeOf(written)) },
+    reduce: await compile('Reduce', descriptorOf(runtime).reducesIn, reduce),
+    checking: comparator
+      ? { ...checking, module: await compile('Comparison', 'js', comparator) }
+      : checking,
+  };
+  const validation = validateDraft(draft);
+  if (errors.length === 0) return { ...validation, draft };
+  return { ok: false, errors: [...errors, ...(validation.ok ? [] : validation.errors)], draft };
+}
