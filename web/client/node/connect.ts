@@ -158,7 +158,7 @@ async function open(
     const donors = await localDonors();
     // On a shared site, checked jobs need independent donors, so no extra local ones are started.
     if (embedded) ensureDonors = (spec) => donors.ensureFor(spec);
-    await donors.ensureFor({}).catch((error: unknown) => {
+    await donors.start(net.peers(), options.onNotice ?? printNotice).catch((error: unknown) => {
       net.close();
       throw error;
     });

@@ -2,7 +2,10 @@
 import { availableParallelism, totalmem } from 'node:os';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { redundancyMax } from '../../kernel/limits.ts';
+import type { PeerInfo } from '../api/network-types.ts';
 import type { JobSpec, Limits } from '../api/types.ts';
+import { messageOf } from '../sdk/errors.ts';
+import { findBrowser } from './chromium/browser.mjs';
 import { HeadlessDonor } from './chromium/headless-donor.ts';
 import type { SiteAddress } from './site.ts';
 
@@ -25,6 +28,24 @@ export class LocalDonors {
     private readonly submitter: IdentityId,
     private readonly secret: string,
   ) {}
+
+  /**
+   * Starts the first donor, which takes a second or more. If `peers` offer cores, jobs can begin
+   * meanwhile: this then resolves at once, and `onNotice` receives a failure. A missing browser
+   * always rejects.
+   * @throws LullError 'unreachable'
+   */
+  async start(
+    peers: readonly Pick<PeerInfo, 'offer'>[],
+    onNotice: (message: string) => void,
+  ): Promise<void> {
+    const starting = this.ensureFor({});
+    const hasOtherCores = peers.some(({ offer }) => (offer?.sandbox.workersAllowed ?? 0) > 0);
+    if (!hasOtherCores || findBrowser() === undefined) return starting;
+    starting.catch((error: unknown) =>
+      onNotice(`This machine's cores stay unused. ${messageOf(error)}`),
+    );
+  }
 
   /**
    * The first donor takes all cores. Extra donors for a checked job share them with it.
