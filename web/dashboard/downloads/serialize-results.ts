@@ -1,6 +1,7 @@
 // Serialises results as JSON or NDJSON, with every field.
 import type { Result } from '../../client/api/types.ts';
 import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
+import { typesOf, type ValueTypes } from '../../data/text/json/value-types.ts';
 
 export interface ExportHead {
   readonly id: string;
@@ -9,8 +10,22 @@ export interface ExportHead {
   readonly items: number;
 }
 
+/** What the form needs to read the values back as they were. */
+interface TypeRecord {
+  readonly runtime: string | undefined;
+  /** By index, for the values that JSON changes. */
+  readonly types: Readonly<Record<number, ValueTypes | undefined>>;
+}
+
+export const typeRecordOf = (results: readonly Result[], runtime?: string): TypeRecord => ({
+  runtime,
+  types: Object.fromEntries(
+    results.flatMap((result) => ('value' in result ? [[result.index, typesOf(result.value)]] : [])),
+  ),
+});
+
 /**
- * Yields `{ job, results, reduced? }` as JSON. Values without a JSON form are converted: bytes to
+ * Yields `{ job, results, reduced?, ...typeRecord }` as JSON. Values without a JSON form are converted: bytes to
  * `{ "base64": … }`, other typed arrays and sets to lists, maps to lists of pairs, files to
  * `{ "name": …, "type": …, "base64": … }`, and big integers, NaN and infinities to strings.
  */
@@ -18,6 +33,7 @@ export function* jsonChunks(
   head: ExportHead,
   results: Iterable<Result>,
   reduced: unknown,
+  typeRecord?: TypeRecord,
 ): Generator<string> {
   yield `{"job":${JSON.stringify(head)},\n"results":[`;
   let first = true;
@@ -27,6 +43,7 @@ export function* jsonChunks(
   }
   yield '\n]';
   if (reduced !== undefined) yield `,\n"reduced":${JSON.stringify(reduced, plainJsonReplacer)}`;
+  if (typeRecord !== undefined) yield `,\n${JSON.stringify(typeRecord).slice(1, -1)}`;
   yield '}\n';
 }
 

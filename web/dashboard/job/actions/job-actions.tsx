@@ -30,7 +30,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
   const [isDeleting, setDeleting] = useState(false);
   const download = (kind: DownloadKind) =>
     run(() =>
-      downloadResults(job, kind, mine, columns, setTransfer).finally(() => setTransfer('')),
+      downloadResults(job, kind, mine, columns, setTransfer, manifest?.runtime).finally(() => setTransfer('')),
     );
   return (
     <div className="job-actions">

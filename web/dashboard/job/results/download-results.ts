@@ -3,12 +3,18 @@ import type { Job, Result } from '../../../client/api/types.ts';
 import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
 import { pairedRows } from '../../../data/text/csv/paired-rows.ts';
 import { resultsCsv } from '../../../data/text/csv/results-csv.ts';
-import { fileNameOf, jsonChunks, ndjsonChunks } from '../../downloads/serialize-results.ts';
+import {
+  fileNameOf,
+  jsonChunks,
+  ndjsonChunks,
+  typeRecordOf,
+} from '../../downloads/serialize-results.ts';
 import { checksFile, logsFile, logText, zippedFiles } from '../../downloads/zip-entries.ts';
 import { layoutOf } from './table-layout.ts';
 import { save } from '../../downloads/save-blob.ts';
 import { plural } from '../../../data/text/format.ts';
 import { finishedResults } from '../../../client/api/finished-results.ts';
+import type { Runtime } from '../../../client/api/runtimes.ts';
 import { TransferMeter } from '../../../kernel/lib/jobs/transfer-meter.ts';
 import { describeActivity } from '../../../data/text/describe-activity.ts';
 
@@ -33,6 +39,7 @@ export async function downloadResults(
   reduce: boolean,
   columns?: readonly string[],
   onProgress?: (text: string) => void,
+  runtime?: Runtime,
 ): Promise<void> {
   const { committed, failed } = job.progress;
   const results: Result[] = [];
@@ -47,7 +54,7 @@ export async function downloadResults(
     const total = size * Math.max(1, (committed + failed) / results.length);
     onProgress?.(describeActivity({ kind: 'downloading', ...meter.read(size, total) }));
   }
-  await saveResults(job, results, kind, reduce && results.length >= committed + failed, columns);
+  await saveResults(job, results, kind, reduce && results.length >= committed + failed, columns, runtime);
   const missing =
     Math.min(committed + failed, job.progress.committed + job.progress.failed) - results.length;
   if (missing > 0)
@@ -62,6 +69,7 @@ async function saveResults(
   kind: DownloadKind,
   reduce: boolean,
   columns?: readonly string[],
+  runtime?: Runtime,
 ): Promise<void> {
   switch (kind) {
     case 'csv': {
@@ -96,7 +104,9 @@ async function saveResults(
       : undefined;
   const head = { id: job.id, name: job.name, state: job.state, items: job.progress.items };
   save(
-    new Blob([...jsonChunks(head, results, reduced)], { type: 'application/json' }),
+    new Blob([...jsonChunks(head, results, reduced, typeRecordOf(results, runtime))], {
+      type: 'application/json',
+    }),
     fileNameOf(job.name, 'json'),
   );
 }

@@ -5,6 +5,7 @@ import { isHex64 } from '../../../kernel/lib/ids.ts';
 import { itemMiBRange } from '../../../kernel/limits.ts';
 import { rowOf } from '../../../data/values/table-row-codec.ts';
 import { linesOf } from '../../../data/text/split-lines.ts';
+import type { DownloadedResults } from '../../../data/text/json/downloaded-results.ts';
 import { jsonMembers } from '../../../data/text/json/json-members.ts';
 import { parseJsonForPython } from '../../../data/text/json/python-json.ts';
 import { findObjectId } from '../../formatting/object-names.ts';
@@ -21,6 +22,7 @@ export const inputKinds = [
   'generator',
   'file',
   'object',
+  'download',
   'job',
   'failed',
   'results',
@@ -29,7 +31,9 @@ export type InputKind = (typeof inputKinds)[number];
 /** Their text is the id of a job. They are reached from that job's page, and cannot be chosen. */
 export const isEarlierKind = (kind: InputKind): kind is 'job' | 'failed' | 'results' =>
   kind === 'job' || kind === 'failed' || kind === 'results';
-export type TextKind = Exclude<InputKind, 'file' | 'files'>;
+export type TextKind = Exclude<InputKind, 'file' | 'files' | 'download'>;
+export const hasText = (kind: InputKind): kind is TextKind =>
+  kind !== 'file' && kind !== 'files' && kind !== 'download';
 /** How a file or an object is split into items. */
 export type InputSplit = 'lines' | 'chunks';
 
@@ -40,6 +44,7 @@ export interface InputDraft extends TableDraft {
   readonly file: File | null;
   /** One item per file. */
   readonly itemFiles: readonly File[];
+  readonly download: (DownloadedResults & { readonly name: string }) | null;
   readonly split: InputSplit;
   /** As typed: the chunk size in KiB. */
   readonly chunkKiB: string;
@@ -62,6 +67,7 @@ export const emptyInput: InputDraft = {
   tableFile: null,
   tableOptions: {},
   itemFiles: [],
+  download: null,
   split: 'lines',
   chunkKiB: '64',
 };
@@ -92,7 +98,8 @@ export type ValidatedInputs =
       readonly table: Extract<Inputs, { table: unknown }>;
     };
 
-export function isBlank({ kind, text, file, tableFile, itemFiles }: InputDraft): boolean {
+export function isBlank({ kind, text, file, tableFile, itemFiles, download }: InputDraft): boolean {
+  if (kind === 'download') return download === null;
   if (kind === 'file') return file === null;
   if (kind === 'files') return itemFiles.length === 0;
   return text[kind].trim() === '' && (kind !== 'table' || tableFile === null);
@@ -102,7 +109,7 @@ export const isUntouched = (draft: InputDraft): boolean =>
   inputKinds.every((kind) => isBlank({ ...draft, kind }));
 /** Saved jobs and links do not include local files. */
 export const usesLocalFile = ({ kind, tableFile }: InputDraft): boolean =>
-  kind === 'file' || kind === 'files' || (kind === 'table' && tableFile !== null);
+  !hasText(kind) || (kind === 'table' && tableFile !== null);
 
 /** The input is missing or invalid. */
 export interface InvalidInput {
@@ -200,6 +207,10 @@ export function validateInput(
         return { message: 'Paste an object’s link or 64-digit id from the Data page.' };
       return withChunks(draft, { object });
     }
+    case 'download':
+      return draft.download === null
+        ? { message: 'Choose a job’s JSON download, or drop it here.' }
+        : { items: draft.download.results.map(({ value }) => value) };
     case 'job':
     case 'failed':
     case 'results':

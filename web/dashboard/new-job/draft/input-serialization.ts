@@ -1,7 +1,7 @@
 // The input section of a saved draft. File contents are not included.
 import * as v from 'valibot';
 import { tableOptionsEntries } from '../../../data/text/table/options-schema.ts';
-import { emptyInput, inputKinds, type InputDraft } from './input-draft.ts';
+import { emptyInput, hasText, inputKinds, type InputDraft } from './input-draft.ts';
 
 export const savedInputSchema = v.strictObject({
   kind: v.picklist(inputKinds),
@@ -11,8 +11,6 @@ export const savedInputSchema = v.strictObject({
   table: v.optional(v.strictObject(tableOptionsEntries), {}),
 });
 
-const hasText = (kind: InputDraft['kind']) => kind !== 'file' && kind !== 'files';
-
 export const savedInput = ({
   kind,
   text,
@@ -21,7 +19,7 @@ export const savedInput = ({
   tableOptions,
 }: InputDraft): v.InferInput<typeof savedInputSchema> => ({
   kind,
-  ...(kind !== 'file' && kind !== 'files' && { text: text[kind] }),
+  ...(hasText(kind) && { text: text[kind] }),
   ...((kind === 'file' || kind === 'object') && { split, chunkKiB }),
   ...(kind === 'table' &&
     Object.keys(tableOptions).length > 0 && {

@@ -3,6 +3,7 @@ import { tablePartOf } from '../../../data/text/table/size-limit.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
 import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import { isSystemPath } from './dropped-files.ts';
+import { inputFromDownload, inputIfDownload } from './results-file.ts';
 import type { InputDraft } from '../draft/input-draft.ts';
 
 /** Larger inputs should be one file, split into lines or chunks. */
@@ -11,8 +12,8 @@ export const filesMax = 20_000;
 const isTable = ({ file }: PickedFile) => /\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.test(file.name);
 
 /**
- * Several files become one item each, a table one item per row, and any other file is split into
- * lines or chunks.
+ * Several files become one item each, a table one item per row, a JSON download one per result, and
+ * any other file is split into lines or chunks.
  * @throws Error with a user-facing message
  */
 export async function inputFromFiles(
@@ -35,6 +36,9 @@ export async function inputFromFiles(
       );
     return { kind: 'files', itemFiles: [...itemFiles, ...added.filter(isNew)] };
   }
+  if (kind === 'download' && !isTable(first)) return inputFromDownload(first.file);
+  const download = kind === 'file' ? undefined : await inputIfDownload(first.file);
+  if (download !== undefined) return download;
   if (kind !== 'table' && !isTable(first)) return { kind: 'file', file: first.file };
   const { name } = first.file;
   const part = await tablePartOf(first.file);

@@ -11,6 +11,7 @@ import {
   linkCharactersMax,
 } from '../draft/draft-serialization.ts';
 import { usesLocalFile } from '../draft/input-draft.ts';
+import { inputIfDownload } from '../files/results-file.ts';
 import type { FormMessage } from './use-draft-editing.ts';
 
 /** Buttons that open files into the form, and export the form as a file or a link. */
@@ -29,10 +30,15 @@ export function DraftActions({
   const open = (files: readonly PickedFile[]) => {
     const { file } = files[0]!;
     if (files.length > 1 || !/\.json$/i.test(file.name)) return onFiles(files);
-    onDraft(async () => ({
-      draft: draftFromText(textIn(await readFileBytes(file))),
-      from: `Opened from ${file.name}.`,
-    }));
+    onDraft(async () => {
+      const input = await inputIfDownload(file);
+      return input === undefined
+        ? {
+            draft: draftFromText(textIn(await readFileBytes(file))),
+            from: `Opened from ${file.name}.`,
+          }
+        : { draft: { ...draft, ...input }, from: `The results in ${file.name} are the input.` };
+    });
   };
   const link = async () => {
     const fragment = await draftToFragment(draft);

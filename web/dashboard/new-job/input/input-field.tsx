@@ -3,6 +3,8 @@ import { userMessageOf } from '../../shell/deps.ts';
 import { bytes, plural } from '../../../data/text/format.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
 import { droppedFiles } from '../files/dropped-files.ts';
+import { inputIfPasted } from '../files/results-file.ts';
+import { DownloadField } from './download-field.tsx';
 import { EarlierInput } from './earlier-input.tsx';
 import { InputFilesField } from './input-files-field.tsx';
 import {
@@ -59,6 +61,11 @@ const kinds: Record<InputKind, { label: string; hint: string; placeholder: strin
     hint: 'Each line of the object is an item. It is not uploaded again.',
     placeholder: 'link or 64-digit id from the Data page',
   },
+  download: {
+    label: 'Downloaded results',
+    hint: 'Each result in a job’s JSON or NDJSON download is an item.',
+    placeholder: '',
+  },
   job: {
     label: 'An earlier job’s input',
     hint: 'It is copied as it is.',
@@ -101,6 +108,16 @@ export function InputField({
     setReadError('');
     try {
       onChange(await inputFromFiles(draft, await picked));
+    } catch (error) {
+      setReadError(userMessageOf(error));
+    }
+  };
+  const write = (text: string) => {
+    setReadError('');
+    try {
+      onChange(
+        (kind === 'json' && inputIfPasted(text)) || { text: { ...draft.text, [kind]: text } },
+      );
     } catch (error) {
       setReadError(userMessageOf(error));
     }
@@ -149,6 +166,12 @@ export function InputField({
           onFiles={(itemFiles) => onChange({ itemFiles })}
           onPick={(picked) => void take(picked)}
         />
+      ) : kind === 'download' ? (
+        <DownloadField
+          control={shared}
+          download={draft.download}
+          onPick={(picked) => void take(picked)}
+        />
       ) : kind === 'table' ? (
         <TableField
           control={shared}
@@ -183,7 +206,7 @@ export function InputField({
           placeholder={kinds[kind].placeholder}
           spellCheck={false}
           wrap="off"
-          onChange={(event) => onChange({ text: { ...draft.text, [kind]: event.target.value } })}
+          onChange={(event) => write(event.target.value)}
         />
       )}
       {kind === 'file' || kind === 'object' ? (

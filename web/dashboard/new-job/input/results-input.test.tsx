@@ -45,3 +45,32 @@ test("a click on a job's page makes its results the input, and says what is skip
   expect(await submit(page)).toEqual(values);
   await page.shows(skipped);
 });
+
+test.each<[string, (page: TestPage, json: string) => Promise<void>]>([
+  ['opened', (page, json) => page.chooseFiles(/a saved job/, new File([json], 'first.json'))],
+  [
+    'pasted',
+    async (page, json) => {
+      await page.fill('Input type', 'json');
+      await page.shows('Each element of the list');
+      await page.fill('Input', json);
+    },
+  ],
+  [
+    'chosen',
+    async (page, json) => {
+      await page.fill('Input type', 'download');
+      await page.shows('or drop one here');
+      await page.chooseFiles('Input', new File([json], 'first.json'));
+    },
+  ],
+])('the JSON download is %s as input, with exact values', async (seed, open) => {
+  const { page, submit } = await openFinishedJob(seed);
+  const json = await page.download('Download JSON');
+  await page.click('Use as input');
+  await page.shows('2 results of first');
+  await open(page, json);
+  await page.shows(/2 results in (first.json|the pasted text)/);
+  await page.shows(skipped);
+  expect(await submit(page)).toEqual(values);
+});

@@ -42,3 +42,10 @@ export function base64Of(data: Uint8Array): string {
     text += String.fromCharCode(...data.subarray(at, at + 8_190));
   return btoa(text);
 }
+
+/** @throws Error if the text is not base64 */
+export function bytesOfBase64(base64: string): Uint8Array<ArrayBuffer> {
+  // `Uint8Array.from` would first make a list of all the characters.
+  const text = atob(base64);
+  return new Uint8Array(text.length).map((_, at) => text.charCodeAt(at));
+}

@@ -3,7 +3,7 @@
 import { bytesIn, isNumericArray } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { parseJson } from '../../../kernel/lib/encoding/exact-json.ts';
 import { fileBytes, isFile, makeFile } from '../../../kernel/lib/encoding/file-values.ts';
-import { base64Of, plainJsonReplacer } from './plain-json.ts';
+import { base64Of, bytesOfBase64, plainJsonReplacer } from './plain-json.ts';
 
 type BytesWriter = (bytes: Uint8Array) => string | number;
 
@@ -114,9 +114,7 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
 
 function bytesOf(base64: unknown): Uint8Array {
   try {
-    // `Uint8Array.from` would first make a list of all the characters.
-    const text = atob(String(base64));
-    return new Uint8Array(text.length).map((_, at) => text.charCodeAt(at));
+    return bytesOfBase64(String(base64));
   } catch {
     throw new Error('"$bytes" and "$file" must contain base64.');
   }

@@ -1,0 +1,45 @@
+// Opens a download of a job's results as the form's input.
+import {
+  mayBeDownload,
+  readDownload,
+  readJsonDownload,
+  type DownloadedResults,
+} from '../../../data/text/json/downloaded-results.ts';
+import { textIn } from '../../../data/text/split-lines.ts';
+import { readFileBytes } from '../../sources/read-file-bytes.ts';
+import type { InputDraft } from '../draft/input-draft.ts';
+
+/** The file is parsed as one string, on the page's thread. */
+const downloadMiBMax = 256;
+const headBytes = 256;
+
+const asInput = (
+  name: string,
+  read: DownloadedResults | undefined,
+): Partial<InputDraft> | undefined => read && { kind: 'download', download: { name, ...read } };
+
+async function textOf(file: File): Promise<string> {
+  if (file.size > downloadMiBMax * 2 ** 20)
+    throw new Error(
+      `${file.name} is too large: a download may have at most ${downloadMiBMax} MiB. Press “Use as input” on the job’s page instead.`,
+    );
+  return textIn(await readFileBytes(file));
+}
+
+/** For a file that the user has said is a download. @throws Error with a user-facing message */
+export const inputFromDownload = async (file: File): Promise<Partial<InputDraft>> =>
+  asInput(file.name, readDownload(await textOf(file), file.name))!;
+
+/**
+ * Undefined unless the file is a JSON download. NDJSON is not recognised, because its lines are
+ * items too.
+ * @throws Error with a user-facing message
+ */
+export async function inputIfDownload(file: File): Promise<Partial<InputDraft> | undefined> {
+  const head = new TextDecoder().decode(await readFileBytes(file, 0, headBytes));
+  return mayBeDownload(head) ? asInput(file.name, readJsonDownload(await textOf(file))) : undefined;
+}
+
+/** Undefined unless the text is a JSON download. @throws Error with a user-facing message */
+export const inputIfPasted = (text: string): Partial<InputDraft> | undefined =>
+  mayBeDownload(text) ? asInput('the pasted text', readJsonDownload(text)) : undefined;
