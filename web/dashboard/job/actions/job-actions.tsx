@@ -26,12 +26,17 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
   const isSubmitted = job.state !== 'uploading';
   const isPaused = job.state === 'paused';
   const columns = manifest?.columns;
-  const [transfer, setTransfer] = useState('');
+  const [message, setMessage] = useState('');
   const [isDeleting, setDeleting] = useState(false);
   const download = (kind: DownloadKind) =>
-    run(() =>
-      downloadResults(job, kind, mine, columns, setTransfer, manifest?.runtime).finally(() => setTransfer('')),
-    );
+    run(async () => {
+      let note = '';
+      try {
+        note = await downloadResults(job, kind, mine, columns, setMessage, manifest?.runtime);
+      } finally {
+        setMessage(note);
+      }
+    });
   return (
     <div className="job-actions">
       <div className="actions">
@@ -84,7 +89,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
           </button>
         ))}
       </div>
-      {transfer === '' ? null : <p className="mute sm">{transfer}</p>}
+      {message === '' ? null : <p className="mute sm">{message}</p>}
       {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       {isDeleting ? (
         <ConfirmDialog

@@ -10,6 +10,7 @@ import {
   typeRecordOf,
 } from '../../downloads/serialize-results.ts';
 import { checksFile, logsFile, logText, zippedFiles } from '../../downloads/zip-entries.ts';
+import { describeCsvLosses } from './csv-losses.ts';
 import { layoutOf } from './table-layout.ts';
 import { save } from '../../downloads/save-blob.ts';
 import { plural } from '../../../data/text/format.ts';
@@ -32,6 +33,7 @@ export async function downloadLogs(job: Job): Promise<void> {
 /**
  * Saves the finished results. With `reduce` (for the user's own jobs), the JSON includes the value
  * of the reduce step, which runs in this tab. `columns` are those of the input table.
+ * Resolves with a note on what the file does not keep, or ''.
  */
 export async function downloadResults(
   job: Job,
@@ -40,7 +42,7 @@ export async function downloadResults(
   columns?: readonly string[],
   onProgress?: (text: string) => void,
   runtime?: Runtime,
-): Promise<void> {
+): Promise<string> {
   const { committed, failed } = job.progress;
   const results: Result[] = [];
   const meter = new TransferMeter(performance);
@@ -54,13 +56,21 @@ export async function downloadResults(
     const total = size * Math.max(1, (committed + failed) / results.length);
     onProgress?.(describeActivity({ kind: 'downloading', ...meter.read(size, total) }));
   }
-  await saveResults(job, results, kind, reduce && results.length >= committed + failed, columns, runtime);
+  const note = await saveResults(
+    job,
+    results,
+    kind,
+    reduce && results.length >= committed + failed,
+    columns,
+    runtime,
+  );
   const missing =
     Math.min(committed + failed, job.progress.committed + job.progress.failed) - results.length;
   if (missing > 0)
     throw new Error(
       `The download lacks ${plural(missing, 'result')} whose holders are offline. Download again when they are back.`,
     );
+  return note ?? '';
 }
 
 async function saveResults(
@@ -70,7 +80,7 @@ async function saveResults(
   reduce: boolean,
   columns?: readonly string[],
   runtime?: Runtime,
-): Promise<void> {
+): Promise<string | void> {
   switch (kind) {
     case 'csv': {
       const { rows, lacksInputs } = await pairedRows(job, results);
@@ -78,7 +88,7 @@ async function saveResults(
       save(new Blob([...chunks], { type: 'text/csv' }), fileNameOf(job.name, 'csv'));
       if (lacksInputs)
         throw new Error('The download has the results, but lacks inputs that no online peer has.');
-      return;
+      return describeCsvLosses(rows, layoutOf(columns));
     }
     case 'ndjson':
       return save(

@@ -74,3 +74,18 @@ test.each<[string, (page: TestPage, json: string) => Promise<void>]>([
   await page.shows(skipped);
   expect(await submit(page)).toEqual(values);
 });
+
+test('the page, the form and the next job each say where the CSV download differs', async () => {
+  const { page, submit } = await openFinishedJob('csv');
+  const csv = await page.download('Download CSV');
+  await page.shows('CSV does not keep the exact values of “handle”, “big”, “none”.');
+  await page.click('Use as input');
+  await page.shows('2 results of first');
+  await page.fill('Input type', 'table');
+  await page.shows('or paste rows above');
+  await page.fill('Input', csv);
+  const note = `In column "handle", "'@ada" in row 2 keeps an apostrophe`;
+  await page.shows(note);
+  expect(await submit(page)).toMatchObject([{ handle: "'@ada" }, {}, {}]);
+  await page.shows(note);
+});

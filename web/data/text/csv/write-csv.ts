@@ -2,6 +2,7 @@
 import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
 import { dateText } from '../../values/python/exact-date.ts';
+import { guarded } from '../formula-guard.ts';
 import { plainJsonReplacer } from '../json/plain-json.ts';
 
 /** With more keys than this, an object is written to one cell as JSON. */
@@ -32,12 +33,6 @@ export interface CsvOptions {
 export const csvLine = (cells: readonly unknown[], { formulaGuard = true }: CsvOptions = {}) =>
   `${cells.map((value) => cell(value, formulaGuard)).join(',')}\r\n`;
 
-/** Bare signs and signed numbers, which can neither call a function nor refer to a cell. */
-const inert =
-  /^(?:[-+/]+|=+|@|[-+](?:[$€£]?[\d.,][\d.,'’ \u00a0\u2009\u202f]*(?:e[-+]?\d+)?[%€]?|inf(?:inity)?))$/i;
-/** Some spreadsheets trim a cell before they evaluate it. */
-const isFormula = (text: string) => /^\s*[=+\-@]/.test(text) && !inert.test(text.trim());
-
 function withExactDates(
   this: Readonly<Record<string, unknown>>,
   key: string,
@@ -59,6 +54,6 @@ function cell(value: unknown, formulaGuard: boolean): string {
         : Object.is(value, -0)
           ? '-0'
           : String(value);
-  const safe = formulaGuard && isFormula(text) ? `'${text}` : text;
+  const safe = formulaGuard ? guarded(text) : text;
   return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }

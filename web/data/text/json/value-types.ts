@@ -26,7 +26,11 @@ export function typesOf(value: unknown): ValueTypes | undefined {
   if (isFile(value)) return { type: 'Blob', lastModified: value.lastModified };
   if (isPicture(value))
     return { type, members: membersOf({ rgba: value.data }), colorSpace: value.colorSpace };
-  if (value instanceof Map || value instanceof Set || (isNumericArray(value) && type.startsWith('Float')))
+  if (
+    value instanceof Map ||
+    value instanceof Set ||
+    (isNumericArray(value) && type.startsWith('Float'))
+  )
     return { type, members: membersOf([...value]) };
   if (value instanceof Date || bytesIn(value) !== undefined) return type;
   const members = membersOf(value);

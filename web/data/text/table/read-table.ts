@@ -24,6 +24,7 @@ import {
   type TableBody,
   type Column,
 } from './detect/column-types.ts';
+import { writtenResultsNotes } from './detect/written-results.ts';
 import type { TableQuestion } from './table-question.ts';
 
 /** Every option, as it was given or detected. */
@@ -119,6 +120,7 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
     notes: limitNotes([
       ...opened.notes,
       ...layout.notes,
+      ...writtenResultsNotes(body, columns),
       ...total.map(
         (i) => `Left out row ${i + 1} (${rowExcerpt(cells[i]!)}): it is the sum of the rows above.`,
       ),
