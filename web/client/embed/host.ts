@@ -38,6 +38,7 @@ import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
 import { groupsContract } from '../../kernel/protocol/contracts/groups.ts';
 import type { KernelHost } from '../sdk/host/kernel-host.ts';
+import { handOver } from '../sdk/inputs/capture-inputs.ts';
 import { isSoleCopy } from '../sdk/storage/is-sole-copy.ts';
 import { serviceBackend } from '../sdk/services/service-backend.ts';
 import { PageServices } from './page-services.ts';
@@ -412,7 +413,7 @@ export class EmbedHost {
       throw new LullError('bad-input', 'The input list is missing, incomplete or already used.');
     this.#lists.delete(inputs.list);
     this.#listValues -= list.values.length;
-    return { items: list.values };
+    return { items: handOver(list.values) };
   }
 
   #open({ id, job: key, order }: Extract<EmbedFrame, { t: 'open' }>): void {

@@ -18,7 +18,8 @@ import type { KernelHost } from './host/kernel-host.ts';
 import { KernelMonitor } from './host/kernel-monitor.ts';
 import { wakeTabs } from './host/waking-bus.ts';
 import { JobRegistry } from './jobs/job-registry.ts';
-import { jobStarters, submitSpec } from './spec/spec-from-arguments.ts';
+import { jobStarters } from './submit/job-starters.ts';
+import { snapshot } from './lib/snapshot.ts';
 import { appsContract, type AppView } from '../../kernel/protocol/contracts/apps.ts';
 import { releaseCancelledJobs } from './release/stop-job.ts';
 import { deleteFile, explainMissingFile } from './storage/delete-file.ts';
@@ -135,16 +136,16 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
         on ? 'Donating could not start' : 'Donating could not stop',
       );
     },
-    ...jobStarters((spec, fn) => submitter.start(spec, fn)),
+    ...jobStarters({
+      clock: host.clock,
+      begin: (spec, fn) => submitter.start(spec, fn),
+      submit(spec) {
+        checkSpec(spec);
+        return submitter.start(spec);
+      },
+    }),
     wrap: ((fn, options) =>
       wrap(lull.map, preflight, host.clock, fn as () => unknown, options)) as Lull['wrap'],
-    async submit(options) {
-      const spec = submitSpec(options);
-      checkSpec(spec);
-      const handle = submitter.start(spec);
-      await handle.ready;
-      return handle;
-    },
     jobs: () =>
       jobs
         .ownSummaries()
@@ -171,7 +172,8 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       return job?.isRemoved ? undefined : job;
     },
     find: jobs.find,
-    async put(data, options) {
+    async put(given, options) {
+      const data = snapshot(given);
       noticeUnknown(options, optionNames.put);
       await host.started;
       return puts.run(async () => {

@@ -1,6 +1,6 @@
 // Implements the commands that act on one job: submits it, streams its input and results, and
 // handles interruption.
-import { checkedSource } from '../../client/sdk/functions/preflight.ts';
+import { markSourceChecked } from '../../client/sdk/functions/preflight.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { descriptorOf } from '../../client/api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
@@ -193,6 +193,7 @@ class JobRunner {
         const { committed, items } = earlier.job.progress;
         this.#report(`Resuming: ${committed} of ${items} items are done.`);
       }
+      if (typeof spec.code === 'string') markSourceChecked(spec.code);
       const job = (this.#job =
         continued ??
         this.net.map(
@@ -200,7 +201,6 @@ class JobRunner {
           earlier ? { job: earlier.job.id, failed: true } : inputsOf(first.inputs, parse),
           {
             ...spec,
-            ...checkedSource,
             ...(wheels.length > 0 && { packages: [...program.packages, ...wheels] }),
             ...(command.argsJson !== undefined && { args: parse(command.argsJson) }),
             ...(this.#isFeeding && { open: true }),

@@ -33,7 +33,7 @@ import {
 } from './create-app-manifest.ts';
 import { pipelineCalls } from './pipeline-calls.ts';
 import { StagedUploads } from '../storage/staged-uploads.ts';
-import type { App, AppInfo, Apps, HostOptions } from '../../api/app-types.ts';
+import type { App, AppInfo, Apps, AppSource, HostOptions } from '../../api/app-types.ts';
 import { badInput, cannotSend, LullError, valueOf } from '../errors.ts';
 import { appFindings } from '../status/anomaly-findings.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
@@ -42,6 +42,7 @@ import type { Preflight } from '../functions/preflight.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { upgradeOptions } from '../../api/app-spec.ts';
 import { decodeArgs } from '../lib/decode-args.ts';
+import { snapshot } from '../lib/snapshot.ts';
 import type { Outcome } from '../../../kernel/lib/outcome.ts';
 
 /** Longer than the service's own timeout, whose error names the cause. */
@@ -122,10 +123,17 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
   };
 
   return {
-    async host(code, options = {}) {
+    async host(code, given = {}) {
+      const options = snapshot(given);
       const staged = new StagedUploads(host);
       const { app } = await staged.abandonOnError(async () => {
-        const manifest = await createAppManifest(host, preflight, code, options, staged);
+        const manifest = await createAppManifest(
+          host,
+          preflight,
+          code as AppSource,
+          options,
+          staged,
+        );
         return ask(host, appsClient.createApp, { manifest }, 'The app could not start');
       });
       const upload = finishUpload(
@@ -195,13 +203,21 @@ function ownerMethods(
     await revise({ allow: { name: callerName(name), key: identityId(identity) } });
   };
   return {
-    async upgrade(code, options = {}) {
+    async upgrade(code, given = {}) {
+      const options = snapshot(given);
       const failed = 'The app could not be upgraded';
       const settings = checkedAppSettings(options, [...Object.keys(upgradeOptions), 'onStatus']);
       const { manifest } = await ask(host, appsClient.findManifest, { app }, failed);
       const staged = new StagedUploads(host);
       const image = await staged.abandonOnError(async () => {
-        const stored = await storeAppVersion(host, preflight, manifest, code, options, staged);
+        const stored = await storeAppVersion(
+          host,
+          preflight,
+          manifest,
+          code as AppSource,
+          options,
+          staged,
+        );
         // The old version keeps running until the new one no longer depends on this tab.
         await finishUpload(staged, options.onStatus);
         return stored;

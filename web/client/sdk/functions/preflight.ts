@@ -11,9 +11,12 @@ import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 
 export type OuterNames = (fn: object) => readonly string[];
 
-const sourceIsChecked = Symbol('sourceIsChecked');
-/** Among a job's options, it says that the source was checked when it was linked or bundled. */
-export const checkedSource: object = { [sourceIsChecked]: true };
+let checkedSource: string | undefined;
+
+/** For a caller that has bundled the code itself, and has given the warnings about it. */
+export function markSourceChecked(code: string): void {
+  checkedSource = code;
+}
 
 export class Preflight {
   readonly #warned = new Set<string>();
@@ -68,7 +71,7 @@ export class Preflight {
   /** For a job whose code was given as text. */
   async checkSource(spec: JobSpec): Promise<void> {
     const { code, runtime = 'js' } = spec;
-    if (runtime !== 'js' || sourceIsChecked in spec) return;
+    if (runtime !== 'js' || code === checkedSource) return;
     // Invalid code is refused later, with the proper message.
     if (typeof code !== 'string' || code.length > codeBytesMax) return;
     if (this.#lastSource?.code !== code) {

@@ -26,7 +26,9 @@ import { removalMessages, throwIfRemoved } from '../release/removal.ts';
 import { Transfers } from '../storage/transfers.ts';
 import { rangesToRetry } from './ranges-to-retry.ts';
 import { writeSetting, type Setting } from '../lib/write-setting.ts';
-import { inputsOf, listOf } from '../inputs/input-forms.ts';
+import { captureInputs, hasJobHandle, withJobId } from '../inputs/capture-inputs.ts';
+import { listOf } from '../inputs/input-forms.ts';
+import { snapshot } from '../lib/snapshot.ts';
 import { isResultsInput } from '../../api/data.ts';
 import { waitForEarlierJob } from '../inputs/earlier-job.ts';
 import { JobView } from './job-view.ts';
@@ -196,12 +198,14 @@ export class JobHandle extends JobView implements Job {
     if (this.#isSubmittedHere && !this.#isExtendedHere && this.lifecycle.summary !== undefined)
       await this.autoRelease.acknowledge();
   }
-  async release(ranges: Parameters<Job['release']>[0]): Promise<void> {
+  async release(given: Parameters<Job['release']>[0]): Promise<void> {
+    const ranges = snapshot(given);
     await this.#requireSubmitter();
     checkRanges(ranges, this.itemCount);
     await this.autoRelease.release(ranges);
   }
-  async withdraw(withdrawal: Parameters<Job['withdraw']>[0]): Promise<void> {
+  async withdraw(given: Parameters<Job['withdraw']>[0]): Promise<void> {
+    const withdrawal = snapshot(given);
     const { manifest } = await this.#requireSubmitter();
     checkWithdrawal(withdrawal, this.itemCount);
     if (!manifest.open && withdrawal.ranges.length > 0)
@@ -232,13 +236,15 @@ export class JobHandle extends JobView implements Job {
     await this.#writeSetting({ priority }, (summary) => summary.priority === priority);
   }
 
-  async append(inputs: Inputs | readonly unknown[]): Promise<number> {
+  async append(given: Inputs | readonly unknown[]): Promise<number> {
+    let inputs = captureInputs(given);
+    if (hasJobHandle(inputs)) inputs = await withJobId(inputs);
     const { id } = await this.#requireSubmitter();
     if (isResultsInput(inputs) && this.open)
       await waitForEarlierJob(inputs, this.host.find, { id });
     throwIfStopped(this);
     if (!this.open) throw new LullError('job-ended', 'The job is closed.');
-    const first = await this.lifecycle.explainDelay(this.#appends.append(inputsOf(inputs)));
+    const first = await this.lifecycle.explainDelay(this.#appends.append(inputs));
     this.changed();
     return first;
   }
@@ -252,7 +258,8 @@ export class JobHandle extends JobView implements Job {
     await this.autoRelease.markClosed();
   }
 
-  async retry(indices?: readonly number[]): Promise<void> {
+  async retry(given?: readonly number[]): Promise<void> {
+    const indices = snapshot(given);
     checkIndices(indices);
     const { items } = await this.lifecycle.loaded();
     const ranges = rangesToRetry(await this.output.reader.spans(0, items), items, indices);

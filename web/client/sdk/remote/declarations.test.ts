@@ -124,7 +124,7 @@ it('exports the names that programs import, with their comments', () => {
 it('describes a module that is small and has no imports either', async () => {
   const script = await sdkScript();
   expect(script).not.toMatch(/\bfrom\s*["']|^import\b/m);
-  expect(script.length).toBeLessThan(78_000);
+  expect(script.length).toBeLessThan(90_000);
 });
 
 it('compiles a standalone program, and the documented one', () => {

@@ -7,6 +7,7 @@ import { pipelineCalls } from '../apps/pipeline-calls.ts';
 import type { App, AppInfo, Apps, AppSource, HostOptions } from '../../api/app-types.ts';
 import { badInput } from '../errors.ts';
 import { checkOptions } from '../argument-checks.ts';
+import { snapshot } from '../lib/snapshot.ts';
 import type { PortCalls } from './port-calls.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
@@ -34,7 +35,7 @@ export function remoteApps(
       onStatus?: HostOptions['onStatus'],
     ) => {
       if (method === 'call') preflight.checkValues(args[0]);
-      return calls.call('app', [target, method, args], { onStatus });
+      return calls.call('app', [target, method, snapshot(args)], { onStatus });
     };
     const forwarded = Object.fromEntries(
       Object.entries(appMethods).map(([method, { arity: length = 0 }]) => {
@@ -50,17 +51,21 @@ export function remoteApps(
       },
       stream: (values) => pipelineCalls(forwarded.call, values),
       upgrade: async (code, raw) =>
-        request('upgrade', await sendable(preflight, code, raw), raw?.onStatus) as ReturnType<
-          App['upgrade']
-        >,
+        request(
+          'upgrade',
+          await sendable(preflight, code as AppSource, raw),
+          raw?.onStatus,
+        ) as ReturnType<App['upgrade']>,
     };
   };
 
   return {
     apps: {
       async host(code, raw) {
-        const args = await sendable(preflight, code, raw);
-        return app((await calls.call('host', args, { onStatus: raw?.onStatus })) as string);
+        const args = await sendable(preflight, code as AppSource, raw);
+        return app(
+          (await calls.call('host', args, { onStatus: raw?.onStatus })) as string,
+        );
       },
       app,
       apps: alive,
@@ -86,5 +91,6 @@ async function sendable(
 ): Promise<unknown[]> {
   checkOptions(raw);
   const { onStatus: _, ...options } = raw ?? {};
-  return [await linkedAppCode(preflight, code), options];
+  const captured = snapshot(options);
+  return [await linkedAppCode(preflight, code), captured];
 }

@@ -21,9 +21,11 @@ import { Listeners } from '../lib/listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
+import { snapshot as snapshotOf } from '../lib/snapshot.ts';
 import { JobPromises } from '../jobs/job-promises.ts';
 import type { Waiter } from '../inputs/earlier-job.ts';
-import { inputsOf, listOf } from '../inputs/input-forms.ts';
+import { captureInputs, hasJobHandle, withJobId } from '../inputs/capture-inputs.ts';
+import { listOf } from '../inputs/input-forms.ts';
 import { snapshotFields } from '../jobs/job-snapshot.ts';
 
 /**
@@ -71,7 +73,7 @@ export class RemoteJob extends JobResults implements Job {
       const forward = function (this: RemoteJob, ...args: unknown[]) {
         // Surplus arguments, such as the event that a listener gets, may be impossible to send.
         const taken = args.slice(0, jobMethods[method].arity ?? 0);
-        return this.#call(method, ...taken.filter((arg) => arg !== undefined));
+        return this.#call(method, ...snapshotOf(taken.filter((arg) => arg !== undefined)));
       };
       Object.defineProperty(this.prototype, method, {
         value: forward,
@@ -183,7 +185,7 @@ export class RemoteJob extends JobResults implements Job {
   }
 
   async release(ranges: Parameters<Job['release']>[0]): Promise<void> {
-    if (this.host.calls.supports('release')) await this.#call('release', ranges);
+    if (this.host.calls.supports('release')) await this.#call('release', snapshotOf(ranges));
   }
 
   /** The step runs on the caller's side, because the site's frame runs nothing. */
@@ -200,8 +202,9 @@ export class RemoteJob extends JobResults implements Job {
   }
 
   async append(inputs: Inputs | readonly unknown[]): Promise<number> {
-    const raw = inputsOf(inputs);
+    let raw = captureInputs(inputs);
     this.checkItems?.(listOf(raw));
+    if (hasJobHandle(raw)) raw = await withJobId(raw);
     // Waiting lists would otherwise take every slot, and leave none for the job's own input.
     if (!this.#isAnnounced) await this.ready;
     if (isResultsInput(raw)) await this.host.waitForEarlierJob(raw, { id: this.id });

@@ -4,8 +4,9 @@ import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { unsendable } from '../../../kernel/lib/encoding/unsendable-values.ts';
 import { deferred } from '../lib/deferred.ts';
 import type { Notifier } from '../lib/notifier.ts';
-import { badInput, LullError, throwIfAborted } from '../errors.ts';
-import { jobStarters, submitSpec } from '../spec/spec-from-arguments.ts';
+import { badInput, LullError, throwIfAborted, unlessAborted } from '../errors.ts';
+import { jobStarters } from '../submit/job-starters.ts';
+import { hasJobHandle, withJobId } from '../inputs/capture-inputs.ts';
 import { JobQuota } from '../submit/job-quota.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { filesAsItems } from '../inputs/files-input.ts';
@@ -224,13 +225,16 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       if (!calls.supports('release')) delete plain.autoRelease;
       if (fn !== undefined) plain.code = await preflight.link(spec.code as string, [fn], 1);
       else await preflight.checkSource(spec);
+      const resolved = hasJobHandle(inputs)
+        ? await unlessAborted(withJobId(inputs), signal)
+        : inputs;
       await hooks.beforeStart?.(spec);
-      if (isResultsInput(inputs))
-        await waitForResults(inputs, { signal, report: (message) => job.markPreparing(message) });
+      if (isResultsInput(resolved))
+        await waitForResults(resolved, { signal, report: (message) => job.markPreparing(message) });
       throwIfAborted(signal);
       await quota
         .take(() =>
-          host.withInputs(inputs, (raw) =>
+          host.withInputs(resolved, (raw) =>
             calls.call('start', [key, { ...plain, inputs: raw }], { signal }),
           ),
         )
@@ -288,16 +292,16 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
           `A page that embeds Lull cannot donate. Donate on ${site} itself.`,
         ),
       ),
-    ...jobStarters(begin),
+    ...jobStarters({
+      clock: pageClock,
+      begin,
+      submit(raw) {
+        const { spec, encodedResults } = legacyOptions(raw);
+        return Object.assign(begin(spec), { isEncoded: encodedResults });
+      },
+    }),
     wrap: ((fn, options) =>
       wrap(net.map, preflight, pageClock, fn as () => unknown, options)) as Lull['wrap'],
-    async submit(raw) {
-      const { spec, encodedResults } = legacyOptions(submitSpec(raw));
-      const job = begin(spec);
-      if (encodedResults) job.isEncoded = true;
-      await job.ready;
-      return job;
-    },
     jobs: () => listed().toSorted((a, b) => b.createdAt - a.createdAt),
     async findJobs() {
       await up;

@@ -4,25 +4,8 @@ import { moduleFileOf } from '../functions/module-file.ts';
 import { moduleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput } from '../errors.ts';
-import type { Job, JobSpec, Lull, RunOptions } from '../../api/types.ts';
+import type { Inputs, JobSpec, Lull, RunOptions } from '../../api/types.ts';
 import { inputsOf } from '../inputs/input-forms.ts';
-
-type MapArguments = Parameters<Lull['map']>;
-
-/**
- * `map` and `run` of the public API. The type of the values is the caller's claim.
- * @param begin also gets the function, if the code was made from one
- */
-export const jobStarters = (
-  begin: (spec: JobSpec, fn?: object) => Job,
-): Pick<Lull, 'map' | 'run'> => ({
-  map: (fn, inputs, options) =>
-    begin(
-      mapSpec(fn as MapArguments[0], inputs, options),
-      typeof fn === 'function' ? fn : undefined,
-    ) as Job<never>,
-  run: (command, options) => begin(runSpec(command, options)) as Job<never>,
-});
 
 const nameOf = (code: unknown, options: object | undefined) =>
   (typeof code === 'function' ? code : moduleFileOf(code, options))?.name || 'map';
@@ -35,7 +18,11 @@ export function submitSpec(spec: Parameters<Lull['submit']>[0]): JobSpec {
 }
 
 /** @throws LullError 'bad-input' for invalid options or a function that cannot be sent */
-function mapSpec(fn: MapArguments[0], inputs: MapArguments[1], options: MapArguments[2]): JobSpec {
+export function mapSpec(
+  fn: ((...args: never[]) => unknown) | JobSpec['code'],
+  inputs: Inputs | readonly unknown[],
+  options?: Partial<JobSpec>,
+): JobSpec {
   checkOptions(options);
   return {
     name: nameOf(fn, options),
@@ -49,7 +36,7 @@ function mapSpec(fn: MapArguments[0], inputs: MapArguments[1], options: MapArgum
  * @throws LullError 'bad-input' for invalid options. The command itself is validated during
  * submission.
  */
-function runSpec(command: string, options: RunOptions): JobSpec {
+export function runSpec(command: string, options: RunOptions): JobSpec {
   checkOptions(options ?? null);
   return {
     name: String(command).trim().slice(0, jobNameCharsMax) || 'run',

@@ -9,6 +9,7 @@ import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
 import { retentionOf } from '../../../kernel/protocol/objects/retention.ts';
 import { throwIfAborted, unlessAborted, valueOf } from '../errors.ts';
 import type { SharedFileInput } from '../inputs/list-shared-files.ts';
+import { hasJobHandle, withJobId } from '../inputs/capture-inputs.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
 import type { JobHandle } from '../jobs/job-handle.ts';
@@ -90,6 +91,7 @@ export class JobSubmitter {
       this.preflight.checkJob(spec);
       spec = { ...spec, code: await this.preflight.link(spec.code as string, [fn], 1) };
     } else await this.preflight.checkSource(spec);
+    if (hasJobHandle(spec.inputs)) spec = { ...spec, inputs: await withJobId(spec.inputs) };
     await this.host.started;
     if (isResultsInput(spec.inputs)) {
       // A mistake in the options must not wait for the earlier job.

@@ -15,7 +15,9 @@ import { callsModuleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from '../../api/types.ts';
 import { bisectOnError } from '../lib/bisect-on-error.ts';
-import { checkedSource, type Preflight } from '../functions/preflight.ts';
+import type { Preflight } from '../functions/preflight.ts';
+import { captureOptions } from '../inputs/capture-inputs.ts';
+import { snapshot } from '../lib/snapshot.ts';
 
 /** Each call searches the job's own events, which is faster in smaller jobs. */
 const appendsMax = appendsPerJobMax / 4;
@@ -75,10 +77,11 @@ export function wrap(
     name: code.name || 'wrap',
     transient: true,
     autoRelease: options?.expiresAt === undefined,
-    ...options,
-    ...checkedSource,
+    ...captureOptions(options ?? {}),
   });
-  return Object.assign((...args: unknown[]) => calls.call(args), { close: () => calls.close() });
+  return Object.assign((...args: unknown[]) => calls.call(snapshot(args)), {
+    close: () => calls.close(),
+  });
 }
 
 /** Which parameter receives the task depends on the number of arguments. */

@@ -1,0 +1,40 @@
+// `map`, `run` and `submit` of the public API. They take the caller's values at once, in a page as
+// over a port, and hand a complete `JobSpec` to the implementation.
+import type { Clock } from '../../../kernel/platform.ts';
+import type { CommandResult, Job, JobSpec, Lull, RunOptions } from '../../api/types.ts';
+import { captureInputs, captureOptions } from '../inputs/capture-inputs.ts';
+import type { JobResults } from '../results/job-results.ts';
+import { mapSpec, runSpec, submitSpec } from '../spec/spec-from-arguments.ts';
+
+export interface JobBackend {
+  readonly clock: Pick<Clock, 'wall' | 'after'>;
+  /** Returns the job's handle at once. `fn` is the function from which the code was made, if any. */
+  begin(spec: JobSpec, fn?: object): Job & JobResults;
+  /** Takes the place of `begin` for `submit`. */
+  submit(spec: JobSpec): Job & JobResults;
+}
+
+/** The types of items and values are the caller's claim. */
+export function jobStarters(backend: JobBackend): Pick<Lull, 'map' | 'run' | 'submit'> {
+  function start(given: JobSpec, begin: JobBackend['submit']): Job & JobResults {
+    const { code, inputs, ...options } = given;
+    const spec = { ...captureOptions(options), code };
+    return begin({ ...spec, inputs: captureInputs(inputs) });
+  }
+
+  const map = (...args: Parameters<typeof mapSpec>) => {
+    const [code] = args;
+    const fn = typeof code === 'function' ? code : undefined;
+    return start(mapSpec(...args), (spec) => backend.begin(spec, fn));
+  };
+  return {
+    map: map as Lull['map'],
+    run: (command: string, options: RunOptions) =>
+      start(runSpec(command, options), backend.begin) as Job as Job<CommandResult>,
+    async submit(spec) {
+      const job = start(submitSpec(spec), backend.submit);
+      await job.ready;
+      return job;
+    },
+  };
+}
