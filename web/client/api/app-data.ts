@@ -3,11 +3,11 @@ import type { Layer } from '../../kernel/lib/jobs/syscall-layer-types.ts';
 import type { ObjectRef } from './data.ts';
 
 /** The context of a call. The clock and random numbers are the same on every replica. */
-export interface CallTask {
+export interface CallTask<Args = unknown> {
   /** The caller's identity. */
   readonly caller: string;
   /** What the owner has set as `args`. */
-  readonly args: unknown;
+  readonly args: Args;
   now(): number;
   random(): number;
   log(...parts: unknown[]): void;
@@ -16,28 +16,35 @@ export interface CallTask {
 }
 
 // oxlint-disable-next-line typescript/no-explicit-any -- the state has the form that the app gives it
-export type OnCall<Call = any, Answer = unknown, State = any> = (
+export type OnCall<Call = any, Answer = unknown, State = any, Args = unknown> = (
   call: Call,
   state: State,
-  task: CallTask,
+  task: CallTask<Args>,
 ) => Answer;
+
+// oxlint-disable-next-line typescript/no-explicit-any -- callers and the app choose these types
+type Handler<Answer, Args> = OnCall<any, Answer, any, Args>;
 
 /**
  * `save` and `restore` handle state that is not plain data, such as a database in WebAssembly. They
  * are sent as text, like `onCall`.
  */
-export interface AppCode {
-  readonly onCall: OnCall;
+export interface AppCode<Answer = unknown, Args = unknown> {
+  readonly onCall: Handler<Answer, Args>;
   readonly save?: (state: never) => unknown;
   /** After an upgrade, receives what the previous version saved. */
-  readonly restore?: (saved: never, task: Omit<CallTask, 'caller'>) => unknown;
+  readonly restore?: (saved: never, task: Omit<CallTask<Args>, 'caller'>) => unknown;
 }
 
 /**
  * A function, an `AppCode` or the text of a module that exports `onCall`; with `programs`, a
  * command line.
  */
-export type AppSource = OnCall | AppCode | string | ObjectRef;
+export type AppSource<Answer = unknown, Args = unknown> =
+  | Handler<Answer, Args>
+  | AppCode<Answer, Args>
+  | string
+  | ObjectRef;
 
 export interface Upgraded {
   readonly version: number;

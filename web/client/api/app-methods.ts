@@ -5,14 +5,14 @@ import type { Finding } from './usage-types.ts';
 import type { AppSettings, RestartOptions, UpgradeOptions } from './app-spec.ts';
 import type { MethodDescriptor } from './method.ts';
 
-export interface AppMethods {
+export interface AppMethods<Answer = unknown> {
   /** Searches the network for the app without calling it. Rejects with code 'not-found'. */
   find(): Promise<AppInfo>;
   /**
    * Each call runs exactly once, in the order in which this page makes them. Rejects with the app's
    * error, or with the reason why it does not respond.
    */
-  call(value: unknown): Promise<unknown>;
+  call(value: unknown): Promise<Answer>;
   /**
    * Resolves when this page has sent the files of the app that it has hosted, and may be closed. The
    * app responds before that.
@@ -24,7 +24,10 @@ export interface AppMethods {
    * Owner only. Replaces the code between two calls. Rejects if the new version does not start; the
    * old one then keeps running.
    */
-  upgrade(code: AppSource, options?: UpgradeOptions): Promise<Upgraded>;
+  upgrade<Args = unknown>(
+    code: AppSource<unknown, Args>,
+    options?: UpgradeOptions & { readonly args?: Args },
+  ): Promise<Upgraded>;
   /** Owner only. Changes the settings and preserves the state. */
   configure(settings: AppSettings): Promise<void>;
   /**

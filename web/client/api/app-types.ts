@@ -6,7 +6,7 @@ import type { AppInfo, AppSource } from './app-data.ts';
 export type * from './app-data.ts';
 export type { AppSettings, HostOptions, RestartOptions, UpgradeOptions } from './app-spec.ts';
 
-export interface App extends AppMethods {
+export interface App<Answer = unknown> extends AppMethods<Answer> {
   readonly id: string;
   /** Undefined until this tab has learned of the app. */
   readonly info: AppInfo | undefined;
@@ -14,7 +14,7 @@ export interface App extends AppMethods {
    * Sends the calls without waiting for each response, and yields the responses in order. Throws at
    * the first failed call.
    */
-  stream(calls: Iterable<unknown> | AsyncIterable<unknown>): AsyncIterable<unknown>;
+  stream(calls: Iterable<unknown> | AsyncIterable<unknown>): AsyncIterable<Answer>;
 }
 
 export interface Apps {
@@ -22,7 +22,10 @@ export interface Apps {
    * Runs an app, replicated in the tabs of several donors. Resolves when a donor keeps it. On the
    * site's own pages, large files may still be on their way: see `App.uploaded`.
    */
-  host(code: AppSource, options?: HostOptions): Promise<App>;
+  host<Answer = unknown, Args = unknown>(
+    code: AppSource<Answer, Args>,
+    options?: HostOptions & { readonly args?: Args },
+  ): Promise<App<Awaited<Answer>>>;
   app(id: string, options?: { readonly credential?: string | undefined }): App;
   /** The apps known so far: this group's, your own, and those that this page has opened. */
   apps(): AppInfo[];

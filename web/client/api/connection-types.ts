@@ -1,4 +1,5 @@
 // The public types of connect(): its options, and the connection that it returns.
+import type { AutoClosing } from './disposable.ts';
 import type { Lull } from './types.ts';
 
 export interface ConnectOptions {
@@ -18,7 +19,7 @@ export interface ConnectOptions {
  * 'refused': a page that embeds Lull may submit and read jobs of its own identity, host and call
  * apps, use and register services, and nothing else.
  */
-export interface Net extends Lull {
+export interface Net extends Lull, AutoClosing {
   /** The site's origin. */
   readonly site: string;
   /** Whether jobs have `encodedResults`. Absent in older releases. */
@@ -36,7 +37,10 @@ export interface Net extends Lull {
    * The secret of this identity, 64 hex digits. Anybody who has it controls the identity's jobs.
    */
   exportIdentity(): Promise<string>;
-  /** Ends the connection. Submitted jobs keep running; pending calls reject with code 'aborted'. */
+  /**
+   * Ends the connection. Submitted jobs keep running; pending calls reject with code 'aborted'. In a
+   * page, where `connect` shares one connection, that happens when each of its callers has closed it.
+   */
   close(): void;
 }
 

@@ -1,5 +1,7 @@
 // The public API, `globalThis.lull`, with the options and results of its methods.
 import type { Inputs, ObjectRef } from './data.ts';
+import type { AutoClosing } from './disposable.ts';
+import type { FixedInputs, InputsOf, ItemOf, UntypedInputs } from './input-types.ts';
 import type { JobSpec } from './job-spec.ts';
 import type { Apps } from './app-types.ts';
 import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
@@ -12,7 +14,7 @@ import type { Services } from './service-types.ts';
 
 /** Options of a command line. */
 export type RunOptions = Partial<Omit<JobSpec, 'code' | 'runtime' | 'packages' | 'inputs'>> & {
-  readonly inputs: readonly unknown[] | Inputs;
+  readonly inputs: InputsOf<unknown>;
 };
 
 /**
@@ -27,8 +29,23 @@ export interface CommandResult {
   readonly exitCode: 0;
 }
 
+/** Options of `map`. The type of `args` is that of `task.args`. */
+export type MapOptions<Args = unknown> = Partial<Omit<JobSpec, 'code' | 'inputs' | 'args'>> & {
+  readonly args?: Args;
+};
+
 /** Options of the job behind a wrapped function. */
-export type WrapOptions = Partial<Omit<JobSpec, 'code' | 'inputs' | 'open' | 'reduce'>>;
+export type WrapOptions<Args = unknown> = Omit<MapOptions<Args>, 'open' | 'reduce'>;
+
+/** In Node, further options of a job whose code is a module's URL. */
+export interface ModuleOptions {
+  /** The exported function to call. Default: the default export. */
+  readonly export?: string | undefined;
+}
+
+/** The type of `task.args` in a function with these parameters. */
+export type ArgsOf<Params extends readonly unknown[]> =
+  Required<Params> extends readonly [...unknown[], Task<infer Args>] ? Args : unknown;
 
 /** What callers pass: the arguments of the function, without the `task` at the end. */
 export type Called<Args extends readonly unknown[]> = Args extends readonly [
@@ -39,11 +56,13 @@ export type Called<Args extends readonly unknown[]> = Args extends readonly [
     ? Args
     : Task extends Last
       ? Leading
-      : Args
+      : Last extends Task
+        ? Leading
+        : Args
   : Args;
 
-/** A function whose calls run in other people's tabs. */
-export interface Wrapped<Args extends readonly unknown[], Value> {
+/** A function whose calls run in other people's tabs. `await using` closes it. */
+export interface Wrapped<Args extends readonly unknown[], Value> extends AutoClosing {
   /**
    * Rejects with an ItemError if the function threw, and with code 'job-ended' if the job was
    * cancelled or failed.
@@ -100,15 +119,27 @@ export interface Lull extends Apps, Services {
     limits?: Partial<Limits>,
     options?: { readonly finish?: boolean },
   ): Promise<void>;
+  /** Runs `fn` for each number of a range, or each line, chunk, file or row. */
+  map<const Given extends FixedInputs, Value, Args = unknown>(
+    fn: (item: ItemOf<Given>, task: Task<Args>) => Value,
+    inputs: Given,
+    options?: MapOptions<Args>,
+  ): Job<Awaited<Value>>;
+  /** Runs `fn` for each input of a kind that is not known until run time. */
+  map<Item, Value, Args, Given extends Inputs>(
+    fn: (item: Item, task: Task<Args>) => Value,
+    inputs: UntypedInputs<Given>,
+    options?: MapOptions<Args>,
+  ): Job<Awaited<Value>>;
   /**
    * Runs `fn` for each input. `fn` is sent as text, so it cannot use variables from its enclosing
-   * scope. It may also be the source of a module, or a stored object that holds one. Returns
-   * immediately, with the job in state 'uploading'.
+   * scope. It may also be the source of a module, or a stored object that holds one. Copies the
+   * inputs and options, and returns immediately, with the job in state 'uploading'.
    */
-  map<Item, Value = unknown>(
-    fn: ((item: Item, task: Task) => Value) | string | ObjectRef,
-    inputs: readonly Item[] | Inputs,
-    options?: Partial<Omit<JobSpec, 'code' | 'inputs'>>,
+  map<Item, Value = unknown, Args = unknown>(
+    fn: ((item: Item, task: Task<Args>) => Value) | string | ObjectRef,
+    inputs: InputsOf<Item>,
+    options?: MapOptions<Args>,
   ): Job<Awaited<Value>>;
   /**
    * Runs a command line once for each input, such as `fasttree -nt {}`: `{}` is the item, `{name}`
@@ -123,13 +154,13 @@ export interface Lull extends Apps, Services {
    */
   wrap<Args extends readonly unknown[], Value>(
     fn: (...args: Args) => Value,
-    options?: WrapOptions,
+    options?: WrapOptions<ArgsOf<Args>>,
   ): Wrapped<Called<Args>, Awaited<Value>>;
-  /** Resolves when this tab may be closed. */
+  /** Resolves when this tab may be closed, and so once a generator has been read to its end. */
   submit(
     spec: Omit<JobSpec, 'name' | 'inputs'> & {
       readonly name?: string;
-      readonly inputs: readonly unknown[] | Inputs;
+      readonly inputs: InputsOf<unknown>;
     },
   ): Promise<Job>;
   /** Your jobs that this tab knows of so far. */

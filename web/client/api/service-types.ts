@@ -1,6 +1,7 @@
 // The part of the public API that lists, requests and registers services by their URIs.
 import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
 import type { RequestVerb } from '../../kernel/protocol/transport/request-verbs.ts';
+import type { AutoClosing } from './disposable.ts';
 import type { PeerInfo } from './network-types.ts';
 
 export interface FoundPeer extends PeerInfo {
@@ -45,7 +46,8 @@ export interface ServeOptions {
   readonly name?: string;
 }
 
-export interface RegisteredService {
+/** `await using` removes it. */
+export interface RegisteredService extends AutoClosing {
   readonly name: string;
   /** Changes with this tab's peer id. */
   readonly uri: string;

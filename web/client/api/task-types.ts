@@ -4,11 +4,11 @@
  * The second argument of the code. `now` and `random` depend only on the job and the item, so they
  * give the same values when an item runs again.
  */
-export interface Task {
+export interface Task<Args = unknown> {
   /** The item’s index, from 0. */
   readonly index: number;
-  /** The job’s arguments. */
-  readonly args: unknown;
+  /** The job’s arguments. Each item has its own copy. */
+  readonly args: Args;
   /** Aborted when the item’s time is up. */
   readonly signal: AbortSignal;
   /** The bytes of a shared file of the job, or those from `start` to before `end`. */

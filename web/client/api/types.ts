@@ -5,6 +5,7 @@ export type { JobSpec } from './job-spec.ts';
 export type { JobTiming } from '../../data/timing/time-uses.ts';
 export type { Limits } from '../../kernel/protocol/contracts/resources.ts';
 export type { Contributor, Overview, Span } from './overview-types.ts';
+export type { InputsOf, ItemOf, ItemStream, TableRow } from './input-types.ts';
 export type { ItemFailure, Result } from './result-types.ts';
 export type * from './status-types.ts';
 export type { TableOptions } from '../../data/text/table/options.ts';

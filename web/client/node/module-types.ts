@@ -1,10 +1,22 @@
 // The forms of `map`, `wrap` and `submit` that take a module's URL.
-import type { Called, Inputs, Job, JobSpec, Lull, Wrapped, WrapOptions } from '../api/types.ts';
-import type { ModuleOptions } from '../sdk/functions/module-file.ts';
+import type {
+  ArgsOf,
+  Called,
+  InputsOf,
+  Job,
+  Lull,
+  MapOptions,
+  ModuleOptions,
+  Wrapped,
+  WrapOptions,
+} from '../api/types.ts';
 
 type AnyFunction = (...args: never[]) => unknown;
 type Untyped = (...args: unknown[]) => unknown;
 type Submission = Parameters<Lull['submit']>[0];
+type ItemsFor<Fn extends AnyFunction> = InputsOf<
+  Parameters<Fn> extends [] ? unknown : Parameters<Fn>[0]
+>;
 
 /**
  * The module is bundled with its imports. `Fn` is the type of the exported function: after
@@ -13,14 +25,18 @@ type Submission = Parameters<Lull['submit']>[0];
 export interface ModuleMethods {
   map<Fn extends AnyFunction = Untyped>(
     module: URL,
-    inputs: readonly (Parameters<Fn> extends [] ? unknown : Parameters<Fn>[0])[] | Inputs,
-    options?: Partial<Omit<JobSpec, 'code' | 'inputs'>> & ModuleOptions,
+    inputs: ItemsFor<Fn>,
+    options?: MapOptions<ArgsOf<Parameters<Fn>>> & ModuleOptions,
   ): Job<Awaited<ReturnType<Fn>>>;
   wrap<Fn extends AnyFunction = Untyped>(
     module: URL,
-    options?: WrapOptions & ModuleOptions,
+    options?: WrapOptions<ArgsOf<Parameters<Fn>>> & ModuleOptions,
   ): Wrapped<Called<Parameters<Fn>>, Awaited<ReturnType<Fn>>>;
   submit<Fn extends AnyFunction = Untyped>(
-    spec: Omit<Submission, 'code'> & { readonly code: URL } & ModuleOptions,
+    spec: Omit<Submission, 'code' | 'inputs' | 'args'> & {
+      readonly code: URL;
+      readonly inputs: ItemsFor<Fn>;
+      readonly args?: ArgsOf<Parameters<Fn>>;
+    } & ModuleOptions,
   ): Promise<Job<Awaited<ReturnType<Fn>>>>;
 }

@@ -109,7 +109,7 @@ const { net, calls } = fakeNet(
   },
   {
     app: () => hosted,
-    host: async () => hosted,
+    host: async () => hosted as never,
     findApps: async () => [app],
     get: async () => new Blob(['data']),
     jobs: () => [{ state: 'uploading', reason: 'Uploading a job.' } as Job],

@@ -147,7 +147,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
         () => uploads.delete(app),
         () => undefined,
       );
-      return appOf(app);
+      return appOf(app) as App<never>;
     },
     app(id, options) {
       noticeUnknown(options, optionNames.app);

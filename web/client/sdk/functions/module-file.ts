@@ -1,6 +1,6 @@
 // A module on disk as a job's code. Only Node can read and bundle one.
 import { jobNameCharsMax } from '../../../kernel/limits.ts';
-import type { JobSpec } from '../../api/types.ts';
+import type { JobSpec, ModuleOptions } from '../../api/types.ts';
 import { badInput } from '../errors.ts';
 
 export interface ModuleBundle {
@@ -15,11 +15,6 @@ export interface ModuleBundle {
 
 /** @throws LullError 'bad-input' if the module cannot work on donors */
 export type ModuleBundler = (file: ModuleFile, shared: JobSpec['shared']) => Promise<ModuleBundle>;
-
-export interface ModuleOptions {
-  /** The exported function to call. Default: the default export. */
-  readonly export?: string | undefined;
-}
 
 export class ModuleFile {
   #bundle: Promise<ModuleBundle> | undefined;

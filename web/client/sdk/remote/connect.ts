@@ -8,6 +8,7 @@ import { runReduce } from './reduce-worker.ts';
 import { createPortConnection } from './remote-net.ts';
 import { unreachableHint } from './unreachable-hint.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
+import { asyncDispose } from '../lib/disposal.ts';
 import { checkConnectOptions, establish } from './establish.ts';
 import { guardUnload } from './unload-guard.ts';
 
@@ -91,6 +92,7 @@ async function connectLocally(lull: Lull): Promise<Net> {
         new LullError('refused', "The site's own identity is exported on its Settings page."),
       ),
     close: () => undefined,
+    [asyncDispose]: () => Promise.resolve(),
   };
   return Object.assign(Object.create(lull) as Lull, more);
 }

@@ -65,7 +65,7 @@ export function remoteApps(
         const args = await sendable(preflight, code as AppSource, raw);
         return app(
           (await calls.call('host', args, { onStatus: raw?.onStatus })) as string,
-        );
+        ) as App<never>;
       },
       app,
       apps: alive,

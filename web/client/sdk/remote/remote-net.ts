@@ -7,6 +7,7 @@ import type { Notifier } from '../lib/notifier.ts';
 import { badInput, LullError, throwIfAborted, unlessAborted } from '../errors.ts';
 import { jobStarters } from '../submit/job-starters.ts';
 import { hasJobHandle, withJobId } from '../inputs/capture-inputs.ts';
+import { asyncDispose } from '../lib/disposal.ts';
 import { JobQuota } from '../submit/job-quota.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { filesAsItems } from '../inputs/files-input.ts';
@@ -340,6 +341,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     groups: () => [...(mirror.groups ?? [])],
     metrics: () => mirror.metrics ?? throwNotUp(),
     exportIdentity: () => request('exportIdentity', []),
+    [asyncDispose]: async () => net.close(),
     close() {
       hooks.onClose?.();
       calls.close(

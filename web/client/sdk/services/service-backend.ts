@@ -35,7 +35,7 @@ export interface ServiceBackend extends Pick<Services, 'findPeers'> {
   serve(
     service: { readonly name?: string | undefined; readonly resources: PublicResources },
     listener: RequestListener,
-  ): Promise<Omit<RegisteredService, 'uri'>>;
+  ): Promise<Pick<RegisteredService, 'name' | 'remove'>>;
 }
 
 /** Gives a port's host the backend of a page's API. It is not part of the public API. */

@@ -22,6 +22,7 @@ import type { Lull, ServiceHandlers, Services } from '../../api/types.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput, messageOf, throwIfAborted, unlessAborted } from '../errors.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
+import { asyncDispose } from '../lib/disposal.ts';
 import { refuseUnknown } from '../option-names.ts';
 import {
   handlerCodes,
@@ -79,12 +80,14 @@ export function createServices(backend: ServiceBackend, self: () => Lull['self']
         );
       const service = await backend.serve({ name, resources }, listenerOf(handlers));
       let removal: Promise<void> | undefined;
+      const remove = () => (removal ??= service.remove());
       return {
         name: service.name,
         get uri() {
           return makeUri(self().group, self().peer, service.name);
         },
-        remove: () => (removal ??= service.remove()),
+        remove,
+        [asyncDispose]: remove,
       };
     },
   };

@@ -4,8 +4,11 @@ import { moduleFileOf } from '../functions/module-file.ts';
 import { moduleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput } from '../errors.ts';
-import type { Inputs, JobSpec, Lull, RunOptions } from '../../api/types.ts';
+import type { Inputs, InputsOf, JobSpec, Lull, MapOptions, RunOptions } from '../../api/types.ts';
 import { inputsOf } from '../inputs/input-forms.ts';
+
+/** A generator stays in the place of the inputs, for `jobStarters` to feed the job from. */
+const specInputsOf = (inputs: InputsOf<unknown>) => inputsOf(inputs as Inputs);
 
 const nameOf = (code: unknown, options: object | undefined) =>
   (typeof code === 'function' ? code : moduleFileOf(code, options))?.name || 'map';
@@ -14,21 +17,21 @@ const nameOf = (code: unknown, options: object | undefined) =>
 export function submitSpec(spec: Parameters<Lull['submit']>[0]): JobSpec {
   if (typeof spec !== 'object' || spec === null)
     throw badInput('A job must be an object: { name, code, inputs }.');
-  return { name: nameOf(spec.code, spec), ...spec, inputs: inputsOf(spec.inputs) };
+  return { name: nameOf(spec.code, spec), ...spec, inputs: specInputsOf(spec.inputs) };
 }
 
 /** @throws LullError 'bad-input' for invalid options or a function that cannot be sent */
 export function mapSpec(
   fn: ((...args: never[]) => unknown) | JobSpec['code'],
-  inputs: Inputs | readonly unknown[],
-  options?: Partial<JobSpec>,
+  inputs: InputsOf<unknown>,
+  options?: MapOptions,
 ): JobSpec {
   checkOptions(options);
   return {
     name: nameOf(fn, options),
     ...options,
     code: typeof fn === 'function' ? moduleSourceOf(fn) : fn,
-    inputs: inputsOf(inputs),
+    inputs: specInputsOf(inputs),
   };
 }
 
@@ -43,6 +46,6 @@ export function runSpec(command: string, options: RunOptions): JobSpec {
     ...options,
     runtime: 'wasi',
     code: command,
-    inputs: inputsOf(options.inputs),
+    inputs: specInputsOf(options.inputs),
   };
 }

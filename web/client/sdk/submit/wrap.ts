@@ -17,6 +17,7 @@ import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from '../../api
 import { bisectOnError } from '../lib/bisect-on-error.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { captureOptions } from '../inputs/capture-inputs.ts';
+import { asyncDispose } from '../lib/disposal.ts';
 import { snapshot } from '../lib/snapshot.ts';
 
 /** Each call searches the job's own events, which is faster in smaller jobs. */
@@ -81,6 +82,7 @@ export function wrap(
   });
   return Object.assign((...args: unknown[]) => calls.call(snapshot(args)), {
     close: () => calls.close(),
+    [asyncDispose]: () => calls.close(),
   });
 }
 
