@@ -1,7 +1,8 @@
 // The public types of a job's handle.
 import type { JobMethods } from './job-methods.ts';
 import type { IdentityId, JobId } from '../../kernel/lib/ids.ts';
-import type { Result } from './result-types.ts';
+import type { AutoClosing } from './disposable.ts';
+import type { ItemFailure, Result } from './result-types.ts';
 import type { JobActivity } from '../../kernel/lib/jobs/activity.ts';
 
 export type JobState =
@@ -65,8 +66,12 @@ export interface JobSnapshot {
   readonly expiresAt: number;
 }
 
+/** The result of an item that has not failed. */
+export type Success<Value = unknown> = Extract<Result<Value>, { readonly value: unknown }>;
+
+/** `await using` cancels the job at the end of the block, unless it has ended. */
 export interface Job<Value = unknown>
-  extends JobSnapshot, AsyncIterable<Result<Value>>, JobMethods<Value> {
+  extends JobSnapshot, AsyncIterable<Result<Value>>, JobMethods<Value>, AutoClosing {
   /** Resolves when this tab may be closed. Rejects if the job could not be submitted. */
   readonly ready: Promise<void>;
   /** From 0 to 1 while the job runs during its upload. Only the site's own pages have it. */
@@ -77,7 +82,13 @@ export interface Job<Value = unknown>
    */
   readonly done: Promise<JobState>;
   /**
-   * Results in input order, from the first one on. If the job failed without any result, for
+   * Yields every item's result, or throws: an ItemError at a failed item, and a LullError with code
+   * 'job-ended' if the job is cancelled or fails.
+   */
+  each(options?: EachOptions): AsyncIterable<Success<Value>>;
+  /**
+   * Results in input order, from the first one on, including those of failed items. If the job is
+   * cancelled or fails, the loop ends early with a warning. If it failed without any result, for
    * example because its code cannot be loaded, the loop throws with code 'job-ended' and the
    * reason. So does `asCompleted`.
    */
@@ -91,7 +102,7 @@ export interface Job<Value = unknown>
    * them.
    */
   values(): Promise<Value[]>;
-  asCompleted(): AsyncIterable<Result<Value>>;
+  asCompleted(options?: Pick<StreamOptions, 'warn'>): AsyncIterable<Result<Value>>;
   /** Like a loop over the job, but leaves it to you to `acknowledge` the results. */
   stream(options?: StreamOptions): AsyncIterable<Result<Value>>;
   /**
@@ -112,11 +123,22 @@ export interface Job<Value = unknown>
   subscribe(listener: () => void): () => void;
 }
 
+export interface EachOptions {
+  /** Default: 'input'. */
+  readonly order?: 'input' | 'completed';
+  /** Receives the ItemError of each failed item, and the loop goes on. */
+  readonly onError?: (
+    error: Error & { readonly index: number; readonly cause: ItemFailure },
+  ) => unknown;
+}
+
 export interface StreamOptions {
   /** Default: 'input'. */
   readonly order?: 'input' | 'completed';
   /** Leaves Python values encoded, as `encodedResults` does. */
   readonly encoded?: boolean;
+  /** False omits the warning that the loop has ended early, for a caller that checks that itself. */
+  readonly warn?: boolean;
 }
 
 export interface ReduceOptions {

@@ -426,6 +426,7 @@ export class EmbedHost {
     const results = job.stream({
       order: order.endsWith('completed') ? 'completed' : 'input',
       encoded: order.startsWith('encoded'),
+      warn: false,
     });
     this.#streams.set(id, new ResultStream(results[Symbol.asyncIterator](), this.#clock));
   }

@@ -2,7 +2,13 @@
 // this file.
 import type { AppCode } from '../api/app-types.ts';
 import type { ConnectOptions } from '../api/connection-types.ts';
-import type { GetOptions, PutOptions, ReduceOptions, StreamOptions } from '../api/types.ts';
+import type {
+  EachOptions,
+  GetOptions,
+  PutOptions,
+  ReduceOptions,
+  StreamOptions,
+} from '../api/types.ts';
 import { unknownNamesIn, type NameRules } from '../../kernel/lib/unknown-names.ts';
 import { badInput } from './errors.ts';
 import { warnOnConsole } from './lib/notifier.ts';
@@ -27,6 +33,7 @@ export const optionNames = {
     protective: ['invite', 'network', 'networkKey'],
   },
   donate: { known: ['finish'] },
+  each: { known: namesOf<EachOptions>({ order: true, onError: true }) },
   get: { known: namesOf<GetOptions>({ signal: true, onProgress: true }) },
   inputs: { known: ['items', 'range', 'lines', 'chunks', 'bytes', 'files', 'table'] },
   put: {
@@ -39,7 +46,7 @@ export const optionNames = {
     }),
   },
   reduced: { known: namesOf<ReduceOptions>({ acknowledge: true, onProgress: true }) },
-  stream: { known: namesOf<StreamOptions>({ order: true, encoded: true }) },
+  stream: { known: namesOf<StreamOptions>({ order: true, encoded: true, warn: true }) },
 };
 
 const unknownIn = (options: unknown, rules: NameRules) =>

@@ -156,7 +156,9 @@ export class FormattedResultStream {
     const order = asCompleted ? 'completed' : 'input';
     const encoded = this.form === 'encoded';
     const source =
-      encoded || asCompleted ? job.stream({ order, encoded }) : inInputOrder(job, stopWaiting);
+      encoded || asCompleted
+        ? job.stream({ order, encoded, warn: false })
+        : inInputOrder(job, stopWaiting);
     for await (const received of source) {
       const saved = saveOutputs ? await saveOutputs(received) : received;
       const result =
@@ -275,7 +277,7 @@ async function* inInputOrder(
   job: Job,
   stopWaiting = new AbortController().signal,
 ): AsyncGenerator<Result, void> {
-  const live = job.stream()[Symbol.asyncIterator]();
+  const live = job.stream({ warn: false })[Symbol.asyncIterator]();
   let interrupt: (() => void) | undefined;
   stopWaiting.addEventListener('abort', () => interrupt?.(), { once: true });
   let next = 0;

@@ -71,7 +71,7 @@ export async function crossCheckSample(
     (_, step) => last - Math.floor((last * step) / Math.max(size - 1, 1)),
   );
   const cases: [number, unknown, unknown][] = [];
-  for await (const result of job.stream({ encoded: true })) {
+  for await (const result of job.stream({ encoded: true, warn: false })) {
     // The next item replaces one that failed.
     if (result.index < pending.at(-1)! || 'error' in result) continue;
     const [item] = await job.encodedInputs(result.index, 1);

@@ -3,10 +3,11 @@
 import { missingResult } from '../../../data/text/csv/missing-result.ts';
 import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
-import type { Job, Result, StreamOptions } from '../../api/types.ts';
+import type { JobView } from './job-view.ts';
+import type { Result, StreamOptions } from '../../api/types.ts';
 import { LullError } from '../errors.ts';
 
-type FindEarlier = () => Promise<Pick<Job, 'peek' | 'stream'>>;
+type FindEarlier = () => Promise<Pick<JobView, 'peek' | 'readQuietly'>>;
 
 export const isGone = (error: unknown): error is LullError =>
   error instanceof LullError && error.code === 'not-found';
@@ -46,7 +47,7 @@ export class EarlierResults {
     let next = 0;
     let reason = 'It has ended without this result.';
     try {
-      for await (const result of (await this.find()).stream({ ...options, order: 'input' })) {
+      for await (const result of (await this.find()).readQuietly({ ...options, order: 'input' })) {
         yield* this.#lost([next, result.index], reason);
         next = result.index + 1;
         if (this.items.has(result.index)) yield result;

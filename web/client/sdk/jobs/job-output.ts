@@ -19,7 +19,6 @@ import type { ValueDecoder } from '../inputs/read-item-input.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobLifecycle } from './job-lifecycle.ts';
 import type { Withdrawals } from './withdrawals.ts';
-import { noticeUnknown, optionNames } from '../option-names.ts';
 import { uncovered } from '../../../kernel/lib/collections/uncovered-ranges.ts';
 
 export interface ReadOptions extends StreamOptions {
@@ -71,9 +70,8 @@ export class JobOutput {
 
   async *stream(
     handle: Pick<Job, 'state' | 'reason'>,
-    { order, encoded, decode = encoded ? decodeForPython : undefined, ...others }: ReadOptions = {},
+    { order, encoded, decode = encoded ? decodeForPython : undefined }: ReadOptions,
   ): AsyncGenerator<Result, void> {
-    noticeUnknown(others, optionNames.stream);
     if (!this.streams.isActive) this.#download = undefined;
     const results =
       order === 'completed'

@@ -50,7 +50,7 @@ import { jobLifeMsDefault } from '../../../kernel/limits.ts';
 import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 import { Withdrawals } from './withdrawals.ts';
 
-export abstract class JobView extends JobResults {
+export abstract class JobView extends JobResults<ReadOptions> {
   protected inputNotes: readonly string[] = [];
   /** Whether a caller has asked for `done`. */
   protected isAwaited = false;
@@ -171,7 +171,7 @@ export abstract class JobView extends JobResults {
     return () => this.#listeners.delete(listener);
   }
 
-  stream(options?: ReadOptions): AsyncGenerator<Result, void> {
+  protected read(options: ReadOptions): AsyncGenerator<Result, void> {
     return this.output.stream(this, options);
   }
 
@@ -188,7 +188,7 @@ export abstract class JobView extends JobResults {
       ...reduceProgram(manifest, code),
       ...(manifest.v >= 3 && { semantics: reduceSemanticsOf(id, manifest) }),
     };
-    const values = await allValues(this, options.onProgress, this.stream({ encoded: true }));
+    const values = await allValues(this, options.onProgress, this.readQuietly({ encoded: true }));
     return runReduceStep(bus, program, manifest.args, values);
   }
 

@@ -64,7 +64,7 @@ export class RerunHandle extends JobHandle {
     );
   }
 
-  override async *stream(options: ReadOptions = {}): AsyncGenerator<Result, void> {
+  protected override async *read(options: ReadOptions): AsyncGenerator<Result, void> {
     const { indices, inherited } = await this.#loaded();
     const earlier = inherited.stream(options);
     let next = await earlier.next();
@@ -73,7 +73,7 @@ export class RerunHandle extends JobHandle {
     }
     try {
       yield* earlierBelow(options.order === 'completed' ? Infinity : indices[0]);
-      for await (const result of super.stream(options)) {
+      for await (const result of super.read(options)) {
         // A job that has stopped skips items.
         yield* earlierBelow(indices[result.index]);
         yield renumbered(result, indices);

@@ -20,7 +20,7 @@ import type { JobKey, SentJob, ResultOrder, SentList } from './port-protocol.ts'
 import { Listeners } from '../lib/listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
-import { noticeUnknown, optionNames } from '../option-names.ts';
+import type { Notifier } from '../lib/notifier.ts';
 import { snapshot as snapshotOf } from '../lib/snapshot.ts';
 import { JobPromises } from '../jobs/job-promises.ts';
 import type { Waiter } from '../inputs/earlier-job.ts';
@@ -44,6 +44,7 @@ export type ReduceRunner = (
 export interface RemoteJobHost {
   readonly calls: PortCalls;
   readonly runReduce: ReduceRunner;
+  readonly onNotice: Notifier;
   /**
    * Sends a list of items ahead in batches, then makes the call that refers to it. Limits how many
    * lists are in flight.
@@ -106,6 +107,7 @@ export class RemoteJob extends JobResults implements Job {
     super();
     this.#snapshot = snapshot;
     this.args = snapshot.args;
+    this.onNotice = host.onNotice;
     // A job that this connection did not start has already been submitted.
     if (snapshot.key === null) this.#promises.ready.resolve();
     this.update(snapshot);
@@ -148,14 +150,14 @@ export class RemoteJob extends JobResults implements Job {
 
   /** The job goes on in the network, so it keeps its state. A pending submission fails instead. */
   async disconnect({ message }: LullError): Promise<void> {
+    this.isDisconnected = true;
     await this.ready.catch(() => undefined);
     if (hasEnded(this)) return;
     this.update({ ...this.#snapshot, activity: { kind: 'unknown', message }, reason: message });
     this.#promises.done.resolve(this.state);
   }
 
-  stream({ order, encoded, ...others }: StreamOptions = {}): AsyncGenerator<Result, void> {
-    noticeUnknown(others, optionNames.stream);
+  protected read({ order, encoded }: StreamOptions): AsyncGenerator<Result, void> {
     this.wasAwaited = this.wasRead = true;
     if (encoded) {
       // An older site has only input order.
@@ -197,7 +199,7 @@ export class RemoteJob extends JobResults implements Job {
       throw badInput(
         'A Python reduce step runs only on the site. Open the job there, or use reduce(step, initial).',
       );
-    const values = await allValues(this, options.onProgress, this.stream());
+    const values = await allValues(this, options.onProgress, this.readQuietly({}));
     return this.host.runReduce(this, reduce, values, reduceSeed);
   }
 

@@ -3,7 +3,7 @@
 import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { unsendable } from '../../../kernel/lib/encoding/unsendable-values.ts';
 import { deferred } from '../lib/deferred.ts';
-import type { Notifier } from '../lib/notifier.ts';
+import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 import { badInput, LullError, throwIfAborted, unlessAborted } from '../errors.ts';
 import { jobStarters } from '../submit/job-starters.ts';
 import { hasJobHandle, withJobId } from '../inputs/capture-inputs.ts';
@@ -142,6 +142,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   const host = {
     calls,
     runReduce: hooks.runReduce,
+    onNotice: hooks.onNotice ?? warnOnConsole,
     withInputs: <T>(inputs: Inputs, call: (sendInputs: SentInputs) => Promise<T>) =>
       lists.run(async () => call(await sendInputs(inputs))),
     waitForEarlierJob: waitForResults,

@@ -106,10 +106,11 @@ export async function foldValues<A>(
   job: ResultSource,
   step: (before: A, value: unknown, index: number) => A,
   initial: A,
+  results: AsyncIterable<Result> = job,
 ): Promise<A> {
   let sum = initial;
   let folded = 0;
-  for await (const result of job) {
+  for await (const result of results) {
     if ('error' in result) throw new ItemError(result.index, result.error);
     // A step may count its calls, so it sees nothing past a gap.
     if (result.index !== folded) continue;

@@ -1,51 +1,111 @@
 // The ways to read a job's results, for local and remote handles. Each acknowledges the job once
-// its caller has everything.
-import type { Job, ReduceOptions, Result, StreamOptions } from '../../api/types.ts';
-import { allResults, allValues, foldValues } from './collect.ts';
+// its caller has everything, and none ends early without saying so.
+import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
+import type {
+  EachOptions,
+  Job,
+  ReduceOptions,
+  Result,
+  StreamOptions,
+  Success,
+} from '../../api/types.ts';
+import { ItemError, LullError } from '../errors.ts';
+import { asyncDispose } from '../lib/disposal.ts';
+import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
+import { allResults, allValues, foldValues } from './collect.ts';
 
-export abstract class JobResults {
-  abstract stream(options?: StreamOptions): AsyncIterable<Result>;
+type Handle = Job & JobResults;
 
-  [Symbol.asyncIterator](this: Job): AsyncGenerator<Result, void> {
+export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptions> {
+  onNotice: Notifier = warnOnConsole;
+  /** Whether the handle has lost its connection, and so no longer follows the job. */
+  isDisconnected = false;
+
+  /** Yields the results, and ends without a word if the job stops. */
+  protected abstract read(options: ReadOptions): AsyncGenerator<Result, void>;
+
+  protected abstract runReduceStep(options: ReduceOptions): Promise<unknown>;
+
+  /** For a caller that checks for itself whether it has had every result. */
+  readQuietly(options: ReadOptions): AsyncGenerator<Result, void> {
+    return this.read(options);
+  }
+
+  stream(this: Handle, options: StreamOptions = {}): AsyncIterable<Result> {
+    noticeUnknown(options, optionNames.stream, this.onNotice);
+    const results = this.readQuietly(options);
+    return options.warn === false ? results : warningIfShort(this, results, options);
+  }
+
+  [Symbol.asyncIterator](this: Handle): AsyncGenerator<Result, void> {
     return acknowledging(this, {});
   }
 
-  asCompleted(this: Job): AsyncGenerator<Result, void> {
-    return acknowledging(this, { order: 'completed' });
+  asCompleted(this: Handle, options?: Pick<StreamOptions, 'warn'>): AsyncGenerator<Result, void> {
+    return acknowledging(this, { ...options, order: 'completed' });
   }
 
-  encodedResults(this: Job, order: StreamOptions['order'] = 'input'): AsyncGenerator<Result, void> {
+  encodedResults(
+    this: Handle,
+    order: StreamOptions['order'] = 'input',
+  ): AsyncGenerator<Result, void> {
     return acknowledging(this, { order, encoded: true });
   }
 
-  results(this: Job): Promise<Result[]> {
-    return allResults(this);
+  async *each(this: Handle, options: EachOptions = {}): AsyncGenerator<Success, void> {
+    noticeUnknown(options, optionNames.each, this.onNotice);
+    const { order = 'input', onError = rethrow } = options;
+    let received = 0;
+    for await (const result of acknowledging(this, { order, warn: false })) {
+      // A caller that counts its turns must see nothing past a gap.
+      const skipped = result.index - received - (this.progress.withdrawn ?? 0);
+      if (order === 'input' && skipped > 0) break;
+      received++;
+      if ('error' in result) await onError(new ItemError(result.index, result.error));
+      else yield result;
+    }
+    const shortfall = describeShortfall(this, received, order);
+    if (shortfall !== undefined) throw new LullError('job-ended', shortfall);
+  }
+
+  async results(this: Handle): Promise<Result[]> {
+    const results = await allResults(this, undefined, acknowledging(this, { warn: false }));
+    warnIfShort(this, results.length, 'input');
+    return results;
   }
 
   /** If an item has failed, the caller gets none of the values. */
-  async values(this: Job): Promise<unknown[]> {
-    const values = await allValues(this, undefined, this.stream());
+  async values(this: Handle): Promise<unknown[]> {
+    const values = await allValues(this, undefined, this.stream({ warn: false }));
     acknowledge(this);
     return values;
   }
 
   reduce<A>(
-    this: Job,
+    this: Handle,
     step: (before: A, value: unknown, index: number) => A,
     initial: A,
   ): Promise<A> {
-    return foldValues(this, step, initial);
+    return foldValues(this, step, initial, acknowledging(this, { warn: false }));
   }
 
-  async reduced(this: Job & JobResults, options: ReduceOptions = {}): Promise<unknown> {
-    noticeUnknown(options, optionNames.reduced);
+  async reduced(this: Handle, options: ReduceOptions = {}): Promise<unknown> {
+    noticeUnknown(options, optionNames.reduced, this.onNotice);
     const value = await this.runReduceStep(options);
     if (options.acknowledge !== false) acknowledge(this);
     return value;
   }
 
-  protected abstract runReduceStep(options: ReduceOptions): Promise<unknown>;
+  async [asyncDispose](this: Handle): Promise<void> {
+    // A job whose submission fails has ended, and its reader reports that.
+    await this.ready.catch(() => undefined);
+    if (!hasEnded(this) && !this.isDisconnected) await this.cancel();
+  }
+}
+
+function rethrow(error: ItemError): never {
+  throw error;
 }
 
 /** The caller does not wait for this. If it fails, the job merely stays until it expires. */
@@ -58,4 +118,40 @@ async function* acknowledging(job: Job, options: StreamOptions): AsyncGenerator<
     received++;
   }
   if (received === job.progress.items) acknowledge(job);
+}
+
+async function* warningIfShort(
+  job: Handle,
+  results: AsyncIterable<Result>,
+  { order }: StreamOptions,
+): AsyncGenerator<Result, void> {
+  let received = 0;
+  for await (const result of results) {
+    received++;
+    yield result;
+  }
+  warnIfShort(job, received, order);
+}
+
+function warnIfShort(job: Handle, received: number, order: StreamOptions['order']): void {
+  const shortfall = describeShortfall(job, received, order);
+  if (shortfall !== undefined) job.onNotice(`${shortfall} A loop over job.each() throws instead.`);
+}
+
+/** Says why a loop has ended with so few results. Returns undefined if it has had them all. */
+function describeShortfall(
+  job: Handle,
+  received: number,
+  order: StreamOptions['order'],
+): string | undefined {
+  const { items, withdrawn = 0 } = job.progress;
+  const isStopped = wasStopped(job);
+  // Completion order leaves out the items that were released.
+  const isShort = received < items - withdrawn && (isStopped || order !== 'completed');
+  if (!isShort) return undefined;
+  const total = items - withdrawn;
+  const cause = isStopped
+    ? job.reason || (job.state === 'failed' ? 'It has failed.' : 'It was cancelled.')
+    : 'It stopped for a while.';
+  return `The job "${job.name}" gave only ${received} of ${total} results. ${cause}`;
 }

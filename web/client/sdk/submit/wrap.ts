@@ -233,7 +233,7 @@ class CallBatcher {
     const { job, calls, early } = callJob;
     let reason: unknown;
     try {
-      for await (const result of job.asCompleted()) {
+      for await (const result of job.asCompleted({ warn: false })) {
         hintAtLogs(job, result, "The job's page shows it if wrap() has autoRelease: false.");
         const call = calls.get(result.index);
         calls.delete(result.index);

@@ -1,0 +1,70 @@
+// A loop over a job has every result, or it warns or throws.
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ItemError } from '../sdk/errors.ts';
+import { describeEachClient } from './testing/each-client.ts';
+import { RunningNetwork } from './testing/running-network.ts';
+
+const slowly = (n: number) => new Promise<number>((resolve) => setTimeout(() => resolve(n), 500));
+
+function oddFails(n: number): number {
+  if (n % 2) throw new RangeError(`${n} is odd`);
+  return n;
+}
+
+describeEachClient((connect) => {
+  async function open() {
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
+    onTestFinished(() => warn.mockRestore());
+    const net = await connect(await RunningNetwork.open('loops', 1));
+    return { net, warnings: () => warn.mock.calls.flat() };
+  }
+
+  test('loops over an aborted job end with a warning, and each() throws', async () => {
+    const { net, warnings } = await open();
+    const abort = new AbortController();
+    const job = net.map(slowly, { range: [0, 200] }, { signal: abort.signal });
+    for await (const _ of job) abort.abort();
+    const { length } = await job.results();
+    for await (const _ of job.asCompleted());
+    for await (const _ of job.stream());
+    for await (const _ of job.stream({ warn: false }));
+    await expect(job.values()).rejects.toMatchObject({ code: 'job-ended' });
+    const message = `The job "slowly" gave only ${length} of 200 results. It was cancelled.`;
+    expect(warnings()).toEqual(Array(4).fill(expect.stringMatching(/only \d+ of 200.*cancelled/)));
+    const loop = async () => {
+      for await (const _ of job.each({ order: 'completed' }));
+    };
+    await expect(loop()).rejects.toMatchObject({ code: 'job-ended', message });
+  });
+
+  test('the warning names the limit at which a job has failed', async () => {
+    const { net, warnings } = await open();
+    const job = net.map(oddFails, { range: [0, 4_000] }, { failuresMax: 1 });
+    const { length } = await job.results();
+    expect(warnings()).toEqual([
+      expect.stringContaining(`only ${length} of 4000 results. ${job.reason}`),
+    ]);
+    expect(job.reason).toContain('failed');
+  });
+
+  test('each() throws at a failed item, unless onError takes it', async () => {
+    const { net, warnings } = await open();
+    const job = net.map(oddFails, [0, 2, 3, 4]);
+    const seen: unknown[] = [];
+    const loop = async (options = {}) => {
+      for await (const { value } of job.each(options)) seen.push(value);
+    };
+    await expect(loop()).rejects.toBeInstanceOf(ItemError);
+    await loop({ onError: ({ message }: ItemError) => seen.push(message) });
+    expect(seen).toEqual([0, 2, 0, 2, 'Item 2: 3 is odd', 4]);
+    expect(warnings()).toEqual([]);
+  });
+
+  test('disposing of a job cancels it, unless it has ended', async () => {
+    const { net } = await open();
+    const [unfinished, finished] = [net.map(slowly, [1], { open: true }), net.map(slowly, [1])];
+    await finished.done;
+    for (const job of [unfinished, finished]) await job[Symbol.asyncDispose]();
+    expect([unfinished.state, finished.state]).toEqual(['cancelled', 'done']);
+  });
+});
