@@ -61,6 +61,12 @@ export type Called<Args extends readonly unknown[]> = Args extends readonly [
         : Args
   : Args;
 
+/** Options of single calls of a wrapped function. */
+export interface CallOptions {
+  /** Rejects the calls with code 'aborted', and takes them back from donors. Others go on. */
+  readonly signal?: AbortSignal | undefined;
+}
+
 /** A function whose calls run in other people's tabs. `await using` closes it. */
 export interface Wrapped<Args extends readonly unknown[], Value> extends AutoClosing {
   /**
@@ -68,6 +74,8 @@ export interface Wrapped<Args extends readonly unknown[], Value> extends AutoClo
    * cancelled or failed.
    */
   (...args: Args): Promise<Value>;
+  /** Returns the same function, whose calls have these options: `square.with({ signal })(3)`. */
+  with(options: CallOptions): (...args: Args) => Promise<Value>;
   /** Stops accepting calls. Pending calls still get their results. */
   close(): Promise<void>;
 }

@@ -67,4 +67,25 @@ describeEachClient((connect) => {
     for (const job of [unfinished, finished]) await job[Symbol.asyncDispose]();
     expect([unfinished.state, finished.state]).toEqual(['cancelled', 'done']);
   });
+
+  test('a signal takes its calls back from the donors, and leaves the others', async () => {
+    const { net } = await open();
+    const wait = net.wrap(
+      (ms: number) => new Promise<number>((resolve) => setTimeout(() => resolve(ms), ms)),
+    );
+    const abort = new AbortController();
+    const abortable = wait.with({ signal: abort.signal });
+    expect(await abortable(1)).toBe(1);
+    const kept = wait(2);
+    const doomed = Array.from({ length: 20 }, () => abortable(50_000).catch(({ code }) => code));
+    expect(await kept).toBe(2);
+    abort.abort();
+    expect(new Set(await Promise.all(doomed))).toEqual(new Set(['aborted']));
+    await expect(abortable(1)).rejects.toMatchObject({ code: 'aborted' });
+    expect(await wait(3)).toBe(3);
+    const [job] = net.jobs();
+    await wait[Symbol.asyncDispose]();
+    await job!.done;
+    expect(job!.progress).toMatchObject({ items: 23, committed: 3, withdrawn: 20 });
+  });
 });
