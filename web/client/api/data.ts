@@ -81,4 +81,4 @@ export const code: OptionDomain = {
 };
 
 export const invalidInputsMessage =
-  'Inputs must be a list, { items }, { range: [first, end] }, { lines }, { chunks, bytes }, { table }, { files } or { results }. For a Set, a typed array or a generator, pass [...values].';
+  'Inputs must be a list, { items }, { range: [first, end] }, { lines }, { chunks, bytes }, { table }, { files } or { results }. A new job also takes a generator. For a Set or a typed array, pass [...values].';

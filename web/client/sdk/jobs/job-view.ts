@@ -106,6 +106,7 @@ export abstract class JobView extends JobResults<ReadOptions> {
   }
   get done(): Promise<JobState> {
     this.isAwaited = true;
+    this.feed?.ignoreReaders();
     return this.lifecycle.promises.done.promise;
   }
   get isRemoved(): boolean {

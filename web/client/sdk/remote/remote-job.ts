@@ -115,6 +115,7 @@ export class RemoteJob extends JobResults implements Job {
 
   get done(): Promise<JobState> {
     this.wasAwaited = true;
+    this.feed?.ignoreReaders();
     return this.#promises.done.promise;
   }
 

@@ -10,6 +10,7 @@ import type {
   Success,
 } from '../../api/types.ts';
 import { ItemError, LullError } from '../errors.ts';
+import type { InputFeed } from '../inputs/input-feed.ts';
 import { asyncDispose } from '../lib/disposal.ts';
 import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
@@ -19,6 +20,8 @@ type Handle = Job & JobResults;
 
 export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptions> {
   onNotice: Notifier = warnOnConsole;
+  /** Set if the job's input comes from a generator. */
+  feed: InputFeed | undefined;
   /** Whether the handle has lost its connection, and so no longer follows the job. */
   isDisconnected = false;
 
@@ -29,7 +32,8 @@ export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptio
 
   /** For a caller that checks for itself whether it has had every result. */
   readQuietly(options: ReadOptions): AsyncGenerator<Result, void> {
-    return this.read(options);
+    const results = this.read(options);
+    return this.feed?.pace(results) ?? results;
   }
 
   stream(this: Handle, options: StreamOptions = {}): AsyncIterable<Result> {
@@ -146,10 +150,11 @@ function describeShortfall(
 ): string | undefined {
   const { items, withdrawn = 0 } = job.progress;
   const isStopped = wasStopped(job);
+  const hasUnreadInput = isStopped && job.feed?.isComplete === false;
   // Completion order leaves out the items that were released.
   const isShort = received < items - withdrawn && (isStopped || order !== 'completed');
-  if (!isShort) return undefined;
-  const total = items - withdrawn;
+  if (!isShort && !hasUnreadInput) return undefined;
+  const total = hasUnreadInput ? `${items - withdrawn} or more` : items - withdrawn;
   const cause = isStopped
     ? job.reason || (job.state === 'failed' ? 'It has failed.' : 'It was cancelled.')
     : 'It stopped for a while.';

@@ -3,6 +3,7 @@
 import type { Clock } from '../../../kernel/platform.ts';
 import type { CommandResult, Job, JobSpec, Lull, RunOptions } from '../../api/types.ts';
 import { captureInputs, captureOptions } from '../inputs/capture-inputs.ts';
+import { InputFeed, isItemStream } from '../inputs/input-feed.ts';
 import type { JobResults } from '../results/job-results.ts';
 import { mapSpec, runSpec, submitSpec } from '../spec/spec-from-arguments.ts';
 
@@ -19,7 +20,10 @@ export function jobStarters(backend: JobBackend): Pick<Lull, 'map' | 'run' | 'su
   function start(given: JobSpec, begin: JobBackend['submit']): Job & JobResults {
     const { code, inputs, ...options } = given;
     const spec = { ...captureOptions(options), code };
-    return begin({ ...spec, inputs: captureInputs(inputs) });
+    if (!isItemStream(inputs)) return begin({ ...spec, inputs: captureInputs(inputs) });
+    const job = begin({ ...spec, inputs: { items: [] }, open: true });
+    job.feed = new InputFeed(job, inputs, spec.open === true, backend.clock);
+    return job;
   }
 
   const map = (...args: Parameters<typeof mapSpec>) => {
@@ -34,6 +38,7 @@ export function jobStarters(backend: JobBackend): Pick<Lull, 'map' | 'run' | 'su
     async submit(spec) {
       const job = start(submitSpec(spec), backend.submit);
       await job.ready;
+      await job.feed?.finished;
       return job;
     },
   };
