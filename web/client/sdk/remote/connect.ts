@@ -9,19 +9,17 @@ import { createPortConnection } from './remote-net.ts';
 import { unreachableHint } from './unreachable-hint.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { asyncDispose } from '../lib/disposal.ts';
-import { checkConnectOptions, establish } from './establish.ts';
+import { checkConnectOptions } from './establish.ts';
+import { SharedConnections, type OpenedConnection } from './shared-connection.ts';
 import { guardUnload } from './unload-guard.ts';
 
-/**
- * Cached by site, identity and network, so that rerunning a notebook cell reuses the connection.
- */
-const open = new Map<string, Promise<Net>>();
+const connections = new SharedConnections();
 
 /**
  * Connects this page to the network of the site at `url` (default: the site that served this
  * module). On another origin, the browser stores a separate identity for the embedding site, unless
  * `options.identity` supplies one. On the site itself, this uses `globalThis.lull`. An invite link
- * connects to its private network.
+ * connects to its private network. Calls with the same address and identity share one connection.
  * @throws LullError 'bad-input' for an invalid URL; 'unreachable' if the site does not respond in
  * time; 'refused' if the browser lacks a required feature
  */
@@ -35,16 +33,9 @@ export async function connect(url?: string | URL, options?: ConnectOptions): Pro
   if (site === location.origin && identity === null && network === null && 'lull' in globalThis)
     return connectLocally((globalThis as unknown as { lull: Lull }).lull);
   const key = `${site} ${identity ?? ''} ${network ?? ''}`;
-  let connecting = open.get(key);
-  if (connecting === undefined) {
-    const evict = () => {
-      if (open.get(key) === connecting) open.delete(key);
-    };
-    connecting = connectThroughFrame({ site, network }, options ?? {}, evict);
-    open.set(key, connecting);
-    connecting.catch(evict);
-  }
-  return connecting;
+  return connections.acquire(key, options ?? {}, (evict) =>
+    openFrame({ site, network }, identity, evict),
+  );
 }
 
 interface Address {
@@ -97,11 +88,11 @@ async function connectLocally(lull: Lull): Promise<Net> {
   return Object.assign(Object.create(lull) as Lull, more);
 }
 
-async function connectThroughFrame(
+function openFrame(
   { site, network }: Address,
-  options: ConnectOptions,
+  identity: string | null,
   onEnd: () => void,
-): Promise<Net> {
+): OpenedConnection {
   const frame = hiddenFrame(`${site}/embed`);
   const { port1, port2 } = new MessageChannel();
   const connection = createPortConnection(port1, site, {
@@ -121,18 +112,20 @@ async function connectThroughFrame(
     hasAnswered = true;
     const mismatch = `${site} runs a different version of Lull: import ${site}/sdk.js.`;
     if (data.version !== portVersion) return connection.end(new LullError('unreachable', mismatch));
-    const identity = options.identity ?? null;
     const message: WindowMessage = { lull: 'open', version: portVersion, identity, network };
     frame.contentWindow?.postMessage(message, site, [port2]);
   };
   window.addEventListener('message', listen);
   (document.body ?? document.documentElement).append(frame);
-  await establish(connection, options, () =>
-    hasAnswered
-      ? `${site} did not join a network in time.`
-      : `${site} did not respond. ${unreachableHint(site, location.hostname)}`,
-  ).finally(() => window.removeEventListener('message', listen));
-  return connection.net;
+  const stopListening = () => window.removeEventListener('message', listen);
+  connection.up.then(stopListening, stopListening);
+  return {
+    connection,
+    describeTimeout: () =>
+      hasAnswered
+        ? `${site} did not join a network in time.`
+        : `${site} did not respond. ${unreachableHint(site, location.hostname)}`,
+  };
 }
 
 function hiddenFrame(url: string): HTMLIFrameElement {

@@ -3,6 +3,7 @@ import { isHex64 } from '../../../kernel/lib/ids.ts';
 import type { ConnectOptions } from '../../api/connection-types.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput, LullError, throwIfAborted, unlessAborted } from '../errors.ts';
+import { deferred } from '../lib/deferred.ts';
 import type { Connection } from './remote-net.ts';
 
 const timeoutMsDefault = 20_000;
@@ -17,15 +18,19 @@ export function checkConnectOptions(options: ConnectOptions | undefined): void {
   throwIfAborted(signal);
 }
 
-/** Ends the connection if the signal aborts, or the time runs out, before it is up. */
+/** Calls `end`, once, if the signal aborts or the time runs out before the connection is up. */
 export async function establish(
-  { up, end }: Connection,
+  { up, end }: Pick<Connection, 'up' | 'end'>,
   { signal, timeoutMs = timeoutMsDefault }: ConnectOptions,
   describeTimeout: () => string,
 ): Promise<void> {
-  const timer = setTimeout(() => end(new LullError('unreachable', describeTimeout())), timeoutMs);
+  const timeout = deferred<never>();
+  const timer = setTimeout(
+    () => timeout.reject(new LullError('unreachable', describeTimeout())),
+    timeoutMs,
+  );
   try {
-    await unlessAborted(up, signal);
+    await unlessAborted(Promise.race([up, timeout.promise]), signal);
   } catch (error) {
     end(error as LullError);
     throw error;

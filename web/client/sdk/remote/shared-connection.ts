@@ -1,0 +1,53 @@
+// A page's connections are shared, so that a notebook cell that runs again, or a second component,
+// does not start a second peer. Each lasts until all who asked for it have closed it or given up.
+import type { ConnectOptions, Net } from '../../api/connection-types.ts';
+import type { LullError } from '../errors.ts';
+import { establish } from './establish.ts';
+import type { Connection } from './remote-net.ts';
+
+export interface OpenedConnection {
+  readonly connection: Connection;
+  describeTimeout(): string;
+}
+
+interface SharedConnection extends OpenedConnection {
+  users: number;
+}
+
+export class SharedConnections {
+  readonly #byKey = new Map<string, SharedConnection>();
+
+  /**
+   * Resolves when the connection of this key is up. The signal and the timeout apply to this caller
+   * alone.
+   * @param open opens the connection if there is none, and calls `evict` once it is closing
+   */
+  async acquire(
+    key: string,
+    options: ConnectOptions,
+    open: (evict: () => void) => OpenedConnection,
+  ): Promise<Net> {
+    const shared = this.#byKey.get(key) ?? this.#add(key, open);
+    const { connection } = shared;
+    shared.users++;
+    const giveUp = (error: LullError) => {
+      if (--shared.users === 0) connection.end(error);
+    };
+    await establish({ up: connection.up, end: giveUp }, options, shared.describeTimeout);
+    return connection.net;
+  }
+
+  #add(key: string, open: (evict: () => void) => OpenedConnection): SharedConnection {
+    const evict = () => {
+      if (this.#byKey.get(key) === shared) this.#byKey.delete(key);
+    };
+    const shared: SharedConnection = { ...open(evict), users: 0 };
+    const { net } = shared.connection;
+    const { close } = net;
+    net.close = () => {
+      if (--shared.users <= 0) close();
+    };
+    this.#byKey.set(key, shared);
+    return shared;
+  }
+}
