@@ -1,9 +1,12 @@
 // The manual's examples of the SDK, the command line and the gateway.
+import { transformSync } from 'esbuild';
 import { examplesOf, type MarkdownExample } from './markdown-examples.ts';
 
 export interface SdkExample extends MarkdownExample {
   /** Its page and line. */
   readonly place: string;
+  /** The code as Node 20 and browsers run it, without types and `await using`. */
+  readonly runnable: string;
 }
 
 export const sdkExamples: readonly SdkExample[] = [
@@ -18,12 +21,16 @@ export const sdkExamples: readonly SdkExample[] = [
   examplesOf(new URL(`../../docs/${page}.md`, import.meta.url)).map((example) => ({
     ...example,
     place: `docs/${page}.md, line ${example.line}`,
+    runnable:
+      example.language === 'ts'
+        ? transformSync(example.code, { loader: 'ts', target: 'es2022' }).code
+        : example.code,
   })),
 );
 
 /** The modules for a page of another origin. */
 export const embeddedExamples = sdkExamples.filter(
-  ({ language, info }) => language === 'js' && info === '',
+  ({ language, info }) => /^[jt]s$/.test(language) && info === '',
 );
 
 /** Whether it connects more than once, or uses an engine, a reduce step or checkpoints. */

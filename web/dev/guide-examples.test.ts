@@ -24,7 +24,11 @@ interface Runner {
 
 const runners: readonly Runner[] = [
   { file: 'web/python/tests/test_guide_examples.py', runs: /^python\n/ },
-  { file: 'e2e/harness/sdk-examples.ts', pages: ['javascript'], runs: /^(html|js|js node)\n/ },
+  {
+    file: 'e2e/harness/sdk-examples.ts',
+    pages: ['javascript'],
+    runs: /^(html|js|ts|ts node|ts file=\S+)\n/,
+  },
   {
     file: 'e2e/specs/clients/sdk-examples.spec.ts',
     pages: ['terminal', 'programs', 'python', 'apps'],

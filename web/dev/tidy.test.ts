@@ -182,6 +182,7 @@ const layers: readonly {
       'http',
       'api',
     ],
+    types: ['worker'],
   },
   {
     layer: 'embed',

@@ -97,7 +97,7 @@ for (const example of embeddedExamples.filter(needsBrowser)) {
         () => '',
         (error: unknown) => String(error),
       );
-    }, here(example.code));
+    }, here(example.runnable));
     expect(failure).toBe('');
     expect(told(await linesOf(elsewhere))).toEqual(documentedOutputOf(example.code));
     // Every example documents some output.
@@ -114,10 +114,11 @@ test('the Node examples run', async () => {
     LULL_IDENTITY: test.info().outputPath('identity'),
     FORCE_COLOR: '0',
   };
-  for (const example of sdkExamples.filter(
-    ({ language, info }) => language === 'js' && info === 'node',
-  )) {
-    await writeFile(file, example.code);
+  for (const { info, code } of sdkExamples)
+    if (info.startsWith('file='))
+      await writeFile(test.info().outputPath(info.slice('file='.length)), code);
+  for (const example of sdkExamples.filter(({ info }) => info === 'node')) {
+    await writeFile(file, example.runnable);
     const { stdout } = await promisify(execFile)(process.execPath, [file], { env });
     expect(stdout.trimEnd().split('\n'), example.place).toEqual(documentedOutputOf(example.code));
   }

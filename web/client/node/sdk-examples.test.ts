@@ -10,16 +10,16 @@ const forConsole = sdkExamples.filter(({ info }) => info === 'site');
 
 test.each(
   [...embeddedExamples.filter((one) => !needsBrowser(one)), ...forConsole].map(
-    ({ place, code, info }) => [place, code, info],
+    ({ place, code, info, runnable }) => [place, code, info, runnable],
   ),
-)('%s prints the documented output', async (_, code, info) => {
+)('%s prints the documented output', async (_, code, info, runnable) => {
   const network = await RunningNetwork.open('examples', 1);
   const printed: string[] = [];
   const log = (...parts: unknown[]) =>
     printed.push(
       parts.map((part) => (typeof part === 'string' ? part : JSON.stringify(part))).join(' '),
     );
-  const body = code.replace(/^import (.*) from '.*\/sdk\.js';$/m, 'const $1 = sdk;');
+  const body = runnable.replace(/^import (.*) from ['"].*\/sdk\.js['"];$/m, 'const $1 = sdk;');
   await compileFunction(`return (async () => { ${body} })()`, ['sdk', 'console', 'lull'])(
     { ...sdk, connect: () => network.throughFrame() },
     { log },
@@ -29,9 +29,11 @@ test.each(
   expect(printed).not.toEqual([]);
 });
 
-test('every example is of a kind that is run, or compiled by declarations.test.ts', () => {
+test('every example is of a kind that is run', () => {
   const kinds = new Set(
     sdkExamples.map(({ language, info }) => `${language} ${info.replace(/=.*/, '')}`.trim()),
   );
-  expect(kinds).toEqual(new Set(['html', 'js', 'js site', 'js node', 'js file', 'sh', 'ts']));
+  expect(kinds).toEqual(
+    new Set(['html', 'js', 'js site', 'js file', 'ts', 'ts node', 'ts file', 'sh']),
+  );
 });

@@ -2,6 +2,7 @@
 // Extracts the examples of the manual for the site's examples page, so that it shows the same code
 // that the tests run.
 import { readFileSync } from 'node:fs';
+import { transform } from 'sucrase';
 import type { SdkExample } from 'virtual:sdk-examples';
 
 export const sdkExamples = (): SdkExample[] =>
@@ -17,23 +18,29 @@ export const sdkExamples = (): SdkExample[] =>
   );
 
 /**
- * Titles each example by its heading, numbered from the second on. Skips blocks meant only for
- * tests or the compiler (`js file=...`, `ts`).
+ * Titles each example by its heading, numbered from the second on. Skips blocks that do not run in a
+ * page or a shell (`js file=...`, `ts node`), and removes types, which pages do not take.
  */
 export function examplesIn(text: string): SdkExample[] {
   const found: SdkExample[] = [];
   let title = 'A whole page';
   let nth = 0;
   for (const [, heading, language, code] of text.matchAll(
-    /^## (.*)$|^```(html|js|sh)\n([\s\S]*?)^```$/gm,
+    /^## (.*)$|^```(html|js|ts|sh)\n([\s\S]*?)^```$/gm,
   )) {
     if (heading !== undefined) [title, nth] = [heading, 0];
     else
       found.push({
         title: ++nth === 1 ? title : `${title} (${nth})`,
-        language: language as SdkExample['language'],
-        code: code!,
+        language: language === 'ts' ? 'js' : (language as SdkExample['language']),
+        code: language === 'ts' ? withoutTypes(code!) : code!,
       });
   }
   return found;
 }
+
+const withoutTypes = (code: string): string =>
+  transform(code, { transforms: ['typescript'], disableESTransforms: true }).code.replaceAll(
+    /\n{3,}/g,
+    '\n\n',
+  );

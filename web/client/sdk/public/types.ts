@@ -5,6 +5,7 @@ export type { Runtime } from '../../api/runtimes.ts';
 export type { IdentityId, JobId, ObjectId, PeerId } from '../../../kernel/lib/ids.ts';
 export type { LayerSpec } from '../../api/layer-spec.ts';
 export type { Layer } from '../../../kernel/lib/jobs/syscall-layer-types.ts';
+export type { Interceptor } from '../../../../worker/machine/interceptor-types.ts';
 export type { FaultCode } from '../../../kernel/lib/outcome.ts';
 export type { TableCell } from '../../../data/values/table-cell.ts';
 export type { Running } from '../../../kernel/protocol/contracts/executor.ts';

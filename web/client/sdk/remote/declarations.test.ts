@@ -66,9 +66,48 @@ const programs = {
     declare const made: typeof connect;
     export const shown: typeof told.connect = made;
   `,
-  documented: [...documented.matchAll(/^```ts\n([\s\S]*?)^```$/gm)]
-    .map(([, code]) => code)
-    .join('\n'),
+  inferred: `
+    import { connect, type Inputs, type Job, type Task } from './sdk.js';
+    type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
+    const yields = <Expected>() => <Value>(_: Job<Value>, __: Same<Value, Expected>) => undefined;
+    await using net = await connect();
+    const blob = new Blob([]);
+    function* words() { yield 'word'; }
+    async function* dates() { yield new Date(); }
+    yields<number>()(net.map((n) => n, { range: [0, 9] }), true);
+    yields<string>()(net.map((line) => line, { lines: blob }), true);
+    yields<Uint8Array<ArrayBuffer>>()(net.map((chunk) => chunk, { chunks: blob, bytes: 9 }), true);
+    yields<string>()(net.map((file) => file.name, { files: [new File([], 'a')] }), true);
+    yields<string | number | boolean | null>()(net.map((row) => row['a'], { table: blob }), true);
+    yields<number | null>()(net.map((row) => row.dose, { table: blob, types: { dose: 'number' } }), true);
+    yields<number>()(net.map((row: { dose: number }) => row.dose, { table: blob }), true);
+    yields<boolean>()(net.map((flag) => flag, { items: [true, false] }), true);
+    yields<number>()(net.map((word) => word.length, words()), true);
+    yields<Date>()(net.map(async (date) => date, dates()), true);
+    yields<string>()(net.map((n) => n.toFixed(), { results: net.map((n) => n, [1]) }), true);
+    yields<string[]>()(net.map((_, task) => task.args.names, [1], { args: { names: ['a'] } }), true);
+    yields<number>()(net.map((n, { args }) => n * args.by, { range: [0, 9] }, { args: { by: 2 } }), true);
+    yields<string>()(net.map<number, string>('export default String', { range: [0, 9] }), true);
+    declare const untyped: Inputs;
+    yields<string>()(net.map((word: string) => word, untyped), true);
+    // @ts-expect-error: a range has numbers
+    net.map((word: string) => word, { range: [0, 9] });
+    // @ts-expect-error: lines are strings
+    net.map((n: number) => n, { lines: blob });
+    // @ts-expect-error: the generator yields strings
+    net.map((n: number) => n, words());
+    // @ts-expect-error: the earlier job's values are numbers
+    net.map((word: string) => word, { results: net.map((n) => n, [1]) });
+    // @ts-expect-error: the arguments have no such field
+    net.map((_, task) => task.args.scale, [1], { args: { by: 2 } });
+    const scale = (n: number, task: Task<{ by: number }>) => n * task.args.by;
+    await using scaled = net.wrap(scale, { args: { by: 2 } });
+    (await scaled.with({ signal: AbortSignal.abort() })(3)) satisfies number;
+    // @ts-expect-error: the arguments have another type
+    net.wrap(scale, { args: { by: '2' } });
+    await using job = net.map(scale, [1], { args: { by: 2 } });
+    for await (const { value } of job.each()) value satisfies number;
+  `,
 };
 /** The compiler's diagnostics for each program. */
 const complaints: Record<string, string> = {};
@@ -98,7 +137,8 @@ beforeAll(() => {
     cwd: folder,
     encoding: 'utf8',
   });
-  for (const line of stdout.split('\n')) {
+  // Indented lines continue a diagnostic.
+  for (const line of stdout.split(/\n(?! )/)) {
     const name = /^(?:.*\/)?(\w+)\.ts\(/.exec(line)?.[1] ?? 'elsewhere';
     if (line.trim() !== '') complaints[name] = `${complaints[name] ?? ''}${line}\n`;
   }
@@ -127,10 +167,12 @@ it('describes a module that is small and has no imports either', async () => {
   expect(script.length).toBeLessThan(90_000);
 });
 
-it('compiles a standalone program, and the documented one', () => {
+it('compiles a standalone program', () => {
   expect(complaints['useful']).toBeUndefined();
-  expect(programs.documented).toContain('connect');
-  expect(complaints['documented']).toBeUndefined();
+});
+
+it('infers items, arguments and values for every kind of input', () => {
+  expect(complaints['inferred']).toBeUndefined();
 });
 
 it('rejects an ill-typed program', () => {
