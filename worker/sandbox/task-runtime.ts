@@ -312,6 +312,9 @@ watchAllocations(globalThis, (owner, bytes) => memory.onAllocation(owner, bytes)
 const unremovable = scrub(scope);
 pinLocaleAndTimeZone(globalThis);
 Object.assign(scope, heldFiles);
+// Packages assign to these, which Node allows and a Worker does not.
+for (const name of ['self', 'crypto'] as const)
+  Object.defineProperty(scope, name, { value: scope[name], configurable: true, writable: true });
 Object.defineProperty(scope, 'console', {
   value: quietConsole(taskLog),
   configurable: true,

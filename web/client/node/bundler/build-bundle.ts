@@ -7,6 +7,7 @@ import { codeBytesMax } from '../../../kernel/limits.ts';
 import type { JobSpec, SharedData } from '../../api/types.ts';
 import { badInput } from '../../sdk/errors.ts';
 import { AssetCollector } from './asset-collector.ts';
+import { assignedGlobalsPlugin } from './assigned-globals.ts';
 import { footerOf } from './bundle-footer.ts';
 import { ImportTracker } from './import-tracker.ts';
 import { filesToPreload, jobFilesModule, sizeOf } from './job-files.ts';
@@ -79,6 +80,7 @@ export async function buildBundle(
       resolveId: (source) => (source === 'virtual:job-files' ? '\0lull:files' : undefined),
       load: (id) => modules.get(id)?.(),
     },
+    assignedGlobalsPlugin(),
     polyfillPlugin,
     packageDefaultsPlugin,
     sourceEditsPlugin(),

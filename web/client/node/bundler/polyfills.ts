@@ -32,10 +32,9 @@ export const nodeModules: Readonly<Record<string, string>> = {
   'util/types': `${ofShim('util')}.types`,
 };
 
-/** Node's globals, which are imported where they are used. */
+/** Node's globals, which are imported where they are used (assigned-globals.ts). */
 export const nodeGlobals: Record<string, [module: string, name: string]> = {
   Buffer: ['node:buffer', 'Buffer'],
-  'globalThis.Buffer': ['node:buffer', 'Buffer'],
   process: ['node:process', 'default'],
   setImmediate: ['node:timers', 'setImmediate'],
   clearImmediate: ['node:timers', 'clearImmediate'],

@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { rolldown, type InputOptions, type OutputChunk, type Plugin } from 'rolldown';
 import { badInput } from '../../sdk/errors.ts';
-import { nodeGlobals } from './polyfills.ts';
+import { injectedGlobals } from './assigned-globals.ts';
 import { base } from './shims/files.ts';
 
 /** Which of a package's builds to take. Neither is the one for Node. */
@@ -34,7 +34,7 @@ export async function runBundler(
       input,
       cwd: folder,
       transform: {
-        inject: nodeGlobals,
+        inject: injectedGlobals,
         define: {
           'process.env.NODE_ENV': '"production"',
           global: 'globalThis',

@@ -15,7 +15,7 @@ export const isSourceFile = (file: string): boolean => /\.[cm]?[jt]sx?$/.test(fi
 
 /** Syntax errors are left for the bundler to report. */
 export const parse = (code: string, file = 'module.js'): Program =>
-  parseSync(`module${extname(file)}`, code, { preserveParens: false })
+  parseSync(`module${extname(file)}`, code, { preserveParens: false, range: true })
     .program as unknown as Program;
 
 export const childrenOf = (node: AnyNode): AnyNode[] =>
