@@ -1,5 +1,6 @@
 // Runs the engine's script in a Node Worker, with the same Pyodide, snapshot and shims as in a
 // browser.
+import { makeFile } from '../../web/kernel/lib/encoding/file-values.ts';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
@@ -181,6 +182,30 @@ async def run(item, task):
     await open(code, { shared, args: { a: [1] } });
     expect(await python.run(21, 7)).toEqual([7, { a: [1] }, 'a,b', 'a,b', bytes('def'), 42]);
     expect(python.logs).toEqual(['one', 'three 3', '20 %']);
+  });
+
+  test('gives each item its own args', async () => {
+    const code = `
+earlier = []
+def run(item, task):
+    for left in earlier:
+        left.args["list"].append(0)
+    earlier.append(task)
+    task.args["list"].append(item)
+    task.args["numbers"][0] += item
+    return [task.args["list"], task.args["numbers"][0], task.args["file"].name]
+`;
+    await open(code, {
+      args: {
+        list: [9],
+        numbers: Float64Array.of(1),
+        file: makeFile(bytes('x'), 'a', { type: '' }),
+      },
+    });
+    expect([await python.run(1, 0), await python.run(2, 1)]).toEqual([
+      [[9, 1], 2, 'a'],
+      [[9, 2], 3, 'a'],
+    ]);
   });
 
   test('imports its wheels, compiled ones too', async () => {

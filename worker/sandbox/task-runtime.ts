@@ -34,6 +34,7 @@ import { heldFiles } from './in-memory-blobs.ts';
 import { Prober } from '../timing/contention-probe.ts';
 import { describeThrown, LoadError } from '../item/describe-error.ts';
 import { encodeResult, inputOf, taskIndexOf } from '../item/item-value-codec.ts';
+import { JobArgs, mayShareArgs } from '../item/item-args.ts';
 import { itemRandom, type ItemRandom } from '../item/random.ts';
 import { PageRequests, type PageRequest } from './page-requests.ts';
 import { PackedFiles } from '../item/packed-files.ts';
@@ -118,7 +119,7 @@ let poll: (() => void) | undefined;
 let task:
   | {
       readonly program: Program;
-      readonly args: unknown;
+      readonly args: JobArgs;
       readonly files: SharedFiles;
       readonly packed: PackedFiles | undefined;
       readonly job: SandboxJob;
@@ -364,6 +365,7 @@ async function open({
         Reflect.set(scope, Symbol.for(uncaughtListenersKey), exitOnUncaught.listeners);
       }
     }
+    const sharesArgs = isJavaScript && mayShareArgs(job.args, code);
     const packed = await PackedFiles.open(shared, read);
     const { epochMs, seed, version, checked, seeded, formerIntegers } = job;
     const engineContext = {
@@ -409,7 +411,7 @@ async function open({
     const meter = program.meter ?? new Meter({ files: true });
     task = {
       program,
-      args: (program.decode ?? decodeValue)(job.args),
+      args: new JobArgs((program.decode ?? decodeValue)(job.args), sharesArgs),
       files: new SharedFiles(shared, read, meter.files, packed),
       packed,
       job,
@@ -631,9 +633,8 @@ function itemContext(index: number, job: SandboxJob, saved: Uint8Array | undefin
   const generator = () => (random ??= itemRandom(job.seed, taskIndex, before?.chance));
   globalRandom &&= itemRandom(job.seed, taskIndex, before?.globals, 'globals');
   const timeout = currentTimeout;
-  return {
+  return task!.args.addTo({
     index: taskIndex,
-    args: task!.args,
     get signal() {
       return timeout.signal;
     },
@@ -671,7 +672,7 @@ function itemContext(index: number, job: SandboxJob, saved: Uint8Array | undefin
           )
         : nothingToWaitFor;
     },
-  };
+  });
 }
 
 const isThenable = (value: unknown): value is PromiseLike<unknown> =>

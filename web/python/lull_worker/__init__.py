@@ -21,6 +21,7 @@ from lull._base.modules import is_installed
 from lull._protocol.call_context import CallContext
 from lull._protocol.effects import SKIPPED, WORKSPACE_FILE
 from lull._protocol.increments import split_code
+from lull._protocol.job_args import JobArgs
 from lull._protocol.revision import REVISION
 from lull._protocol.use_chain import UseChain
 from lull._protocol.warning_filters import ignore_pyodide_warnings, import_filters
@@ -60,7 +61,12 @@ from lull_worker.missing_features import (
 from lull_worker.notices import log_once, raise_difference
 from lull_worker.numerics.adaptation import adapt_numpy
 from lull_worker.numerics.overflow_reports import OverflowReports
-from lull_worker.placeholders import DonorLoader, forget_swallowed_use, raise_swallowed_use
+from lull_worker.placeholders import (
+    PLACEHOLDER_CLASSES,
+    DonorLoader,
+    forget_swallowed_use,
+    raise_swallowed_use,
+)
 from lull_worker.preloading import import_for_reuse, renew_authentication_key
 from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.strftime import portable_strftime
@@ -68,7 +74,7 @@ from lull_worker.strftime import portable_strftime
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
 __all__ += ["skip_items", "take_contexts", "take_increments", "track_draws", "track_uses"]
-__all__ += ["refuse_differences", "watch_time_zone"]
+__all__ += ["job_args_of", "refuse_differences", "watch_time_zone"]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
@@ -211,6 +217,10 @@ def _item_recorder(inputs: InputFiles) -> EffectRecorder:
     _arrange_files(**settings)
     refuse_programs()
     return ItemRecorder(_call_files, settings["outputs"])
+
+
+def job_args_of(args: Any) -> JobArgs:
+    return JobArgs(args, _loader.objects.values(), PLACEHOLDER_CLASSES)
 
 
 class Worker:

@@ -77,6 +77,9 @@ class _CallablePlaceholder(_Placeholder):
     __call__ = _use_placeholder
 
 
+PLACEHOLDER_CLASSES = (_Placeholder,)
+
+
 @contextlib.contextmanager
 def _while_unpickling() -> Iterator[None]:
     global _is_unpickling

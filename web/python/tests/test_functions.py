@@ -8,6 +8,7 @@ import functools
 import gc
 import linecache
 import pathlib
+import random
 import re
 import sys
 import threading
@@ -418,6 +419,22 @@ def test_the_task_args_and_files(network, script):
     )
     [(index, args, file)] = lull.map(main.fn, [pathlib.Path("a.txt")], args=(2.0, {1: 10**18}))
     assert repr((index, args, file.text())) == repr((0, (2.0, {1: 10**18}), "aa"))
+
+
+def test_each_item_has_its_own_args_but_other_random_numbers(network, script):
+    main = script(
+        """
+        import dataclasses
+        @dataclasses.dataclass
+        class Settings: seen: list
+        def fn(n, task):
+            task.args[0].seen.append(n)
+            return type(task.args[0]) is Settings, task.args[0].seen, task.args[1].random()
+    """
+    )
+    results = lull.map(main.fn, range(3), args=(main.Settings([9]), random.Random(1)))
+    assert [result[:2] for result in results] == [(True, [9, n]) for n in range(3)]
+    assert len({result[2] for result in results}) == 3
 
 
 def test_a_path_is_the_same_path_with_its_file(network, script):

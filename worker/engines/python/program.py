@@ -15,7 +15,7 @@ from importlib.util import find_spec
 from time import monotonic
 
 from _pyodide._importhook import jsfinder
-from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, is_out_of_memory, run_blocking, watch_time_zone
+from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, is_out_of_memory, job_args_of, run_blocking, watch_time_zone
 from pyodide import webloop
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
 from pyodide.webloop import WebLoop
@@ -90,7 +90,17 @@ worker = FormerWorker()
 class Task:
     """The second argument of the code."""
 
-    __slots__ = ("args", "index", "_restored")
+    __slots__ = ("_args", "index", "_restored")
+
+    @property
+    def args(self) -> object:
+        if not hasattr(self, "_args"):
+            self._args = job_args.copy()
+        return self._args
+
+    @args.setter
+    def args(self, args: object) -> None:
+        self._args = args
 
     @property
     def restored(self) -> object:
@@ -140,6 +150,7 @@ class Saved:
 
 SAVED = Saved()
 task = Task()
+job_args = job_args_of(None)
 
 
 def job_frames(frame):
@@ -497,7 +508,7 @@ def open_job(source, functions, version, checked, seeded, former_integers):
     outside = functions
     sys.stdout = sys.stderr = printed
     task.index = 0
-    task.args = task.restored = None
+    task.restored = None
     linecache.cache[FILE] = (len(source), None, source.splitlines(True), FILE)
     module = sys.modules["job"] = types.ModuleType("job")
     module.__file__ = FILE
@@ -559,9 +570,11 @@ def takes(function, count):
 
 
 def set_args(args):
+    global job_args
     try:
-        task.args = arrived(args)
-        worker.prepare(sys.modules["job"], task.args)
+        args = arrived(args)
+        job_args = job_args_of(args)
+        worker.prepare(sys.modules["job"], args)
         watch_time_zone(sys.modules["job"], outside.logAtLocalTime)
     except BaseException as error:
         tell(error)
@@ -569,6 +582,9 @@ def set_args(args):
 
 def run(index, item, is_encoded):
     """Computes one item. What fails is told to program.ts."""
+    global task
+    # Work that an earlier item has left behind keeps that item's task.
+    task = Task()
     task.index = index
     try:
         if placeholder := worker.placeholder(index):

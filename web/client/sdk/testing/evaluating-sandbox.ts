@@ -4,6 +4,7 @@ import { compileFunction } from 'node:vm';
 import { transform } from 'sucrase';
 import type { EngineContext, Program } from '../../../../worker/engines/engine.ts';
 import { describeThrown } from '../../../../worker/item/describe-error.ts';
+import { JobArgs, mayShareArgs } from '../../../../worker/item/item-args.ts';
 import { encodeResult, inputOf, taskIndexOf } from '../../../../worker/item/item-value-codec.ts';
 import { PackedFiles } from '../../../../worker/item/packed-files.ts';
 import { itemRandom } from '../../../../worker/item/random.ts';
@@ -62,14 +63,15 @@ export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
       job.runtime === 'wasi'
         ? await commandOf(job, { code, read, log })
         : { run: defaultExportOf(code, clock) };
-    const taskOf = (index: number) => ({
-      index,
-      args: decodeValue(job.args),
-      random: itemRandom(seed, index),
-      read: files.read.bind(files),
-      text: files.text.bind(files),
-      log,
-    });
+    const args = new JobArgs(decodeValue(job.args), mayShareArgs(job.args, code));
+    const taskOf = (index: number) =>
+      args.addTo({
+        index,
+        random: itemRandom(seed, index),
+        read: files.read.bind(files),
+        text: files.text.bind(files),
+        log,
+      });
     const run = async (span: SandboxSpan) => {
       const batch = new ResultBatch();
       for (let index = span.first; index < span.end; index++) {

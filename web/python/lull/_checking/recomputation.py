@@ -27,6 +27,7 @@ from lull._checking.repeatability import Repeatability
 from lull._checking.snapshots import Omitted, snapshot
 from lull._protocol.call_context import CallContext, lacks_task
 from lull._protocol.increments import split_code
+from lull._protocol.job_args import JobArgs
 from lull._shipping.bundle import JobContents
 from lull._shipping.changed_variables import ChangedVariables
 from lull._shipping.loader import Loader
@@ -108,7 +109,8 @@ class _LocalJob:
         if request.contents.data:
             loader.unpickle(request.contents.data)
         self._decoder, self._entry_point = _LocalDecoder(loader), loader.entry_point
-        self._args = request.args and self._decoder.decode(request.args)
+        args = request.args and self._decoder.decode(request.args)
+        self._args = JobArgs(args, loader.objects.values())
         if request.module_text is not None:
             self._entry_point = run_of_module(request.module_text)
         self._changes = ChangedVariables(loader)
@@ -132,7 +134,11 @@ class _LocalJob:
                 kwargs["task"] = LocalTask(number, None)
         else:
             item = self._decoder.unwrap(encoded)
-            function, args, kwargs = self._entry_point, (item, LocalTask(number, self._args)), {}
+            function, args, kwargs = (
+                self._entry_point,
+                (item, LocalTask(number, self._args.copy())),
+                {},
+            )
             label = f"item {number} ({shortener.repr(item)})"
         return label, lambda: _attempt(function, args, kwargs)
 

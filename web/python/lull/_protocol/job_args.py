@@ -1,0 +1,64 @@
+"""Gives each item its own copy of `args`, so that no item sees what another has done to them."""
+
+from __future__ import annotations
+
+import io
+import pickle
+import types
+from collections.abc import Iterable
+from typing import Any, Callable
+
+_IMMUTABLE_ARGS = (type(None), bool, int, float, str, bytes)
+_CODE_TYPES = (type, types.FunctionType, types.ModuleType)
+# A generator gets a stream for each item by its identity. The others' objects cannot be pickled.
+_SHARED_FROM = ("random.", "numpy.random.", "pyodide.", "_pyodide.")
+
+_being_copied: list[Any] = []
+"""The shared objects of the copy that is under way."""
+
+
+def _shared_object(index: int) -> Any:
+    return _being_copied[index]
+
+
+class _ArgsPickler(pickle.Pickler):
+    """Unlike `persistent_id`, `reducer_override` is not called for numbers, lists and the like."""
+
+    def __init__(self, file: io.BytesIO, is_kept: Callable[[Any], bool]) -> None:
+        super().__init__(file, pickle.HIGHEST_PROTOCOL)
+        self._is_kept = is_kept
+        self.shared: list[Any] = []
+
+    def reducer_override(self, value: Any) -> Any:
+        classes = type(value).__mro__
+        is_shared = (
+            self._is_kept(value)
+            or issubclass(classes[0], _CODE_TYPES)
+            or any(f"{one.__module__}.".startswith(_SHARED_FROM) for one in classes)
+        )
+        if not is_shared or value is _shared_object:
+            return NotImplemented
+        self.shared.append(value)
+        return _shared_object, (len(self.shared) - 1,)
+
+
+class JobArgs:
+    def __init__(self, args: Any, loaded: Iterable[Any] = (), kept: tuple[type, ...] = ()) -> None:
+        """The objects `loaded` with the code keep their identity, as do instances of `kept`."""
+        self._args, self._kept = args, kept
+        self._loaded = {id(one) for one in loaded}
+        self._pickle: bytes | None = None
+        self._shared: list[Any] = []
+
+    def _is_kept(self, value: Any) -> bool:
+        return id(value) in self._loaded or issubclass(type(value), self._kept)
+
+    def copy(self) -> Any:
+        if type(self._args) in _IMMUTABLE_ARGS:
+            return self._args
+        if self._pickle is None:
+            pickler = _ArgsPickler(file := io.BytesIO(), self._is_kept)
+            pickler.dump(self._args)
+            self._pickle, self._shared = file.getvalue(), pickler.shared
+        _being_copied[:] = self._shared
+        return pickle.loads(self._pickle)
