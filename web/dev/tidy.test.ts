@@ -556,12 +556,12 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 19,
+  version: 20,
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: '867edaf57ab4e603',
+    directory: '79b1393f654b7427',
     executor: '67c96285a177fa27',
     frame: 'f35b2af241253d8d',
     gossip: 'dd4b92dc110ff29b',

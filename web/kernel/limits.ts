@@ -2,8 +2,8 @@
 // changing those changes the protocol.
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
-export const wireVersion = 19;
-export const wireVersionMin = 19;
+export const wireVersion = 20;
+export const wireVersionMin = 20;
 export const manifestVersion = 4;
 /** Of the rules for default integers, in a Python job's manifest. */
 export const integersVersion = 3;
@@ -235,6 +235,8 @@ export const settingsPerJobMax = 3_000;
 /** Of these, appends to an open job. */
 export const appendsPerJobMax = 2_000;
 export const codeBytesMax = 16 * 1024 * 1024;
+/** The encoded fields of an item's error, with its causes. */
+export const errorFieldsBytesMax = 16 * 1024;
 export const argsBytesMax = 64 * 1024;
 /**
  * How many of a job's events one identity may write, unless it is the submitter: nobody fills a

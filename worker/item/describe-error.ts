@@ -1,6 +1,7 @@
-// Describes an item's error in plain strings. The thrown value is untrusted: it can be anything,
+// Describes an item's error in plain data. The thrown value is untrusted: it can be anything,
 // and even reading it may throw.
 import { generatedCodeRefusal } from '../../web/data/values/allowed-globals.ts';
+import { encodeErrorFields } from '../../web/data/values/error-fields.ts';
 import {
   errorMessageCharsMax,
   errorNameCharsMax,
@@ -38,6 +39,19 @@ export function describeThrown(thrown: unknown, index: number, codeUrl: string):
           codeUrl,
         ).slice(0, errorStackCharsMax),
   };
+}
+
+/** Adds the fields of what JavaScript code has thrown. `describe` is for the errors among them. */
+export function withFields(
+  error: SandboxError,
+  thrown: unknown,
+  describe: (inner: unknown) => SandboxError,
+): SandboxError {
+  const fields = encodeErrorFields(thrown, (inner) => {
+    const { name, message, stack } = describe(inner);
+    return { name, message, stack };
+  });
+  return fields === undefined ? error : { ...error, fields };
 }
 
 const tidied = (stack: string, codeUrl: string) =>

@@ -27,7 +27,7 @@ export class ResultBatch {
     this.bytes += value.length;
     if (error === undefined) return;
     this.#errors.push(error);
-    this.bytes += error.message.length + error.stack.length;
+    this.bytes += error.message.length + error.stack.length + (error.fields?.length ?? 0);
   }
 
   /** Packs and removes all results. */

@@ -32,7 +32,7 @@ import { js } from '../engines/js.ts';
 import { ResultBatch } from './result-batch.ts';
 import { heldFiles } from './in-memory-blobs.ts';
 import { Prober } from '../timing/contention-probe.ts';
-import { describeThrown, LoadError } from '../item/describe-error.ts';
+import { describeThrown, LoadError, withFields } from '../item/describe-error.ts';
 import { encodeResult, inputOf, taskIndexOf } from '../item/item-value-codec.ts';
 import { JobArgs, mayShareArgs } from '../item/item-args.ts';
 import { itemRandom, type ItemRandom } from '../item/random.ts';
@@ -564,6 +564,8 @@ async function runSpan(span: SentSpan): Promise<void> {
     } catch (thrown) {
       value = nothing;
       error = describe(thrown, index);
+      if (isJavaScript && !job.app)
+        error = withFields(error, thrown, (inner) => describe(inner, index));
     }
     timeout.cancel();
     const isLast = index === span.end - 1;

@@ -1,10 +1,20 @@
 // The public types of an item's result.
 
+/**
+ * What the item threw, as plain data. It also has the error's other fields, as far as they are
+ * plain data and fit into 16 KiB.
+ */
 export interface ItemFailure {
   readonly message: string;
   readonly name: string;
   readonly stack: string;
   readonly input: unknown;
+  readonly code?: unknown;
+  /** An error is described like a failure, without `input`. */
+  readonly cause?: unknown;
+  /** Those of an AggregateError. */
+  readonly errors?: unknown;
+  readonly [field: string]: unknown;
 }
 
 interface Outcome {

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import type { Task } from '../api/types.ts';
+import type { ItemError } from '../sdk/errors.ts';
 import { RunningNetwork } from './testing/running-network.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'lull-modules-'));
@@ -25,6 +26,10 @@ export default (n: number) => {
   'math.cjs': 'module.exports = { add: (a, b) => a + b, multiply: (a, b = 2) => a * b, pi: 3 };',
   'place.ts': 'export const place = (n: number, where: { index: number }) => n + where.index;',
   'passes.ts': `import { place } from './place.ts'; export default (n, t) => place(n, t);`,
+  'sensor.ts': `class Empty extends RangeError { code = 'E_EMPTY'; index = 'own'; }
+export default (_: unknown) => {
+  throw new Empty('no data', { cause: new AggregateError([new TypeError('offline')], 'all') });
+};`,
   'typo.ts': `import twice from 'twiec'; export default twice;`,
 })) {
   await mkdir(dirname(join(folder, name)), { recursive: true });
@@ -109,4 +114,18 @@ test('a missing export is refused with those that exist', async () => {
     'URL of a module',
   );
   expect(net.jobs()).toEqual([]);
+});
+
+test('a rejection has the fields of the error, and the error itself with mapped causes', async () => {
+  const net = await connect();
+  const error = (await net
+    .wrap(urlOf('sensor.ts'))(1)
+    .catch((reason: unknown) => reason)) as ItemError;
+  expect(error).toMatchObject({ name: 'ItemError', code: 'E_EMPTY', index: 0 });
+  expect(error.cause).toMatchObject({ index: 'own', input: [1], cause: { message: 'all' } });
+  expect(error.thrown).toBeInstanceOf(RangeError);
+  expect(Object.entries(error.thrown).flat()).toEqual(['code', 'E_EMPTY', 'index', 'own']);
+  const [inner] = (error.thrown.cause as AggregateError).errors as Error[];
+  expect(inner).toBeInstanceOf(TypeError);
+  expect(inner!.stack).toContain('sensor.ts:3:');
 });

@@ -1,5 +1,6 @@
 // The errors that the public API throws. The message is for users, the code for programs.
 import type { FaultCode, Outcome } from '../../kernel/lib/outcome.ts';
+import { mapErrors, type DescribedError } from '../api/failures.ts';
 import type { ItemFailure } from '../api/types.ts';
 import { redact } from './redact.ts';
 
@@ -28,18 +29,58 @@ export const cannotSend = (subject: string, cause: unknown): LullError =>
 
 /**
  * A permanently failed item. The message names the item, the stack comes from the donor, and the
- * cause is the original failure.
+ * cause is the original failure. It also has the failure's further fields, such as `code`.
  */
 export class ItemError extends Error {
   override readonly name = 'ItemError';
   declare readonly cause: ItemFailure;
+  declare readonly code?: unknown;
+  readonly [field: string]: unknown;
+  #thrown: Error | undefined;
+
   constructor(
     readonly index: number,
     failure: ItemFailure,
   ) {
     super(`Item ${index}: ${failure.message}`, { cause: failure });
     this.stack = failure.stack;
+    const { input: _, ...fields } = failure;
+    addFields(this, fields);
   }
+
+  /** The error as the item threw it. */
+  get thrown(): Error {
+    return (this.#thrown ??= thrownErrorOf(this.cause));
+  }
+}
+
+const builtInErrors = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
+
+/** Rebuilds the error with its fields and causes. A built-in class is recognised by its name. */
+export function thrownErrorOf(failure: ItemFailure): Error {
+  const { input: _, ...described } = failure;
+  return mapErrors(described, errorOf) as Error;
+}
+
+function errorOf(described: DescribedError): Error {
+  const { name, message, stack, cause, errors } = described;
+  const options = 'cause' in described ? { cause } : {};
+  const error =
+    name === 'AggregateError' && Array.isArray(errors)
+      ? new AggregateError(errors, message, options)
+      : new (builtInErrors.find((type) => type.name === name) ?? Error)(message, options);
+  if (error.name !== name)
+    Object.defineProperty(error, 'name', { value: name, writable: true, configurable: true });
+  // Node prints an error as its stack, which Lull's own errors and thrown values do not have.
+  error.stack = stack || `${name}: ${message}`;
+  addFields(error, described);
+  return error;
+}
+
+/** Leaves out those that the error already has, also by inheritance. */
+function addFields(error: Error, fields: object): void {
+  for (const [key, value] of Object.entries(fields))
+    if (!(key in error)) Reflect.set(error, key, value);
 }
 
 /**

@@ -15,7 +15,14 @@ const headerSchema = v.strictObject({
   v: v.picklist([1, 2]),
   first: natural,
   errors: v.array(
-    v.strictObject({ index: natural, name: v.string(), message: v.string(), stack: v.string() }),
+    v.strictObject({
+      index: natural,
+      name: v.string(),
+      message: v.string(),
+      stack: v.string(),
+      /** From format 20 on. */
+      fields: v.optional(v.instance(Uint8Array)),
+    }),
   ),
   logs: v.optional(v.array(v.strictObject({ index: natural, text: v.string() })), []),
   files: v.optional(v.unknown()),

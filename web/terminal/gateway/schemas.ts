@@ -202,12 +202,10 @@ const inputs: Schema = {
   ],
 };
 
-const error = object({
-  message: text(),
-  name: text(),
-  stack: text(),
-  input: anything('The item.'),
-});
+const error: Schema = {
+  ...object({ message: text(), name: text(), stack: text(), input: anything('The item.') }),
+  additionalProperties: anything("The thrown error's other fields, such as code and cause."),
+};
 const result: PropertiesOf<Result> = {
   index: integer("The item's zero-based index."),
   value: anything('The value that the code returned.'),

@@ -19,13 +19,11 @@ import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { LocalPythonError } from '../submission/local-python.ts';
 import { PythonOutputs } from '../submission/python-outputs.ts';
 import { OutputError } from '../output/stdout-writer.ts';
-import type { JobProgram } from '../submission/load-program.ts';
 import { ProgressBar } from '../output/progress-bar.ts';
 import { localWheels, crossCheckSample } from '../submission/python-job-dependencies.ts';
 import {
   toJsonLine,
   FormattedResultStream,
-  type FailedItem,
   type ResultChunk,
 } from '../output/formatted-result-stream.ts';
 import { makeResumable, RecordedJobs } from '../resume/resume-folder.ts';
@@ -122,20 +120,6 @@ export async function runJobCommand(
     await files.close();
   }
 }
-
-/** Maps the stack traces in full results to the user's source files. */
-const withSourceLocations = (
-  chunk: ResultChunk,
-  failures: readonly FailedItem[],
-  { places }: JobProgram,
-): ResultChunk =>
-  failures.reduce(
-    (text, { stack }) =>
-      typeof text === 'string'
-        ? text.replace(JSON.stringify(stack), () => JSON.stringify(places.mapStack(stack)))
-        : text,
-    chunk,
-  );
 
 class JobRunner {
   readonly #bar: ProgressBar;
@@ -446,18 +430,14 @@ class JobRunner {
       saveOutputs: this.outputs?.save.bind(this.outputs, series ?? job.id),
       formulaGuard,
       columns,
+      mapStack: submission?.program.places.mapStack,
       stopWaiting: this.#stopWaiting.signal,
     });
     for await (const output of results) {
-      const { chunks, failures, files } = output;
+      const { chunks, files } = output;
       // After SIGHUP there is no terminal to write to, but --out still gets its files.
       if (!this.#reduces && this.context.signal.reason !== exitCodes.hungUp)
-        for (const chunk of chunks)
-          await this.#write(
-            form === 'full' && submission
-              ? withSourceLocations(chunk, failures, submission.program)
-              : chunk,
-          );
+        for (const chunk of chunks) await this.#write(chunk);
       for (const file of files)
         await written?.write(file).catch((error: unknown) => {
           if (!(error instanceof RefusedFileError)) throw error;

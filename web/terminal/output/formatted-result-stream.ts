@@ -1,10 +1,11 @@
 // Formats a job's results for the command line and the gateway, with bounded read-ahead.
+import { withMappedStacks } from '../../client/api/failures.ts';
 import { finishedResults } from '../../client/api/finished-results.ts';
 import { programOutput } from '../../data/text/program-output.ts';
 import { fileBytes, filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
 import { RangeSet, type Span } from '../../kernel/lib/collections/range-map.ts';
 import { LullError } from '../../client/sdk/errors.ts';
-import type { Job, Result } from '../../client/api/types.ts';
+import type { ItemFailure, Job, Result } from '../../client/api/types.ts';
 import type { CsvOptions } from '../../data/text/csv/write-csv.ts';
 import { pairedRows } from '../../data/text/csv/paired-rows.ts';
 import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
@@ -59,6 +60,8 @@ export interface ResultBatch {
 export interface FormattedResultStreamOptions extends CsvOptions {
   /** The columns of the input table, if known. */
   readonly columns?: readonly string[] | undefined;
+  /** Maps the stack traces in full results to the user's source files. */
+  readonly mapStack?: ((stack: string) => string) | undefined;
   /** In the order in which items finish. */
   readonly asCompleted?: boolean;
   /** For 'typed' and 'encoded': large byte strings are attachments instead of base64. */
@@ -176,7 +179,10 @@ export class FormattedResultStream {
       if ('value' in result || this.form === 'logs') this.#addLogs(result);
       // A table's columns are known only after the last result.
       if (this.form === 'csv') results.push(result);
-      else await this.#add(result);
+      else
+        await this.#add(
+          'error' in result ? { ...result, error: this.#shown(result.error) } : result,
+        );
       this.#unread.ranges.add(result.index, next);
       await this.#publish();
       if (this.#isStopped) return;
@@ -204,6 +210,16 @@ export class FormattedResultStream {
 
   #fail({ index, error: { name, message, stack } }: Extract<Result, { error: unknown }>): void {
     this.#unread.failures.push({ index, message: `${name}: ${message}`, stack });
+  }
+
+  #shown(failure: ItemFailure): ItemFailure {
+    // A key with $ would turn the failure into a `$map`. Python's client 0.2.0 fails on the others.
+    if (this.form === 'typed' || this.form === 'encoded')
+      return Object.fromEntries(
+        Object.entries(failure).filter(([key]) => !/^(?:\$|index$|self$)/.test(key)),
+      ) as ItemFailure;
+    const { mapStack } = this.options;
+    return mapStack ? withMappedStacks(failure, mapStack) : failure;
   }
 
   async #add(result: Result): Promise<void> {

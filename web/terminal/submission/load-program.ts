@@ -42,7 +42,7 @@ export interface JobProgram {
 /** Maps positions in the job's code to the user's source files. */
 export interface StackMapper {
   /** Rewrites a stack trace from the sandbox. */
-  mapStack(stack: string): string;
+  readonly mapStack: (stack: string) => string;
   /** The source location at which the error was thrown. */
   throwSite(stack: string): string | undefined;
 }

@@ -1,5 +1,6 @@
 // `Job` over a port: properties come from snapshots that the site's frame sends, and methods are
 // forwarded to it.
+import { withMappedStacks } from '../../api/failures.ts';
 import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-methods.ts';
 import { isResultsInput, type ResultsInput } from '../../api/data.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
@@ -177,7 +178,7 @@ export class RemoteJob extends JobResults implements Job {
     if (mapStack === undefined) return yield* results;
     for await (const result of results)
       yield 'error' in result
-        ? { ...result, error: { ...result.error, stack: mapStack(result.error.stack) } }
+        ? { ...result, error: withMappedStacks(result.error, mapStack) }
         : result;
   }
 

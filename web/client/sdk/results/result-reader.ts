@@ -8,6 +8,7 @@ import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
 import { roundValues } from '../../../kernel/lib/verification/rounded-values.ts';
 import { isWellFormed } from '../../../kernel/lib/encoding/value-codec.ts';
 import { decodeForPython, decodeValue } from '../../../data/values/decode-value.ts';
+import { decodeErrorFields } from '../../../data/values/error-fields.ts';
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
@@ -294,10 +295,9 @@ export class ResultReader {
     const origin = { by: donorsOf(span), ...checkOf(span) };
     // The time was sent as a 32-bit float, so further digits would be noise.
     const tookMs = Math.round(1_000 * amountOf(blob.tookMs[at]!)) / 1_000;
+    const thrown = blob.errors.find((entry) => entry.index === index);
     // Python rebuilds the exception from the value.
-    const error =
-      blob.errors.find((entry) => entry.index === index) ??
-      (decode === decodeForPython ? undefined : exception);
+    const error = thrown ?? (decode === decodeForPython ? undefined : exception);
     const lines = blob.logs.filter((entry) => entry.index === index).map(({ text }) => text);
     const logs = lines.length === 0 ? {} : { logs: lines };
     if (hasNoValues(span) || error !== undefined) {
@@ -312,9 +312,10 @@ export class ResultReader {
       // A released result may still be cached after its input has gone.
       const stored = await this.#input(index);
       const input = stored === unknownInput ? (span.raised?.details?.call ?? stored) : stored;
+      const fields = span.checked?.nondeterministic ? {} : decodeErrorFields(thrown?.fields);
       return {
         index,
-        error: { name, message, stack, input },
+        error: { name, message, stack, input, ...fields },
         ...origin,
         tookMs,
         ...logs,
@@ -323,10 +324,10 @@ export class ResultReader {
     const { bytes } = slicePacked(blob.values, at, at + 1);
     try {
       return { index, value: decode(bytes), ...origin, tookMs, ...logs };
-    } catch (thrown) {
+    } catch (reason) {
       // Any other donor would return the same value, so this one is not to blame.
       return isWellFormed(bytes)
-        ? this.#unreadable(index, span, `The result cannot be read here: ${messageOf(thrown)}.`)
+        ? this.#unreadable(index, span, `The result cannot be read here: ${messageOf(reason)}.`)
         : undefined;
     }
   }

@@ -3,7 +3,7 @@
 import { compileFunction } from 'node:vm';
 import { transform } from 'sucrase';
 import type { EngineContext, Program } from '../../../../worker/engines/engine.ts';
-import { describeThrown } from '../../../../worker/item/describe-error.ts';
+import { describeThrown, withFields } from '../../../../worker/item/describe-error.ts';
 import { JobArgs, mayShareArgs } from '../../../../worker/item/item-args.ts';
 import { encodeResult, inputOf, taskIndexOf } from '../../../../worker/item/item-value-codec.ts';
 import { PackedFiles } from '../../../../worker/item/packed-files.ts';
@@ -88,7 +88,14 @@ export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
             : program.run(input, task));
           batch.add(index, encodeResult(value, resultItemBytesMax), itemMs, undefined);
         } catch (thrown) {
-          batch.add(index, new Uint8Array(), itemMs, describeThrown(thrown, index, filename));
+          const describe = (error: unknown) => describeThrown(error, index, filename);
+          const error = describe(thrown);
+          batch.add(
+            index,
+            new Uint8Array(),
+            itemMs,
+            job.runtime === 'wasi' ? error : withFields(error, thrown, describe),
+          );
         }
         emit({ type: 'results', results: batch.take() });
       }

@@ -37,6 +37,14 @@ describe('failure groups', () => {
       ]),
     ).toHaveLength(1);
   });
+  it("show the error's fields and causes below its stack", () => {
+    const { error, ...result } = failed(0, 'x', 'Error', 'at run (code:3:5)');
+    const cause = { name: 'TypeError', message: 'y', stack: 'TypeError: y\nat f (code:1:2)', n: 1 };
+    const [group] = failureGroups([{ ...result, error: { ...error, code: 42, cause } }]);
+    expect(group!.details).toBe(
+      'at run (code:3:5)\ncode: 42\ncause: TypeError: y\n  at f (code:1:2)\n  n: 1',
+    );
+  });
   it('are sorted by size, then by first item', () => {
     expect(
       failureGroups([failed(8, 'b'), failed(3, 'a'), failed(1, 'c'), failed(9, 'b')]).map(

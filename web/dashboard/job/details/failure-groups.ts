@@ -1,5 +1,7 @@
 // Groups failed items by cause.
-import type { Result } from '../../../client/api/types.ts';
+import { isDescribedError, type DescribedError } from '../../../client/api/failures.ts';
+import type { ItemFailure, Result } from '../../../client/api/types.ts';
+import { formatInline } from '../../../data/text/format.ts';
 import { groupBy } from '../../../kernel/lib/collections/group-by.ts';
 
 export type FailedResult = Extract<Result, { error: unknown }>;
@@ -9,7 +11,8 @@ export interface FailureGroup {
   readonly name: string;
   /** The unmodified message of the first item. */
   readonly message: string;
-  readonly stack: string;
+  /** Its stack, its other fields and its causes. */
+  readonly details: string;
   readonly items: readonly FailedResult[];
 }
 
@@ -26,6 +29,35 @@ export function causeOf({ error }: FailedResult): string {
   return `${error.name}/${line}/${message}`;
 }
 
+function detailsOf(failure: ItemFailure): string {
+  const { input: _, stack, ...error } = failure;
+  const shown = stack.startsWith('Traceback') ? stack.slice(-4_000) : stack.slice(0, 4_000);
+  return [...(shown === '' ? [] : [shown]), ...fieldLinesOf(error)].join('\n');
+}
+
+function fieldLinesOf({
+  name: _name,
+  message: _message,
+  ...fields
+}: Partial<DescribedError>): string[] {
+  return Object.entries(fields).flatMap(([key, value]) =>
+    Array.isArray(value) && value.some(isDescribedError)
+      ? value.flatMap((one, at) => linesOf(`${key}[${at}]`, one))
+      : linesOf(key, value),
+  );
+}
+
+function linesOf(label: string, value: unknown): string[] {
+  if (!isDescribedError(value)) return [`${label}: ${formatInline(value, 300)}`];
+  const { stack, ...error } = value;
+  // Only Chromium starts a stack with the message.
+  const frames = stack.split('\n').filter((line) => /:\d+:\d+\)?$/.test(line));
+  return [
+    `${label}: ${error['name'] as string}: ${error['message'] as string}`,
+    ...[...frames, ...fieldLinesOf(error)].map((line) => `  ${line}`),
+  ];
+}
+
 /** Largest group first; ties go to the group with the earliest item. */
 export function failureGroups(failed: readonly FailedResult[]): FailureGroup[] {
   return [...groupBy(failed, causeOf)]
@@ -33,7 +65,7 @@ export function failureGroups(failed: readonly FailedResult[]): FailureGroup[] {
       key,
       name: items[0]!.error.name || 'Error',
       message: items[0]!.error.message,
-      stack: items[0]!.error.stack,
+      details: detailsOf(items[0]!.error),
       items,
     }))
     .toSorted((a, b) => b.items.length - a.items.length || a.items[0]!.index - b.items[0]!.index);

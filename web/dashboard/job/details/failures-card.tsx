@@ -92,7 +92,7 @@ const formatCauses = (failed: number, reasons: number) =>
       : `, for ${plural(reasons, 'reason')}`;
 
 function Group({
-  group: { name, message, stack, items },
+  group: { name, message, details, items },
   noun,
   isOpen,
   busy,
@@ -124,11 +124,7 @@ function Group({
             ))}
           </ul>
         </div>
-        {stack === '' ? null : (
-          <pre tabIndex={0}>
-            {stack.startsWith('Traceback') ? stack.slice(-4_000) : stack.slice(0, 4_000)}
-          </pre>
-        )}
+        {details === '' ? null : <pre tabIndex={0}>{details}</pre>}
       </details>
       {onRetry === null ? null : (
         <button type="button" className="btn ghost small" disabled={busy} onClick={onRetry}>

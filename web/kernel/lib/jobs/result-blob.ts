@@ -7,6 +7,8 @@ export interface ItemError {
   readonly name: string;
   readonly message: string;
   readonly stack: string;
+  /** Its further fields, encoded (web/data/values/error-fields.ts). */
+  readonly fields?: Uint8Array | undefined;
 }
 
 export interface ItemLog {

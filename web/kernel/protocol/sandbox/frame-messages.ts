@@ -4,7 +4,7 @@
 // value is decoded here: results stay bytes.
 import { isFile, type FileLike } from '../../lib/encoding/file-values.ts';
 import { isIsolated, staysWarm } from '../../lib/jobs/runtimes.ts';
-import { checkpointValueBytesMax, stateBytesMax } from '../../limits.ts';
+import { errorFieldsBytesMax, checkpointValueBytesMax, stateBytesMax } from '../../limits.ts';
 import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type {
   FileRange,
@@ -547,7 +547,7 @@ function parseResults(value: unknown, expected: ExpectedResults): SandboxResults
 function parseError(value: unknown, indexMin: number, indexEnd: number): SandboxError | undefined {
   const error = record(value);
   if (error === undefined) return undefined;
-  const { index, name, message, stack } = error;
+  const { index, name, message, stack, fields } = error;
   if (
     typeof index !== 'number' ||
     !Number.isSafeInteger(index) ||
@@ -557,11 +557,17 @@ function parseError(value: unknown, indexMin: number, indexEnd: number): Sandbox
     return undefined;
   if (typeof name !== 'string' || typeof message !== 'string' || typeof stack !== 'string')
     return undefined;
+  if (
+    fields !== undefined &&
+    !(fields instanceof Uint8Array && fields.length <= errorFieldsBytesMax)
+  )
+    return undefined;
   return {
     index,
     name: name.slice(0, errorNameCharsMax),
     message: message.slice(0, errorMessageCharsMax),
     stack: stack.slice(0, errorStackCharsMax),
+    ...(fields !== undefined && { fields: owned(fields) }),
   };
 }
 

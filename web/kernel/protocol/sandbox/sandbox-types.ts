@@ -174,6 +174,8 @@ export interface SandboxError {
   readonly name: string;
   readonly message: string;
   readonly stack: string;
+  /** Its further fields, encoded (web/data/values/error-fields.ts). */
+  readonly fields?: Uint8Array | undefined;
 }
 
 /** What an item wrote to its log. */

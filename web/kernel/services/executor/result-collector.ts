@@ -216,7 +216,9 @@ const inputBytesBefore = ({ first, inputs }: SandboxSpan, item: number): number 
   inputs.kind === 'range' ? 0 : (inputs.ends[item - first - 1] ?? 0);
 
 const errorBytes = (error: ItemError) =>
-  32 + 3 * (error.name.length + error.message.length + error.stack.length);
+  32 +
+  3 * (error.name.length + error.message.length + error.stack.length) +
+  (error.fields?.length ?? 0);
 
 /** Items [at, end) of a batch. */
 export function sliceResults(results: SandboxResults, at: number, end: number): SandboxResults {
