@@ -15,7 +15,7 @@ export const taskMembers = (): TaskMember[] =>
  * @throws Error with the line that cannot be parsed
  */
 export function membersOf(source: string, name: string): TaskMember[] {
-  const body = new RegExp(`^export interface ${name} \\{\\n([\\s\\S]*?)^\\}`, 'm').exec(
+  const body = new RegExp(`^export interface ${name}(?:<.*>)? \\{\\n([\\s\\S]*?)^\\}`, 'm').exec(
     source,
   )?.[1];
   if (body === undefined) throw new Error(`The public types lack an interface ${name}.`);
