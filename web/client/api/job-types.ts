@@ -128,7 +128,12 @@ export interface EachOptions {
   readonly order?: 'input' | 'completed';
   /** Receives the ItemError of each failed item, and the loop goes on. */
   readonly onError?: (
-    error: Error & { readonly index: number; readonly cause: ItemFailure },
+    error: Error & {
+      readonly index: number;
+      readonly cause: ItemFailure;
+      readonly code?: unknown;
+      readonly thrown: Error;
+    },
   ) => unknown;
 }
 

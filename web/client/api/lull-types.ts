@@ -35,7 +35,13 @@ export type MapOptions<Args = unknown> = Partial<Omit<JobSpec, 'code' | 'inputs'
 };
 
 /** Options of the job behind a wrapped function. */
-export type WrapOptions<Args = unknown> = Omit<MapOptions<Args>, 'open' | 'reduce'>;
+export type WrapOptions<Args = unknown> = Omit<MapOptions<Args>, 'open' | 'reduce'> & {
+  /**
+   * Whether a call rejects with the error that the function threw, as a local call would, instead of
+   * an ItemError. Default: false.
+   */
+  readonly rethrow?: boolean;
+};
 
 /** In Node, further options of a job whose code is a module's URL. */
 export interface ModuleOptions {

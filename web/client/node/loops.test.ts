@@ -68,6 +68,13 @@ describeEachClient((connect) => {
     expect([unfinished.state, finished.state]).toEqual(['cancelled', 'done']);
   });
 
+  test('with rethrow, a call rejects as a local one would', async () => {
+    const { net } = await open();
+    const [plain, rethrowing] = [net.wrap(oddFails), net.wrap(oddFails, { rethrow: true })];
+    await expect(plain(1)).rejects.toBeInstanceOf(ItemError);
+    await expect(rethrowing(1)).rejects.toStrictEqual(new RangeError('1 is odd'));
+  });
+
   test('a signal takes its calls back from the donors, and leaves the others', async () => {
     const { net } = await open();
     const wait = net.wrap(

@@ -1,6 +1,6 @@
 // Implements lull.wrap(): each call becomes an item of an open job, and resolves with its result.
 import type { Clock } from '../../../kernel/platform.ts';
-import { badInput, ItemError } from '../errors.ts';
+import { badInput, ItemError, thrownErrorOf } from '../errors.ts';
 import { ModuleFile, moduleFileOf } from '../functions/module-file.ts';
 import { callsModuleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
@@ -27,7 +27,8 @@ export function wrap(
   given?: WrapOptions,
 ): Wrapped<unknown[], unknown> {
   checkOptions(given);
-  const options = captureOptions(given ?? {});
+  const { rethrow = false, ...options } = captureOptions(given ?? {});
+  if (typeof rethrow !== 'boolean') throw badInput('"rethrow" must be true or false.');
   if (typeof fn !== 'function' && !(fn instanceof URL))
     throw badInput('wrap() takes a function. For module source, use map().');
   const code = moduleFileOf(fn, options, true) ?? (fn as (...args: never[]) => unknown);
@@ -40,7 +41,7 @@ export function wrap(
     return link(items);
   };
   preflight.checkValues(options.args);
-  const calls = new CallBatcher(map, clock, codeFor, itemErrorOf, {
+  const calls = new CallBatcher(map, clock, codeFor, rethrow ? thrownErrorOf : itemErrorOf, {
     name: code.name || 'wrap',
     transient: true,
     autoRelease: options.expiresAt === undefined,
