@@ -36,8 +36,11 @@ const conversions: readonly Loss[] = [
 ];
 
 export function writtenResultsNotes(body: TableBody, columns: readonly Column[]): string[] {
-  const error = errorColumnOf(columns);
-  const data = columns.slice(0, error && columns.indexOf(error));
+  // Every table of results has this column.
+  const error = columns.findLast(
+    ({ name, type }) => type === 'text' && /^(?:item_)*error$/i.test(name),
+  );
+  const data = columns.filter((column) => column !== error);
   const failed = error ? body.rows.filter((row) => cellAt(body, row, error) !== '') : [];
   const losses = [
     ...describe(body, columns, escaping),
@@ -58,12 +61,6 @@ export function writtenResultsNotes(body: TableBody, columns: readonly Column[])
 }
 
 const cellAt = ({ grid }: TableBody, row: number, { at }: Column) => grid.cells[row]![at] ?? '';
-
-/** Every table of results ends with this column, or with a few more about the item's run. */
-function errorColumnOf(columns: readonly Column[]): Column | undefined {
-  const last = columns.findLast(({ name }) => !/^(?:item_)*(?:by|took_ms|checked)$/.test(name));
-  return last?.type === 'text' && /^(?:item_)*error$/.test(last.name) ? last : undefined;
-}
 
 function describe(body: TableBody, columns: readonly Column[], { isIn, effect }: Loss): string[] {
   const [first, ...others] = columns.flatMap((column) => {
