@@ -31,5 +31,5 @@ export function describeCsvLosses(rows: readonly TableRow[], layout: TableLayout
     .map(({ name }) => `“${name}”`);
   if (names.length === 0) return '';
   const more = names.length > namedMax ? ' and more' : '';
-  return `CSV does not keep the exact values of ${names.slice(0, namedMax).join(', ')}${more}. JSON and “Use as input” do.`;
+  return `CSV does not keep the exact values of ${names.slice(0, namedMax).join(', ')}${more}. To pass them to another job, press “Use as input”.`;
 }

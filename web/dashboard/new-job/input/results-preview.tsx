@@ -10,7 +10,7 @@ export interface PreviewedResult {
 
 export const previewedMax = 3;
 
-/** The first results as the code will receive them, and notes on what is skipped or changed. */
+/** Notes on what is skipped or changed, and the first results as the code will receive them. */
 export function ResultsPreview({
   results,
   notes,
@@ -20,19 +20,19 @@ export function ResultsPreview({
 }) {
   return (
     <>
-      <ul className="results-preview sm" aria-label="First results">
-        {results.slice(0, previewedMax).map(({ index, value }) => (
-          <li key={index}>
-            <span className="mute">#{count(index)}</span>{' '}
-            <code>{formatInline(shownValue(value), 120)}</code>
-          </li>
-        ))}
-      </ul>
       {notes.map((note) => (
         <Notice key={note} tone="dusk">
           {note}
         </Notice>
       ))}
+      <ul className="results-preview sm" aria-label="First results">
+        {results.slice(0, previewedMax).map(({ index, value }) => (
+          <li key={index}>
+            <span className="mute">#{count(index)}</span>{' '}
+            <code>{formatInline(shownValue(value), 80)}</code>
+          </li>
+        ))}
+      </ul>
     </>
   );
 }

@@ -72,3 +72,8 @@ test('other JSON is not taken for a download', () => {
     expect(() => readDownload(text, 'a.json')).toThrow('a.json is not a whole download');
   }
 });
+
+test('a bare list of results is read too, and a refusal names the field', () => {
+  expect(readDownload(json([ok(0, 'a')]), 'a.json').results).toEqual([{ index: 0, value: 'a' }]);
+  expect(() => readDownload(json([{ tookMs: 1 }]), 'a.json')).toThrow('"0.index" is missing');
+});

@@ -48,20 +48,35 @@ export function readJsonDownload(text: string): DownloadedResults | undefined {
 }
 
 /**
- * Also reads one result per line. `name` stands in for the job's.
+ * Also reads a bare list of results, or one per line. `name` stands in for the job's.
  * @throws Error with a user-facing message
  */
 export function readDownload(text: string, name: string): DownloadedResults {
-  const download = readJsonDownload(text);
-  if (download !== undefined) return download;
-  const lines = text.split('\n').filter((line) => line.trim() !== '');
-  const parsed = v.safeParse(resultsSchema, lines.map(jsonIn), { abortEarly: true });
-  if (!parsed.success)
+  let download: v.InferOutput<typeof downloadSchema>;
+  try {
+    const isWhole = mayBeDownload(text) || v.is(v.object({ job: v.unknown() }), jsonIn(text));
+    download = isWhole ? v.parse(downloadSchema, JSON.parse(text)) : listed(text, name);
+  } catch (error) {
+    const [issue] = v.isValiError(error) ? error.issues : [];
+    const cause = issue
+      ? `"${v.getDotPath(issue)}" is missing or invalid`
+      : (error as Error).message;
     throw new Error(
-      `${name} is not a whole download of results. Choose a job’s JSON or NDJSON download, or the output of "lull results --full".`,
+      `${name} is not a whole download of results: ${cause}. Choose a job’s JSON or NDJSON download, or the output of "lull results --full".`,
+      { cause: error },
     );
-  const items = parsed.output.reduce((end, { index }) => Math.max(end, index + 1), 0);
-  return restored({ job: { name, state: 'done', items }, results: parsed.output });
+  }
+  return restored(download);
+}
+
+function listed(text: string, name: string): v.InferOutput<typeof downloadSchema> {
+  const lines = () => text.split('\n').filter((line) => line.trim() !== '');
+  const list: unknown = /^\s*\[/.test(text)
+    ? JSON.parse(text)
+    : lines().map((line): unknown => JSON.parse(line));
+  const results = v.parse(resultsSchema, list, { abortEarly: true });
+  const items = results.reduce((end, { index }) => Math.max(end, index + 1), 0);
+  return { job: { name, state: 'done', items }, results };
 }
 
 function jsonIn(text: string): unknown {
