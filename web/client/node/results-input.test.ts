@@ -47,6 +47,13 @@ describe.each(Object.keys(clients))('%s', (client) => {
     expect(second.notes).toEqual([]);
   });
 
+  test('a chain of handles is started at once', async () => {
+    const { lull } = await open(client);
+    let job = lull.map('export default (n) => n + 1', [0]);
+    for (let n = 1; n < 20; n++) job = lull.map('export default (n) => n + 1', { results: job });
+    expect(await job.values()).toEqual([20]);
+  });
+
   test('failed items are refused, or skipped and listed', async () => {
     const { lull, submit } = await open(client);
     const first = await submit(failing('[1, 3, 4].includes(n)'), { range: [0, 6] });

@@ -191,6 +191,20 @@ test('a sharded job has a sharded rerun', async () => {
   expect(jobs.map(({ sharding }) => sharding !== undefined)).toEqual([true, true]);
 });
 
+test("a sharded job's results are another job's input", async () => {
+  const script = (index: number) =>
+    index === 9 ? { ms: 100, error: 'Nine.' } : { ms: 5_000, value: -index - 1 };
+  const net = await TestNetwork.open('sharded results', { groups: 2, size: 2, script });
+  const first = await net.map(24);
+  const second = net.tabs[0]!.lull.map(codeOf(1, 'false'), { results: first.id, failed: 'skip' });
+  await net.settle(second.ready);
+  expect(await net.settle(second.inputs(0, 24))).toEqual(
+    upTo(24).flatMap((i) => (i === 9 ? [] : -i - 1)),
+  );
+  const { jobs } = unwrap(await ledgerClient.listJobs(net.tabs[0]!.kernel.bus, {})).body;
+  expect(jobs.find(({ id }) => id === first.id)?.sharding).toBeDefined();
+});
+
 test('a reader waits for earlier results that are offline, and is told why', async () => {
   const { net, run, rerun } = await open('offline');
   const first = await run(codeOf(1, 'i === 1'), { range: [0, 3] });
