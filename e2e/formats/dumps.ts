@@ -27,6 +27,7 @@ export const formats = new Map([
   [17, 'ddbe54d9'],
   [18, '94647419'],
   [19, 'd414817a'],
+  [20, 'c6df0667'],
 ]);
 
 /** The first format that has each of these. */
@@ -51,6 +52,7 @@ export const since = {
   reusedResults: 18,
   storedValues: 19,
   signedStatements: 19,
+  errorFields: 20,
 } as const;
 
 /** Longer than one segment. */
@@ -61,6 +63,9 @@ export const storedValue = {
   uri: 'lull://self/self/storage/values/tide',
   value: { high: [6, 18] },
 };
+
+/** Those of the failure of the job with this name. */
+export const errorFields = { job: 'With error fields', code: 'E_EMPTY', cause: 'Offline.' };
 
 export interface Dump {
   readonly browser: BrowserDump;

@@ -25,6 +25,7 @@ import { Shell } from '../harness/shell.ts';
 import { hostCommandApp, hostListApp } from '../harness/test-apps.ts';
 import { dumpBrowser } from './browser-dump.ts';
 import {
+  errorFields,
   fileText,
   formats,
   readJob,
@@ -190,6 +191,12 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
     code: 'export default (item) => { if (item === 3) throw new Error("Not three."); return [item, new Uint8Array([7])]; };',
     inputs: { items: [1, 'zwei', 3, { vier: [4.5] }] },
   });
+  if (has('errorFields'))
+    await run({
+      name: errorFields.job,
+      code: 'export default ({ code, cause }) => { throw Object.assign(new Error("No data.", { cause: new Error(cause) }), { code }); };',
+      inputs: { items: [errorFields] },
+    });
   if (has('withdrawals')) await read(await withdrawItems(page));
   if (has('reruns'))
     await run({

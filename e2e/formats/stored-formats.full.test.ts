@@ -5,6 +5,7 @@ import type { Lull } from '../../web/client/api/types.ts';
 import { runClock } from '../../web/client/sdk/testing/run-clock.ts';
 import { DumpNetwork } from './dump-network.ts';
 import {
+  errorFields,
   fileText,
   formats,
   loadDump,
@@ -35,6 +36,13 @@ async function expectStatementOfDeletedJob(lull: Lull, { deleted }: Dump): Promi
   expect((await lull.usage({ of: deleted! })).total.calls).toBe(1);
 }
 
+async function expectErrorFields(lull: Lull, { finished }: Dump): Promise<void> {
+  const { job, code, cause } = errorFields;
+  const id = Object.keys(finished).find((one) => finished[one]!.name === job)!;
+  const results = await (await lull.find(id)).results();
+  expect(results).toMatchObject([{ error: { code, cause: { message: cause } } }]);
+}
+
 test.each([...formats.keys()])(
   "a browser's database of format %i opens, and its work continues",
   async (format) => {
@@ -51,6 +59,7 @@ test.each([...formats.keys()])(
       expect(await lull.request(uri)).toEqual(value);
       expect(await lull.request(uri, 'query')).toHaveLength(1);
     }
+    if (format >= since.errorFields) await expectErrorFields(lull, dump);
     const { id, calls } = dump.cancelled;
     expect((await lull.find(id)).state).toBe('cancelled');
     if (format < since.statements) return;
