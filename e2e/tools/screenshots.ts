@@ -3,6 +3,7 @@
 import { mkdir } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright';
+import { compileModule } from '../../web/data/text/code/lazy-compiler.ts';
 import { fractal, type FractalArgs } from '../../web/dashboard/samples/fractal.ts';
 import { monteCarlo } from '../../web/dashboard/samples/monte-carlo.ts';
 import type { Sample } from '../../web/dashboard/samples/sample.ts';
@@ -78,7 +79,7 @@ async function submit(
   if (input.kind !== 'range') throw new Error(`${name} maps over no range`);
   const spec = {
     name,
-    code,
+    code: await compileModule(code),
     args,
     inputs: { range: input.range },
     ...(purpose !== undefined && { purpose: { text: purpose } }),

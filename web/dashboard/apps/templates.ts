@@ -9,9 +9,11 @@ export interface AppTemplate extends AppSample {
   readonly icon: string;
 }
 
-const poll = `// Counts votes: call it with "tea" or "coffee".
+const poll = `import type { CallTask } from 'lull';
+
+// Counts votes: call it with "tea" or "coffee".
 // The state starts as {} and persists between calls.
-export function onCall(call, state, task) {
+export function onCall(call: string, state: Record<string, number>, task: CallTask) {
   state[call] = (state[call] ?? 0) + 1;
   return state;
 }
@@ -24,7 +26,7 @@ export const appTemplates: readonly AppTemplate[] = [
     id: 'code',
     kind: 'code',
     name: 'Your own code',
-    about: 'One JavaScript function that gets each call and keeps its state',
+    about: 'One function that gets each call and keeps its state',
     code: poll,
     icon: 'm8 8-4 4 4 4M16 8l4 4-4 4M13.5 5l-3 14',
   },

@@ -1,5 +1,6 @@
 // A visitor's first job: one button submits a sample, and has this machine compute it.
 import { jobId } from '../../kernel/lib/ids.ts';
+import { compileModule } from '../../data/text/code/lazy-compiler.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { useCommand, useDeps, type DashboardDeps } from '../shell/deps.ts';
 import { navigate } from '../shell/router.tsx';
@@ -9,7 +10,8 @@ async function runFirstJob({ lull, donor }: DashboardDeps): Promise<void> {
   // The job's page loads during the submission. If it cannot, opening it reports that.
   import('./job-page.tsx').catch(() => undefined);
   const { fractal, fractalTiles } = await import('../samples/fractal.ts');
-  const { name, code, args } = fractal;
+  const { name, args } = fractal;
+  const code = await compileModule(fractal.code);
   const job = await lull.submit({ name, code, args, inputs: { range: [0, fractalTiles] } });
   await donor.anyway(jobId(job.id));
   markFirstJob(job.id);

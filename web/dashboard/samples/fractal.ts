@@ -38,8 +38,19 @@ export const tilesOf = ({ width, height, tile }: FractalArgs) =>
 
 export const fractalTiles = tilesOf(args);
 
-const code = `// One item is the number of a tile, counted row by row.
-export default function drawTile(index, task) {
+const code = `import type { Task } from 'lull';
+
+interface Args {
+  width: number;
+  height: number;
+  tile: number;
+  centre: [re: number, im: number];
+  span: number;
+  iterations: number;
+}
+
+// One item is the number of a tile, counted row by row.
+export default function drawTile(index: number, task: Task<Args>) {
   const { width, height, tile, centre, span, iterations } = task.args;
   const across = Math.ceil(width / tile);
   const x = (index % across) * tile;
@@ -66,7 +77,7 @@ export default function drawTile(index, task) {
 }
 
 // How long the point stays near: -1 where it never leaves.
-function escape(re, im, iterations) {
+function escape(re: number, im: number, iterations: number): number {
   // The great heart and its disc need no walk: nothing leaves them.
   const q = (re - 0.25) ** 2 + im * im;
   if (q * (q + re - 0.25) <= im * im / 4 || (re + 1) ** 2 + im * im <= 1 / 16) return -1;
@@ -82,7 +93,7 @@ function escape(re, im, iterations) {
 
 // Deep sea, tide, foam, sand, and back.
 const stops = [[8, 20, 28], [11, 74, 84], [15, 157, 138], [216, 241, 236], [240, 179, 90], [92, 44, 40]];
-function colourOf(stay) {
+function colourOf(stay: number): number[] {
   if (stay < 0) return [5, 12, 16];
   const place = (Math.sqrt(Math.max(0, stay)) * 0.55) % stops.length;
   const from = stops[Math.floor(place)], to = stops[(Math.floor(place) + 1) % stops.length];

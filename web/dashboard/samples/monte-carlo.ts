@@ -4,8 +4,10 @@ import type { Sample } from './sample.ts';
 const dartsPerItem = 200_000;
 const items = 400;
 
-const code = `// One item throws ${dartsPerItem.toLocaleString('en').replaceAll(',', ' ')} darts at a square and counts those that land in its quarter circle.
-export default function throwDarts(item, task) {
+const code = `import type { Task } from 'lull';
+
+// One item throws ${dartsPerItem.toLocaleString('en').replaceAll(',', ' ')} darts at a square and counts those that land in its quarter circle.
+export default function throwDarts(item: number, task: Task<{ darts: number }>): number {
   const { darts } = task.args;
   let hits = 0;
   for (let i = 0; i < darts; i++) {
@@ -17,9 +19,11 @@ export default function throwDarts(item, task) {
 }
 `;
 
-const reduce = `// The estimate after each item, with the band that holds the truth 19 times in 20.
-export default function estimate(hits, { args: { darts } }) {
-  const x = [], y = [], low = [], high = [];
+const reduce = `import type { Task } from 'lull';
+
+// The estimate after each item, with the band that holds the truth 19 times in 20.
+export default function estimate(hits: number[], { args: { darts } }: Task<{ darts: number }>) {
+  const x: number[] = [], y: number[] = [], low: number[] = [], high: number[] = [];
   let all = 0, thrown = 0;
   hits.forEach((each, i) => {
     all += each;
@@ -33,7 +37,7 @@ export default function estimate(hits, { args: { darts } }) {
   });
   return {
     estimate: y.at(-1),
-    errorOfIt: (high.at(-1) - low.at(-1)) / 2,
+    errorOfIt: (high.at(-1)! - low.at(-1)!) / 2,
     darts: thrown,
     lines: {
       xLabel: 'items', yLabel: 'estimate of pi', mark: Math.PI,

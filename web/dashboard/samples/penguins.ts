@@ -8,10 +8,17 @@ export interface PenguinArgs {
 }
 const args: PenguinArgs = { hidden: 8, epochs: 160, grid: [64, 48] };
 
-const code = `// One item trains one small network to tell three kinds of penguin by their beak, from its own random draw of the table.
+const code = `import type { Task } from 'lull';
+
+type Args = { hidden: number; epochs: number; grid: [across: number, down: number]; table: string };
+type Bird = { x: number[]; kind: number };
+// The weights of the two layers.
+type Net = { a: number[][]; b: number[][] };
+
 const kinds = ['Adelie', 'Chinstrap', 'Gentoo'];
 
-export default function train(item, task) {
+// One item trains one small network to tell three kinds of penguin by their beak, from its own random draw of the table.
+export default function train(item: number, task: Task<Args>) {
   const { hidden, epochs, grid, table } = task.args;
   const { random } = task;
   const birds = table.split('\\n').slice(1).map((line) => line.split(','))
@@ -49,7 +56,7 @@ export default function train(item, task) {
   return { accuracy: right / tested, confusion, map };
 }
 
-function guess({ a, b }, x) {
+function guess({ a, b }: Net, x: number[]) {
   const inner = a.map((w) => Math.tanh(w[0] * x[0] + w[1] * x[1] + w[2]));
   const scores = b.map((w) => inner.reduce((sum, value, i) => sum + w[i] * value, w[inner.length]));
   const top = Math.max(...scores);
@@ -59,9 +66,9 @@ function guess({ a, b }, x) {
 }
 
 // One step of gradient descent on one bird.
-function step(net, bird, rate) {
+function step(net: Net, bird: Bird, rate: number) {
   const { inner, chances } = guess(net, bird.x);
-  const back = new Array(inner.length).fill(0);
+  const back = new Array<number>(inner.length).fill(0);
   for (let k = 0; k < 3; k++) {
     const error = chances[k] - (k === bird.kind ? 1 : 0);
     const w = net.b[k];
@@ -77,11 +84,16 @@ function step(net, bird, rate) {
 }
 `;
 
-const reduce = `const kinds = ['Adelie', 'Chinstrap', 'Gentoo'];
+const reduce = `import type { Task } from 'lull';
+
+type Args = { grid: [across: number, down: number]; table: string };
+type Trained = { accuracy: number; confusion: number[][]; map: Uint8Array };
+
+const kinds = ['Adelie', 'Chinstrap', 'Gentoo'];
 const colours = [[217, 138, 31], [122, 92, 168], [15, 157, 138]];
 const scale = 12;
 
-export default function vote(nets, { args: { grid, table } }) {
+export default function vote(nets: Trained[], { args: { grid, table } }: Task<Args>) {
   const [across, down] = grid;
   const mean = new Float64Array(across * down * 3);
   for (const { map } of nets) for (let i = 0; i < map.length; i++) mean[i] += map[i] / 255 / nets.length;
@@ -114,15 +126,15 @@ export default function vote(nets, { args: { grid, table } }) {
   };
 }
 
-function between(mean, across, down, x, y, k) {
+function between(mean: Float64Array, across: number, down: number, x: number, y: number, k: number) {
   const left = Math.max(0, Math.min(across - 1, Math.floor(x))), top = Math.max(0, Math.min(down - 1, Math.floor(y)));
   const right = Math.min(across - 1, left + 1), below = Math.min(down - 1, top + 1);
   const u = Math.max(0, Math.min(1, x - left)), v = Math.max(0, Math.min(1, y - top));
-  const value = (row, column) => mean[(row * across + column) * 3 + k];
+  const value = (row: number, column: number) => mean[(row * across + column) * 3 + k];
   return (value(top, left) * (1 - u) + value(top, right) * u) * (1 - v) + (value(below, left) * (1 - u) + value(below, right) * u) * v;
 }
 
-function dot(rgba, width, height, x, y, colour) {
+function dot(rgba: Uint8Array, width: number, height: number, x: number, y: number, colour: number[]) {
   for (let dy = -5; dy <= 5; dy++) for (let dx = -5; dx <= 5; dx++) {
     const far = Math.hypot(dx, dy);
     const px = Math.round(x) + dx, py = Math.round(y) + dy;

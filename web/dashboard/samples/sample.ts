@@ -8,7 +8,7 @@ export interface Sample {
   readonly picture?: string;
   /** Attribution for the data. */
   readonly source?: string;
-  /** Default: JavaScript. */
+  /** Default: TypeScript. */
   readonly runtime?: 'python' | 'wasi';
   /**
    * An ES module, Python, or a command line; runs in the sandbox, so it sees nothing but its

@@ -1,8 +1,15 @@
 // Aggregates a table of daily weather by month.
 import type { Sample } from './sample.ts';
 
-const code = `// One item is one row of the table: a day, by the names of its columns.
-export default function readDay(day) {
+const code = `interface Row {
+  date: string;
+  precipitation: number;
+  temp_max: number;
+  temp_min: number;
+}
+
+// One item is one row of the table: a day, by the names of its columns.
+export default function readDay(day: Row) {
   const { date, precipitation: rain, temp_max: warmest, temp_min: coldest } = day;
   if (!/^\\d{4}-\\d\\d-\\d\\d$/.test(date) || ![rain, warmest, coldest].every(Number.isFinite)) {
     throw new Error('Not a day with date, precipitation, temp_max and temp_min: ' + JSON.stringify(day));
@@ -13,15 +20,17 @@ export default function readDay(day) {
 }
 `;
 
-const reduce = `// Given the answers of all days. A list of objects is shown as a table.
-const names = ['January', 'February', 'March', 'April', 'May', 'June', 'July', 'August', 'September', 'October', 'November', 'December'];
-const sum = (numbers) => numbers.reduce((all, each) => all + each, 0);
-const at = (numbers, share) => numbers.toSorted((a, b) => a - b)[Math.round(share * (numbers.length - 1))];
+const reduce = `type Day = { year: string; month: number; rain: number; warmest: number; coldest: number; growth: number };
 
-export default function byMonth(days) {
+const names = ['January', 'February', 'March', 'April', 'May', 'June', 'July', 'August', 'September', 'October', 'November', 'December'];
+const sum = (numbers: number[]) => numbers.reduce((all, each) => all + each, 0);
+const at = (numbers: number[], share: number) => numbers.toSorted((a, b) => a - b)[Math.round(share * (numbers.length - 1))];
+
+// Given the answers of all days. A list of objects is shown as a table.
+export default function byMonth(days: Day[]) {
   const years = new Set(days.map((day) => day.year)).size;
   const months = names.map((_, i) => days.filter((day) => day.month === i + 1)).filter((month) => month.length > 0);
-  const band = (name, key) => {
+  const band = (name: string, key: 'warmest' | 'coldest') => {
     const lists = months.map((month) => month.map((day) => day[key]));
     return { name, y: lists.map((list) => at(list, 0.5)), low: lists.map((list) => at(list, 0.1)), high: lists.map((list) => at(list, 0.9)) };
   };

@@ -21,10 +21,10 @@ export interface WordCounts {
 const code = `// One item is one line of the text.
 const word = /[\\p{L}\\p{M}\\p{N}]+(?:['’-][\\p{L}\\p{M}\\p{N}]+)*/gu;
 
-export default function countLine(line) {
-  const found = line.normalize().toLowerCase().match(word) ?? [];
-  const words = new Map();
-  const phrases = new Map();
+export default function countLine(line: string) {
+  const found: string[] = line.normalize().toLowerCase().match(word) ?? [];
+  const words = new Map<string, number>();
+  const phrases = new Map<string, number>();
   found.forEach((text, i) => {
     words.set(text, (words.get(text) ?? 0) + 1);
     if (i === 0) return;
@@ -35,14 +35,16 @@ export default function countLine(line) {
 }
 `;
 
-const reduce = `// Given the results of all lines, in order.
-const sum = (lists) => {
-  const all = new Map();
+const reduce = `type Counts = [text: string, times: number][];
+
+const sum = (lists: Counts[]): Counts => {
+  const all = new Map<string, number>();
   for (const list of lists) for (const [text, times] of list) all.set(text, (all.get(text) ?? 0) + times);
   return [...all].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));
 };
 
-export default function mergeCounts(lines) {
+// Given the results of all lines, in order.
+export default function mergeCounts(lines: { words: Counts; phrases: Counts }[]) {
   const words = sum(lines.map((line) => line.words));
   const phrases = sum(lines.map((line) => line.phrases));
   return {

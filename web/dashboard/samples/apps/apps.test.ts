@@ -1,5 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
+import { toJavaScript } from '../../../data/text/code/compile-module.ts';
 import { sql } from './sql.ts';
 import { sqliteLibrary, sqliteWasm } from './sqlite-files.ts';
 import { whiteboard } from './whiteboard.ts';
@@ -26,7 +27,7 @@ function copyOf(code: string, saved?: unknown) {
   };
 }
 
-const database = sql.code + (await sqliteLibrary());
+const database = toJavaScript(sql.code) + (await sqliteLibrary());
 
 test('a database call is atomic, and leaves no state outside the file', async () => {
   const { call } = copyOf(database);
@@ -63,7 +64,7 @@ test('a replica restored from a saved database stays equal to the original, incl
 });
 
 test('the whiteboard returns the strokes that a caller has not seen, and how many were wiped', async () => {
-  const { call } = copyOf(whiteboard.code);
+  const { call } = copyOf(toJavaScript(whiteboard.code));
   await call({ stroke: { pen: 0 } });
   expect(await call({ stroke: { pen: 1 }, seen: 1 })).toEqual({
     strokes: [{ pen: 1, number: 2 }],

@@ -1,11 +1,18 @@
 import type { AppSample } from './app-sample.ts';
 
-const code = `// A call is SQL, or { sql, bind }. All its statements count, or none.
+const code = `import type { CallTask } from 'lull';
+
+type Call = string | { sql?: string; bind?: unknown } | null;
+type State = { saved?: Uint8Array };
+// Lull appends SQLite to this code. Its API: https://sqlite.org/wasm
+declare function loadSqlite(wasm: Uint8Array, now: () => number): Promise<any>;
+
 const file = '/shared.db';
 const rowsMax = 10_000;
-let sqlite, now;
+let sqlite: any, now: number;
 
-export async function onCall(call, state, task) {
+// A call is SQL, or { sql, bind }. All its statements count, or none.
+export async function onCall(call: Call, state: State, task: CallTask) {
   now = task.now();
   sqlite ??= await loadSqlite(await task.read('sqlite3.wasm'), () => now);
   if (state.saved?.length) sqlite.capi.sqlite3_js_posix_create_file(file, state.saved);
@@ -15,12 +22,12 @@ export async function onCall(call, state, task) {
   return connected((db) => {
     // Every copy must draw the same numbers.
     const byte = () => Math.floor(task.random() * 256);
-    const bytes = (length) => Uint8Array.from({ length }, byte);
-    db.createFunction('random', (_) => new BigInt64Array(bytes(8).buffer)[0]);
-    db.createFunction('randomblob', (_, length) => bytes(length));
-    db.createFunction('caller', (_) => task.caller);
-    const columns = [], rows = [];
-    const callback = (row) => {
+    const bytes = (length: number) => Uint8Array.from({ length }, byte);
+    db.createFunction('random', (_: number) => new BigInt64Array(bytes(8).buffer)[0]);
+    db.createFunction('randomblob', (_: number, length: number) => bytes(length));
+    db.createFunction('caller', (_: number) => task.caller);
+    const columns: string[] = [], rows: unknown[][] = [];
+    const callback = (row: unknown[]) => {
       if (rows.push(row) > rowsMax) throw new Error('Too many rows: add a LIMIT.');
     };
     db.transaction(() => db.exec({ sql, bind, columnNames: columns, callback }));
@@ -29,21 +36,21 @@ export async function onCall(call, state, task) {
 }
 
 // Each call has a connection of its own, so the file is all the state there is.
-function connected(use) {
+function connected<T>(use: (db: any) => T): T {
   const db = new sqlite.oo1.DB(file);
   sqlite.capi.sqlite3_limit(db, sqlite.capi.SQLITE_LIMIT_ATTACHED, 0);
   try {
     return use(db);
   } catch (error) {
-    throw new Error(error.message.replace(/^.*result code \\d+: /, ''));
+    throw new Error((error as Error).message.replace(/^.*result code \\d+: /, ''));
   } finally {
     db.close();
   }
 }
 
-export const save = (state) =>
+export const save = (state: State) =>
   state.saved ?? (sqlite && connected(sqlite.capi.sqlite3_js_db_export));
-export const restore = (saved) => ({ saved });
+export const restore = (saved: Uint8Array): State => ({ saved });
 `;
 
 export const sql: AppSample = {

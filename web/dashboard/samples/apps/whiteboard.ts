@@ -1,8 +1,11 @@
 import type { AppSample } from './app-sample.ts';
 
-const code = `// A call may add a stroke or wipe the board.
+const code = `type Call = { stroke?: object; wipe?: boolean; seen?: number };
+type Board = { strokes?: { number: number }[]; count?: number };
+
+// A call may add a stroke or wipe the board.
 // It is answered with the strokes that the caller has not seen.
-export function onCall({ stroke, wipe, seen = 0 }, board) {
+export function onCall({ stroke, wipe, seen = 0 }: Call, board: Board) {
   board.strokes ??= [];
   board.count ??= 0;
   if (wipe) board.strokes = [];
@@ -16,6 +19,6 @@ export function onCall({ stroke, wipe, seen = 0 }, board) {
 export const whiteboard: AppSample = {
   id: 'whiteboard',
   name: 'Whiteboard',
-  about: 'Everyone draws on the same board. The app is nine lines long',
+  about: 'Everyone draws on the same board. The app is one function of nine lines',
   code,
 };
