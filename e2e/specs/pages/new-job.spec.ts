@@ -1,10 +1,12 @@
 // The New job page: the editor's completions, input generators and drafts.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Page } from '@playwright/test';
 import { expect, test } from '../../harness/cluster.ts';
+import { goTo } from '../../harness/navigation.ts';
 import { donate } from '../../harness/profile.ts';
 
-test('the editor completes and checks the task API, a generator creates the items, a clone keeps its limits, and a rerun its arguments', async ({
+test('the editor completes and checks the task API, a generator creates the items, a clone keeps its limits, a rerun its arguments, and typed jobs form a chain', async ({
   cluster,
 }) => {
   const { page } = await cluster.join('/jobs/new');
@@ -101,7 +103,55 @@ test('the editor completes and checks the task API, a generator creates the item
       (await globalThis.lull.find(location.pathname.slice(6))).values(),
     ),
   ).toEqual([10, 20, 30].map((n) => `${n},-Infinity,18446744073709551617,a,5,NaN`));
+
+  await test.step('a typed job on a table feeds a second job', () => chainTypedJobs(page));
 });
+
+const typedCode = `import type { Task } from 'lull';
+enum Size { Small, Large }
+interface Row { name: string; kg: number }
+export default ({ name, kg }: Row, task: Task): { name: string; size: string } => {
+  const grams: number = kg * 1000; if (grams < 0) throw new RangeError('negative');
+  return { name, size: Size[grams > 5000 ? Size.Large : Size.Small] };
+};`;
+
+async function chainTypedJobs(page: Page): Promise<void> {
+  const code = page.getByLabel('Code', { exact: true });
+  const write = async (name: string, text: string) => {
+    await page.getByLabel('Name', { exact: true }).fill(name);
+    await expect(code).toHaveAttribute('contenteditable', 'true');
+    await code.press('ControlOrMeta+a');
+    await page.keyboard.insertText(text);
+  };
+  const submit = page.getByRole('button', { name: 'Submit job' });
+  // Where `new RangeError` stands in the text as it was written.
+  const place = 'code:5:57';
+
+  await goTo(page, '/jobs/new');
+  await write('Sizes', typedCode.replace('kg * 1000', 'kg * * 1000'));
+  await page.getByLabel('Input type').selectOption('table');
+  await page.getByLabel('Input', { exact: true }).fill('name,kg\n@cat,4.5\nghost,-1\ndog,30');
+  await submit.click();
+  await expect(page.getByRole('alert')).toHaveText('Line 5, column 30: Unexpected token.');
+  await write('Sizes', typedCode);
+  await page.getByRole('button', { name: 'Try on three items here' }).click();
+  await expect(page.getByLabel('Trial run')).toContainText(place);
+  await submit.click();
+  await expect(page.getByText('1 of 3 items failed').first()).toBeVisible();
+  await expect(page.getByRole('main')).toContainText(place);
+
+  await page.reload();
+  await page.getByText('Code and arguments').click();
+  await expect(code).toHaveText(typedCode);
+  await page.getByRole('button', { name: 'Use as input' }).click();
+  await expect(page.getByText('2 results of Sizes')).toBeVisible();
+  await write(
+    'Labels',
+    'export default (pet: Record<string, string>) => `${pet.size} ${pet.name}`;',
+  );
+  await submit.click();
+  await expect(page.getByRole('table', { name: 'Results' })).toContainText(/Small @cat.*Large dog/);
+}
 
 test('a draft outlives its tab, and is submitted once despite navigation', async ({ cluster }) => {
   const { page, profile } = await cluster.join('/jobs/new');
