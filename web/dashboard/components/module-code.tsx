@@ -29,7 +29,7 @@ export function ModuleCode({
   const showsSource = wantsSource && !isUnverified;
   return (
     <>
-      <CodeText label={label} text={showsSource ? source! : javascript} />
+      <CodeText label={label} text={showsSource ? source! : javascript.trimStart()} />
       <p className="mute sm">
         {showsSource ? 'It runs without its types.' : 'This is the JavaScript that runs.'}{' '}
         {isUnverified ? (

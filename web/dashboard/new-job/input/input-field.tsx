@@ -47,7 +47,7 @@ const kinds: Record<InputKind, { label: string; hint: string; placeholder: strin
   },
   generator: {
     label: 'Generator',
-    hint: 'JavaScript that yields items. It runs once, in this tab’s sandbox, and sees the arguments as args.',
+    hint: 'TypeScript or JavaScript that yields items. It runs once, in this tab’s sandbox, and sees the arguments as args.',
     placeholder:
       'for (let a = 0; a < 10; a++)\n  for (let b = 0; b < 10; b++)\n    yield { a, b };',
   },
