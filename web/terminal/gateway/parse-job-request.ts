@@ -7,6 +7,7 @@ import {
   type Runtime,
 } from '../../client/api/runtimes.ts';
 import { jobNameCharsMax } from '../../kernel/limits.ts';
+import { handOver } from '../../client/sdk/inputs/capture-inputs.ts';
 import { badInput } from '../../client/sdk/errors.ts';
 import type { Inputs, JobSpec } from '../../client/api/types.ts';
 import { jsonField, jsonMembers } from '../../data/text/json/json-members.ts';
@@ -64,7 +65,7 @@ export function parsePythonItems(inputs: string, attachments?: Attachments): Inp
       ? jsonField(inputs, 'items')
       : inputs;
   return list?.trimStart().startsWith('[')
-    ? { items: jsonMembers(list).map((item) => forPython(item, attachments)) }
+    ? { items: handOver(jsonMembers(list).map((item) => forPython(item, attachments))) }
     : undefined;
 }
 
@@ -90,7 +91,7 @@ async function pythonValuesIn(
 }
 
 export const inputsOf = (raw: unknown): Inputs =>
-  Array.isArray(raw) ? { items: raw as readonly unknown[] } : (raw as Inputs);
+  Array.isArray(raw) ? { items: handOver(raw as readonly unknown[]) } : (raw as Inputs);
 
 /** @throws LullError 'bad-input' */
 export const parseBody = (text: string, attachments?: Attachments): unknown =>
