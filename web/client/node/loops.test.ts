@@ -64,8 +64,9 @@ describeEachClient((connect) => {
     const { net } = await open();
     const [unfinished, finished] = [net.map(slowly, [1], { open: true }), net.map(slowly, [1])];
     await finished.done;
-    for (const job of [unfinished, finished]) await job[Symbol.asyncDispose]();
-    expect([unfinished.state, finished.state]).toEqual(['cancelled', 'done']);
+    const jobs = [net.map(slowly, { results: unfinished }), unfinished, finished];
+    for (const job of jobs) await job[Symbol.asyncDispose]();
+    expect(jobs.map(({ state }) => state)).toEqual(['failed', 'cancelled', 'done']);
   });
 
   test('with rethrow, a call rejects as a local one would', async () => {

@@ -22,6 +22,8 @@ export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptio
   onNotice: Notifier = warnOnConsole;
   /** Set if the job's input comes from a generator. */
   feed: InputFeed | undefined;
+  /** Set if the job's submission waits for another job. */
+  submission: AbortController | undefined;
   /** Whether the handle has lost its connection, and so no longer follows the job. */
   isDisconnected = false;
 
@@ -102,6 +104,7 @@ export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptio
   }
 
   async [asyncDispose](this: Handle): Promise<void> {
+    if (this.state === 'uploading') this.submission?.abort();
     // A job whose submission fails has ended, and its reader reports that.
     await this.ready.catch(() => undefined);
     if (!hasEnded(this) && !this.isDisconnected) await this.cancel();

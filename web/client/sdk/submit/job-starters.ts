@@ -1,5 +1,7 @@
 // `map`, `run` and `submit` of the public API. They take the caller's values at once, in a page as
 // over a port, and hand a complete `JobSpec` to the implementation.
+import { isResultsInput } from '../../api/data.ts';
+import { checkOptions } from '../argument-checks.ts';
 import type { Clock } from '../../../kernel/platform.ts';
 import type { CommandResult, Job, JobSpec, Lull, RunOptions } from '../../api/types.ts';
 import { captureInputs, captureOptions } from '../inputs/capture-inputs.ts';
@@ -20,6 +22,8 @@ export function jobStarters(backend: JobBackend): Pick<Lull, 'map' | 'run' | 'su
   function start(given: JobSpec, begin: JobBackend['submit']): Job & JobResults {
     const { code, inputs, ...options } = given;
     const spec = { ...captureOptions(options), code };
+    if (isResultsInput(inputs))
+      return startAfterEarlierJob({ ...spec, inputs: { ...inputs } }, begin);
     if (!isItemStream(inputs)) return begin({ ...spec, inputs: captureInputs(inputs) });
     const job = begin({ ...spec, inputs: { items: [] }, open: true });
     job.feed = new InputFeed(job, inputs, spec.open === true, backend.clock);
@@ -42,4 +46,12 @@ export function jobStarters(backend: JobBackend): Pick<Lull, 'map' | 'run' | 'su
       return job;
     },
   };
+}
+
+/** Its submission lasts as long as the earlier job, so disposing of it cannot wait for that. */
+function startAfterEarlierJob(spec: JobSpec, begin: JobBackend['submit']): Job & JobResults {
+  checkOptions(spec);
+  const submission = new AbortController();
+  const signal = AbortSignal.any([submission.signal, ...(spec.signal ? [spec.signal] : [])]);
+  return Object.assign(begin({ ...spec, signal }), { submission });
 }
