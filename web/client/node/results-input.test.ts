@@ -1,24 +1,19 @@
 // One job's results as the next job's input, with each kind of client.
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { encodedPythonValue } from '../../kernel/lib/encoding/encoded-python-value.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import type { Inputs, Job, Lull } from '../api/types.ts';
 import { concurrentCallsMax } from '../sdk/remote/port-protocol.ts';
+import { describeEachClient } from './testing/each-client.ts';
 import { RunningNetwork } from './testing/running-network.ts';
 
 const same = 'export default (item) => item';
 const failing = (condition: string) =>
   `export default (n) => { if (${condition}) throw new Error('no'); return 10 * n; }`;
 
-const clients: Record<string, (network: RunningNetwork) => Promise<Lull>> = {
-  'in a page': async (network) => network.inPage(),
-  'in Node': (network) => network.inNode(),
-  'through the frame': (network) => network.throughFrame(),
-};
-
-async function open(client = 'in a page') {
-  const network = await RunningNetwork.open(`results ${client}`, 1);
-  const lull = await clients[client]!(network);
+async function open(connect = (network: RunningNetwork): Lull | Promise<Lull> => network.inPage()) {
+  const network = await RunningNetwork.open('results as input', 1);
+  const lull = await connect(network);
   const submit = (code: string, inputs: Inputs, options = {}) =>
     lull.submit({ name: 'first', code, inputs, ...options });
   return { network, lull, submit };
@@ -31,9 +26,9 @@ const untilReason = (job: Job, reason: string) =>
     check();
   });
 
-describe.each(Object.keys(clients))('%s', (client) => {
+describeEachClient((connect) => {
   test('values arrive exactly, also once the program has read them', async () => {
-    const { lull, submit } = await open(client);
+    const { lull, submit } = await open(connect);
     const items = [
       [NaN, -0, 2n ** 70n, '@ada'],
       null,
@@ -48,14 +43,14 @@ describe.each(Object.keys(clients))('%s', (client) => {
   });
 
   test('a chain of handles is started at once', async () => {
-    const { lull } = await open(client);
+    const { lull } = await open(connect);
     let job = lull.map('export default (n) => n + 1', [0]);
     for (let n = 1; n < 20; n++) job = lull.map('export default (n) => n + 1', { results: job });
     expect(await job.values()).toEqual([20]);
   });
 
   test('failed items are refused, or skipped and listed', async () => {
-    const { lull, submit } = await open(client);
+    const { lull, submit } = await open(connect);
     const first = await submit(failing('[1, 3, 4].includes(n)'), { range: [0, 6] });
     const shortfall = 'The job "first" has 3 failed or missing results among its 6 items.';
     await expect(lull.map(same, { results: first.id }).ready).rejects.toMatchObject({
@@ -70,7 +65,7 @@ describe.each(Object.keys(clients))('%s', (client) => {
   });
 
   test('a job says that it waits, and a signal ends only its own wait', async () => {
-    const { lull, submit } = await open(client);
+    const { lull, submit } = await open(connect);
     const first = await submit(same, { items: [1] }, { open: true });
     const stop = new AbortController();
     const aborted = lull.map(same, { results: first.id }, { signal: stop.signal });
@@ -84,7 +79,7 @@ describe.each(Object.keys(clients))('%s', (client) => {
   });
 
   test('waiting jobs leave the earlier job every slot', async () => {
-    const { network, lull, submit } = await open(client);
+    const { network, lull, submit } = await open(connect);
     const first = await submit(same, { items: [] }, { open: true });
     const waiting = Array.from({ length: concurrentCallsMax + 1 }, () => {
       const stop = new AbortController();
@@ -98,7 +93,7 @@ describe.each(Object.keys(clients))('%s', (client) => {
   });
 
   test("an open job appends another job's results, but not its own", async () => {
-    const { submit } = await open(client);
+    const { submit } = await open(connect);
     const first = await submit(failing('n === 0'), { range: [0, 3] });
     const second = await submit(same, { items: [7] }, { open: true });
     expect(await second.append({ results: first.id, failed: 'skip' })).toBe(1);
