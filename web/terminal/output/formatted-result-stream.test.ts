@@ -47,3 +47,22 @@ test('--out is suggested once, and only if files would be lost', async () => {
   expect((await printed('stdout', 0, value, true)).notices).toEqual([]);
   expect((await printed('stdout', 0, { ...value, files: {} })).notices).toEqual([]);
 });
+
+test("a failure has its fields, with mapped stacks, and none that would break Python's client", async () => {
+  const texts = { name: 'Error', message: 'no', stack: 'code:1:1' };
+  const error = { ...texts, input: 1, code: 7, index: 2, $meta: 3, cause: texts };
+  const job = {
+    async *stream() {
+      yield { index: 0, error };
+    },
+  } as unknown as Job;
+  async function errorIn(form: ResultFormat): Promise<unknown> {
+    const chunks = [];
+    for await (const batch of new FormattedResultStream(job, form, { mapStack: () => 'job.ts' }))
+      chunks.push(...batch.chunks);
+    return (JSON.parse(chunks.join('')) as { error: unknown }).error;
+  }
+  const stack = 'job.ts';
+  expect(await errorIn('full')).toEqual({ ...error, stack, cause: { ...texts, stack } });
+  expect(await errorIn('typed')).toEqual({ ...texts, input: 1, code: 7, cause: texts });
+});
