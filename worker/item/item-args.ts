@@ -1,30 +1,17 @@
 // Gives each item its own copy of the job's `args`, so that its answer does not depend on the items
 // that ran before it in the same Worker.
 import { fileBytes, isFile, makeFile } from '../../web/kernel/lib/encoding/file-values.ts';
-import { onlyReads } from './only-reads.ts';
 
 type Copier = () => unknown;
 
 const { defineProperty } = Reflect;
 const clone = structuredClone;
 
-/** A copy of smaller arguments takes no longer than the rest of a trivial item. */
-const sharedBytesMin = 1_024;
-
-/** Whether copies would be costly and make no difference. Call it before the code has loaded. */
-export const mayShareArgs = (encoded: Uint8Array, code: string): boolean =>
-  encoded.length >= sharedBytesMin && onlyReads(code);
-
 export class JobArgs {
   #copy: Copier | undefined;
 
   /** @param args decoded, and out of the code's reach */
-  constructor(
-    private readonly args: unknown,
-    isShared = false,
-  ) {
-    if (isShared) this.#copy = () => args;
-  }
+  constructor(private readonly args: unknown) {}
 
   /** Adds `args` to an item's task. The copy is made when the item first reads it. */
   addTo<Task extends object>(task: Task): Task & { readonly args: unknown } {

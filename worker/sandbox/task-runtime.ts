@@ -34,7 +34,7 @@ import { heldFiles } from './in-memory-blobs.ts';
 import { Prober } from '../timing/contention-probe.ts';
 import { describeThrown, LoadError, withFields } from '../item/describe-error.ts';
 import { encodeResult, inputOf, taskIndexOf } from '../item/item-value-codec.ts';
-import { JobArgs, mayShareArgs } from '../item/item-args.ts';
+import { JobArgs } from '../item/item-args.ts';
 import { itemRandom, type ItemRandom } from '../item/random.ts';
 import { PageRequests, type PageRequest } from './page-requests.ts';
 import { PackedFiles } from '../item/packed-files.ts';
@@ -365,7 +365,6 @@ async function open({
         Reflect.set(scope, Symbol.for(uncaughtListenersKey), exitOnUncaught.listeners);
       }
     }
-    const sharesArgs = isJavaScript && mayShareArgs(job.args, code);
     const packed = await PackedFiles.open(shared, read);
     const { epochMs, seed, version, checked, seeded, formerIntegers } = job;
     const engineContext = {
@@ -411,7 +410,7 @@ async function open({
     const meter = program.meter ?? new Meter({ files: true });
     task = {
       program,
-      args: new JobArgs((program.decode ?? decodeValue)(job.args), sharesArgs),
+      args: new JobArgs((program.decode ?? decodeValue)(job.args)),
       files: new SharedFiles(shared, read, meter.files, packed),
       packed,
       job,

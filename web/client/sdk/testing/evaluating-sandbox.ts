@@ -4,7 +4,7 @@ import { compileFunction } from 'node:vm';
 import { transform } from 'sucrase';
 import type { EngineContext, Program } from '../../../../worker/engines/engine.ts';
 import { describeThrown, withFields } from '../../../../worker/item/describe-error.ts';
-import { JobArgs, mayShareArgs } from '../../../../worker/item/item-args.ts';
+import { JobArgs } from '../../../../worker/item/item-args.ts';
 import { encodeResult, inputOf, taskIndexOf } from '../../../../worker/item/item-value-codec.ts';
 import { PackedFiles } from '../../../../worker/item/packed-files.ts';
 import { itemRandom } from '../../../../worker/item/random.ts';
@@ -63,7 +63,7 @@ export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
       job.runtime === 'wasi'
         ? await commandOf(job, { code, read, log })
         : { run: defaultExportOf(code, clock) };
-    const args = new JobArgs(decodeValue(job.args), mayShareArgs(job.args, code));
+    const args = new JobArgs(decodeValue(job.args));
     const taskOf = (index: number) =>
       args.addTo({
         index,
