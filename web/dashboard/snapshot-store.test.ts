@@ -21,9 +21,9 @@ describe('throttled updates', () => {
   beforeEach(() => void vi.useFakeTimers());
   afterEach(() => void vi.useRealTimers());
 
-  const begin = () => {
+  const begin = (everyMs?: () => number) => {
     const handed: Partial<DashboardSnapshot>[] = [];
-    return { handed, ...throttleUpdates((part) => void handed.push(part)) };
+    return { handed, ...throttleUpdates((part) => void handed.push(part), everyMs) };
   };
 
   it('apply immediately after a quiet period, then in batches with the latest of each', () => {
@@ -41,6 +41,18 @@ describe('throttled updates', () => {
     expect(handed).toHaveLength(2);
     soon({ siteVersion: 'd' });
     expect(handed).toHaveLength(3);
+  });
+
+  it('follow an interval that changes', () => {
+    let everyMs = drawEveryMs;
+    const { handed, soon } = begin(() => everyMs);
+    soon({ siteVersion: 'a' });
+    everyMs = 2 * drawEveryMs;
+    soon({ siteVersion: 'b' });
+    vi.advanceTimersByTime(everyMs - 1);
+    expect(handed).toHaveLength(1);
+    vi.advanceTimersByTime(1);
+    expect(handed).toHaveLength(2);
   });
 
   it('apply user actions immediately, along with pending updates', () => {

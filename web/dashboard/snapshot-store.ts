@@ -109,11 +109,10 @@ export interface DashboardSnapshot {
 
 export type SnapshotStore = StoreApi<DashboardSnapshot>;
 
-/**
- * A running job publishes dozens of times a second, and every render uses CPU time that was donated
- * to jobs.
- */
+/** A running job publishes dozens of times a second. */
 export const drawEveryMs = 250;
+/** While this tab computes, every render uses about 3 ms of the CPU time that was donated. */
+const computingDrawEveryMs = 500;
 
 export function createSnapshotStore(): SnapshotStore {
   return createStore<DashboardSnapshot>(() => ({
@@ -165,7 +164,9 @@ export function connectSnapshots(
   store: SnapshotStore = createSnapshotStore(),
 ): { readonly store: SnapshotStore; readonly disconnect: () => void } {
   const set = store.setState;
-  const { soon, immediately, stop } = throttleUpdates(set);
+  const { soon, immediately, stop } = throttleUpdates(set, () =>
+    store.getState().running.value.length > 0 ? computingDrawEveryMs : drawEveryMs,
+  );
   const timed = <T>(value: T): Timestamped<T> => ({ value, atMs: performance.now() });
   set({
     self: { peer: bus.self.peer, identity: bus.self.identity, name: nameOf(bus.self.identity) },
@@ -248,9 +249,12 @@ export function recordConcurrency(
 
 /**
  * Batches updates: applies one immediately after a quiet period, otherwise at most every
- * `drawEveryMs`.
+ * `everyMs`.
  */
-export function throttleUpdates(set: (part: Partial<DashboardSnapshot>) => void) {
+export function throttleUpdates(
+  set: (part: Partial<DashboardSnapshot>) => void,
+  everyMs = () => drawEveryMs,
+) {
   let pending: Partial<DashboardSnapshot> = {};
   let timer: ReturnType<typeof setTimeout> | undefined;
   let flushedAt = -Infinity;
@@ -269,7 +273,7 @@ export function throttleUpdates(set: (part: Partial<DashboardSnapshot>) => void)
     soon: (part: Partial<DashboardSnapshot>) => {
       pending = { ...pending, ...part };
       if (timer !== undefined) return;
-      const waitMs = flushedAt + drawEveryMs - performance.now();
+      const waitMs = flushedAt + everyMs() - performance.now();
       if (waitMs <= 0) flush();
       else timer = setTimeout(flush, waitMs);
     },
