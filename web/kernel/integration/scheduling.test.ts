@@ -15,6 +15,7 @@ import { serviceCatalogue } from '../service-catalogue.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../service.ts';
 import { blocksService } from '../services/blocks/service.ts';
 import { queueService } from '../services/queue/service.ts';
+import { warmUpMs } from '../services/scheduler/load/load-tracker.ts';
 import {
   scriptedSandbox,
   type Scripted,
@@ -349,6 +350,19 @@ test('a part whose result cannot be stored is released, and runs again', async (
 });
 
 describe('stewards', () => {
+  test('feed a job at once in a group that has only just formed, and queue no item twice', async () => {
+    const started: number[] = [];
+    const script: Script = (value) => (started.push(value), { ms: 10, value });
+    const group = new TestGroup({ seed: 'scheduling', script });
+    const formedAt = group.clock.now();
+    const ann = await group.start('ann');
+    await group.clock.advance(100);
+    await group.donate(await group.start('bob'));
+    await group.ended(ann, await group.submit(ann, 40, undefined, false), 10_000);
+    expect(group.clock.now() - formedAt).toBeLessThan(warmUpMs);
+    expect(started).toHaveLength(40);
+  });
+
   test('append each item once while all is well', async () => {
     const { group, ann } = await loneDonor(2, taking(40));
     const tabs = [

@@ -18,6 +18,7 @@ import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
+import { membershipClient } from '../../clients/membership.ts';
 import { resourcesClient } from '../../clients/resources.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
@@ -163,6 +164,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
         tracker.setMembers(members);
         steward.onMembersChanged();
       });
+      void membershipClient.awaitContacts(context).then(({ ok }) => ok && steward.onJoined());
       context.watch(groupsContract, 'view', (groups) => steward.setGroups(groups));
       context.watch(ledgerContract, 'jobs', (publication) => {
         const jobs = new Map<JobId, JobSummary>(publication.jobs.map((job) => [job.id, job]));

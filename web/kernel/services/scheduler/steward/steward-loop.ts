@@ -41,6 +41,8 @@ export class StewardLoop {
   /** When this tab joined its group, and when its job list first arrived, which may take long. */
   #joinedAt: number;
   #jobsLoadedAt = Infinity;
+  /** The group in which this tab was the first member, and the wall time at which it was. */
+  #founded: { readonly group: GroupId; readonly at: number } | undefined;
 
   constructor(
     private readonly context: ScopedBus & { readonly platform: Platform },
@@ -50,6 +52,12 @@ export class StewardLoop {
     this.#surveyor = new JobSurveyor(context, tracker);
     this.#timer = new Timer(context.scope, () => this.#tick());
     this.#joinedAt = context.scope.now();
+  }
+
+  /** Call it when the members that the directory named have been contacted. */
+  onJoined(): void {
+    if (this.tracker.read().members.length > 1) return;
+    this.#founded = { group: this.context.self.group(), at: this.context.scope.wall() };
   }
 
   onMembersChanged(): void {
@@ -154,11 +162,22 @@ export class StewardLoop {
   #tick(): void {
     this.#schedule();
     const now = this.context.scope.now();
-    if (now - Math.max(this.#joinedAt, this.#jobsLoadedAt) < warmUpMs) return;
     for (const job of this.#jobs.values()) {
-      const stewarded = this.#isOpen(job.id) ? this.#stewardedFor(job.id) : undefined;
-      if (stewarded?.isBusy === false && now >= stewarded.checkAt) void this.#check(job, stewarded);
+      if (!this.#isOpen(job.id) || !this.#mayAct(job, now)) continue;
+      const stewarded = this.#stewardedFor(job.id);
+      if (!stewarded.isBusy && now >= stewarded.checkAt) void this.#check(job, stewarded);
     }
+  }
+
+  /**
+   * A new member first has to learn the records. The first member has seen all those of a later job,
+   * and no other member acts before it.
+   */
+  #mayAct({ manifest }: JobSummary, now: number): boolean {
+    if (now - Math.max(this.#joinedAt, this.#jobsLoadedAt) >= warmUpMs) return true;
+    return (
+      this.#founded?.group === this.context.self.group() && manifest.createdAt >= this.#founded.at
+    );
   }
 
   /** Only the first steward would act at once. */
