@@ -36,6 +36,7 @@ test("the manual's table of limits agrees with the code", () => {
     'shared files': limits.sharedFilesMax,
     'objects that hold shared files': limits.sharedObjectsMax,
     'appends to one job': limits.appendsPerJobMax,
+    "an error's fields and causes": limits.errorFieldsBytesMax,
     'an object': limits.objectSegmentsMax * limits.segmentBytes,
     'unfinished jobs of one identity': limits.jobsInFlightPerIdentityMax,
     'jobs of one identity': limits.jobsPerIdentityMax,
