@@ -18,12 +18,6 @@ import { chromiumArgsForSite } from './site-args.ts';
 /** A browser that keeps crashing must not keep the machine busy. */
 const relaunchDelayMs = { first: 2_000, max: 60_000 };
 
-/**
- * If no object survives, V8 keeps a Worker's young generation at 1 MiB. Arithmetic that boxes its
- * numbers then causes 800 collections a second, and runs 4 % slower.
- */
-const youngGenerationArg = '--js-flags=--min-semi-space-size=4';
-
 export class HeadlessDonor {
   readonly #followed = new Set<string>();
   readonly #closed = new AbortController();
@@ -51,7 +45,7 @@ export class HeadlessDonor {
     let profile: Profile | undefined;
     try {
       const opened = (profile = await Profile.open({
-        extraArgs: [youngGenerationArg, ...chromiumArgsForSite(address)],
+        extraArgs: chromiumArgsForSite(address),
         leavesSignals: true,
         folder,
       }));
