@@ -14,22 +14,20 @@ const calibrationItems = 5;
 const sdk = new URL('../../dist/terminal/index.js', import.meta.url);
 
 /** A stochastic SIR model: short loops with unpredictable branches, and a call in every pass. */
-const work = `export default function meanOutbreak(seed) {
-  const [outbreaks, population, r0] = [8000, 2000, 1.8];
+const work = `export default function countCases(seed) {
   let state = seed + 1;
-  const random = () => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32;
   let cases = 0;
-  for (let outbreak = 0; outbreak < outbreaks; outbreak++) {
-    let susceptible = population;
-    let infected = 5;
-    while (infected > 0) {
-      const odds = (r0 * susceptible) / population;
+  const random = () => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32;
+  for (let outbreak = 0; outbreak < 8000; outbreak++) {
+    let susceptible = 2000;
+    for (let infected = 5; infected > 0; ) {
+      const odds = (1.8 * susceptible) / 2000;
       if (random() * (odds + 1) < odds) susceptible--, infected++;
       else infected--;
     }
-    cases += population - susceptible;
+    cases += 2000 - susceptible;
   }
-  return cases / outbreaks;
+  return cases;
 }`;
 
 const thread = `import { parentPort, workerData } from 'node:worker_threads';
