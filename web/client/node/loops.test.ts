@@ -37,6 +37,19 @@ describeEachClient((connect) => {
     await expect(loop()).rejects.toMatchObject({ code: 'job-ended', message });
   });
 
+  test('an open job that is cancelled is incomplete, even if no item lacks its result', async () => {
+    const { net, warnings } = await open();
+    const job = net.map(slowly, [1], { open: true });
+    const loop = async () => {
+      for await (const _ of job.each()) await job.cancel();
+    };
+    await expect(loop()).rejects.toMatchObject({ code: 'job-ended' });
+    await job.results();
+    expect(warnings()).toEqual([
+      expect.stringContaining('1 of 1 or more results. It was cancelled.'),
+    ]);
+  });
+
   test('the warning names the limit at which a job has failed', async () => {
     const { net, warnings } = await open();
     const job = net.map(oddFails, { range: [0, 4_000] }, { failuresMax: 1 });

@@ -153,13 +153,13 @@ function describeShortfall(
 ): string | undefined {
   const { items, withdrawn = 0 } = job.progress;
   const isStopped = wasStopped(job);
-  const hasUnreadInput = isStopped && job.feed?.isComplete === false;
+  const total = items - withdrawn;
   // Completion order leaves out the items that were released.
-  const isShort = received < items - withdrawn && (isStopped || order !== 'completed');
-  if (!isShort && !hasUnreadInput) return undefined;
-  const total = hasUnreadInput ? `${items - withdrawn} or more` : items - withdrawn;
+  if (!isStopped && (received >= total || order === 'completed')) return undefined;
+  // A job that was still open has stopped early, even if every item so far has its result.
+  const expected = received < total && job.feed?.isComplete !== false ? total : `${total} or more`;
   const cause = isStopped
     ? job.reason || (job.state === 'failed' ? 'It has failed.' : 'It was cancelled.')
     : 'It stopped for a while.';
-  return `The job "${job.name}" gave only ${received} of ${total} results. ${cause}`;
+  return `The job "${job.name}" gave only ${received} of ${expected} results. ${cause}`;
 }
