@@ -173,6 +173,7 @@ export class JobHandle extends JobView implements Job {
     if (this.state === 'paused') throw new LullError('refused', this.reason);
   }
   async cancel(): Promise<void> {
+    if (this.submission && (await this.abortSubmission())) return;
     await this.#writeSetting({ cancelled: true }, ({ state }) => state === 'cancelled');
     await stopJob(this.host.bus(), this.lifecycle.summary!, 'cancelled');
   }

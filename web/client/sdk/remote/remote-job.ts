@@ -59,7 +59,7 @@ const freeingMethods = new Set<JobMethod>(['acknowledge', 'release', 'close']);
 
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these members
 export interface RemoteJob
-  extends JobSnapshot, Omit<JobMethods, 'append' | 'acknowledge' | 'release'> {}
+  extends JobSnapshot, Omit<JobMethods, 'append' | 'acknowledge' | 'cancel' | 'release'> {}
 
 export class RemoteJob extends JobResults implements Job {
   static {
@@ -180,6 +180,10 @@ export class RemoteJob extends JobResults implements Job {
       yield 'error' in result
         ? { ...result, error: withMappedStacks(result.error, mapStack) }
         : result;
+  }
+
+  async cancel(): Promise<void> {
+    if (!(this.submission && (await this.abortSubmission()))) await this.#call('cancel');
   }
 
   /** An older site keeps everything, and an older command line reads ahead of its output. */

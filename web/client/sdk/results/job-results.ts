@@ -104,10 +104,21 @@ export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptio
   }
 
   async [asyncDispose](this: Handle): Promise<void> {
-    if (this.state === 'uploading') this.submission?.abort();
-    // A job whose submission fails has ended, and its reader reports that.
-    await this.ready.catch(() => undefined);
-    if (!hasEnded(this) && !this.isDisconnected) await this.cancel();
+    if (hasEnded(this) || this.isDisconnected) return;
+    // A job whose submission fails has ended too, and its reader reports why.
+    await this.cancel().catch((error: unknown) => {
+      if (!hasEnded(this)) throw error;
+    });
+  }
+
+  /** Ends a submission that waits for another job. Resolves with false if it is too late for that. */
+  protected async abortSubmission(this: Handle): Promise<boolean> {
+    if (this.state !== 'uploading') return false;
+    this.submission?.abort();
+    return this.ready.then(
+      () => false,
+      () => true,
+    );
   }
 }
 
