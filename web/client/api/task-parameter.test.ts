@@ -13,6 +13,8 @@ it.each([
   [`const size = ${size}, at = (m) => m.index; export default (n, feet) => size(n, feet);`, 'feet'],
   ['export default (n, options = {}) => (options.log ? n : n * options.scale)', '`options`'],
   ['export default (n, { log = false } = {}) => (log ? Math.log(n) : n)', '`{ log }`'],
+  ['export default (n, { index = 7 } = {}) => n + index', '`{ index }`'],
+  [`export default (${size}).bind(null)`, 'bound'],
   ["export default (name, task = 'none') => name + task", '`task`'],
   ['export default (n, digits) => n.toFixed(digits)', '`digits`'],
 ])('warns of %s', (source, name) => {
@@ -46,4 +48,10 @@ it('looks at the named export, and at the position of the task', () => {
 it('finds the function by its text where the exports do not show it', () => {
   const source = `export default [${size}][0];`;
   expect(taskParameterWarnings(source, { text: size })).toHaveLength(1);
+});
+
+it('says that it cannot check a function without source', () => {
+  expect(taskParameterWarnings('export default Math.max', { text: String(Math.max) })).toEqual([
+    expect.stringContaining('built in'),
+  ]);
 });

@@ -3,8 +3,11 @@
 import type { AnyNode, Function as FunctionNode } from 'acorn';
 import { exportOf, functionsOf, nameOf } from '../../data/text/code/find-functions.ts';
 import { isFunction, ParsedModule } from '../../data/text/code/parsed-module.ts';
-import { expressionOfText } from '../../data/text/code/function-expression.ts';
+import { expressionOfText, isNative } from '../../data/text/code/function-expression.ts';
 import { isMeantForTask, keysOf } from './task-uses.ts';
+
+const hiddenParameters =
+  'The function is bound or built in, so Lull cannot see which of its parameters receives the task. Export one that names its arguments, as in (x) => f(x).';
 
 export interface CalledFunction {
   /** The position of the argument that is the task. Default 1. */
@@ -23,15 +26,19 @@ export function taskParameterWarnings(
   source: string | ParsedModule,
   { taskAt = 1, exportName = 'default', text }: CalledFunction = {},
 ): string[] {
+  if (text !== undefined && isNative(text)) return [hiddenParameters];
   // A bundle takes seconds to parse, and most functions are cleared by their own text.
   const alone = text && parse(`export default ${expressionOfText(text)}`);
   if (alone && taskParameterWarnings(alone, { taskAt }).length === 0) return [];
   const module = typeof source === 'string' ? parse(source) : source;
   if (module === undefined) return [];
+  const exported = exportOf(module, exportName);
+  if (exported?.type === 'CallExpression' && nameOf(exported.callee) === 'bind')
+    return [hiddenParameters];
   const start = text !== undefined && typeof source === 'string' ? source.indexOf(text) : -1;
   const called =
     start < 0
-      ? functionsOf(module, exportOf(module, exportName))
+      ? functionsOf(module, exported)
       : module.nodes
           .filter(isFunction)
           .filter((fn) => fn.start >= start && fn.end === start + text!.length)

@@ -4,18 +4,18 @@ import type { Task } from './types.ts';
 import { functionsOf, nameOf } from '../../data/text/code/find-functions.ts';
 import type { ParsedModule } from '../../data/text/code/parsed-module.ts';
 
-const taskMembers: Record<keyof Task, 'value' | 'method'> = {
-  index: 'value',
-  args: 'value',
-  signal: 'value',
-  restored: 'value',
-  read: 'method',
-  text: 'method',
-  progress: 'method',
-  log: 'method',
-  now: 'method',
-  random: 'method',
-  checkpoint: 'method',
+const taskMembers: Record<keyof Task, 'always' | 'optional'> = {
+  index: 'always',
+  args: 'optional',
+  signal: 'always',
+  restored: 'optional',
+  read: 'always',
+  text: 'always',
+  progress: 'always',
+  log: 'always',
+  now: 'always',
+  random: 'always',
+  checkpoint: 'always',
 };
 const isTaskMember = (name: string | undefined): name is keyof Task =>
   Object.hasOwn(taskMembers, name ?? '');
@@ -54,9 +54,9 @@ function evidenceOfPattern(
     return pattern.properties.flatMap((property) => {
       if (property.type !== 'Property' || property.computed) return [];
       const [key, { value }] = [nameOf(property.key), property];
-      // `{ log = false }` is an option that happens to have the name of a method.
+      // `{ log = false }` is an option that happens to have the name of a member.
       const isOption = value.type === 'AssignmentPattern' && isConstant(value.right);
-      return isTaskMember(key) && !(isOption && taskMembers[key] === 'method') ? 'task' : 'other';
+      return isTaskMember(key) && !(isOption && taskMembers[key] === 'always') ? 'task' : 'other';
     });
   if (pattern.type !== 'Identifier') return evidenceOfMember(module, nameOf(pattern));
   const declared: Identifier = module.declarationOf(pattern) ?? pattern;

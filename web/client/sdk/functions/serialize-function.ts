@@ -1,6 +1,6 @@
 // Serialises a function as the source of an ES module. Variables that it closes over are not
 // included.
-import { expressionOfText } from '../../../data/text/code/function-expression.ts';
+import { expressionOfText, isNative } from '../../../data/text/code/function-expression.ts';
 import { badInput } from '../errors.ts';
 
 /** A module whose default export is `fn`. */
@@ -13,7 +13,7 @@ export const callsModuleSourceOf = (fn: (...args: never[]) => unknown): string =
 
 export function expressionOf(fn: (...args: never[]) => unknown): string {
   const text = Function.prototype.toString.call(fn);
-  if (/\{\s*\[native code\]\s*\}\s*$/.test(text))
+  if (isNative(text))
     throw badInput(
       fn.name.startsWith('bound ')
         ? 'A bound function cannot be sent: pass the original, and its bound values in `args`.'
