@@ -70,7 +70,8 @@ export class Preflight {
 
   /** For a job whose code was given as text. */
   async checkSource(spec: JobSpec): Promise<void> {
-    const { code, runtime = 'js' } = spec;
+    const { code, runtime = 'js', transient } = spec;
+    if (!transient) this.#warned.clear();
     if (runtime !== 'js' || code === checkedSource) return;
     // Invalid code is refused later, with the proper message.
     if (typeof code !== 'string' || code.length > codeBytesMax) return;
