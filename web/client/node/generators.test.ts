@@ -67,6 +67,15 @@ describeEachClient((connect) => {
     await expect(job.values()).rejects.toBe(error);
   });
 
+  test('an item that cannot be sent is named, and another job can take those before it', async () => {
+    spyOnWarnings();
+    const { net } = await open();
+    const job = net.map((item) => item, [...doubled(50), () => 1].values());
+    await expect(job.values()).rejects.toThrow('Item 50 cannot be sent: a function.');
+    const next = net.map((item) => item, { results: job, failed: 'skip' });
+    expect(await next.values()).toEqual(doubled(50));
+  });
+
   test('without a loop, that error is a warning', async () => {
     const warnings = spyOnWarnings();
     const { net } = await open();

@@ -1,15 +1,17 @@
 // Feeds an open job from a generator, which it reads only a little ahead of the donors, and of the
 // loops that take the results.
 import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
+import { unsendable } from '../../../kernel/lib/encoding/unsendable-values.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { appendsPerJobMax } from '../../../kernel/limits.ts';
 import type { Clock } from '../../../kernel/platform.ts';
 import type { ItemStream, Job, Result } from '../../api/types.ts';
-import { LullError, messageOf } from '../errors.ts';
+import { badInput, LullError, messageOf } from '../errors.ts';
 import { deferred } from '../lib/deferred.ts';
 import type { Notifier } from '../lib/notifier.ts';
 import { snapshot } from '../lib/snapshot.ts';
 import { handOver } from './capture-inputs.ts';
+import { unsendableItem } from './unsendable-item.ts';
 
 /** The window of unfinished items starts at this size, and grows with the job's speed. */
 const windowItemsMin = 16;
@@ -197,7 +199,15 @@ export class InputFeed {
   }
 
   async #send(items: readonly unknown[]): Promise<void> {
-    await this.job.append(items);
+    try {
+      await this.job.append(items);
+    } catch (error) {
+      const culprit = items.findIndex((item) => unsendable(item) !== undefined);
+      if (culprit < 0) throw error;
+      // The items before it still get their results, and its index is that in the whole job.
+      if (culprit > 0) await this.#send(items.slice(0, culprit));
+      throw badInput(unsendableItem([items[culprit]], this.#sent, error as Error));
+    }
     this.#sent += items.length;
   }
 

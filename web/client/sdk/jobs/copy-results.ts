@@ -73,7 +73,7 @@ export async function copyResults(
 /** The successful results, in input order. */
 async function* storedValues(earlier: JobHandle, upload: InputUploadContext) {
   const bytesMax = itemBytesMaxOf(upload);
-  const results = earlier.readQuietly({ decode: checkedBytes });
+  const results = earlier.read({ decode: checkedBytes });
   try {
     for (;;) {
       const { done, value: result } = await unlessAborted(results.next(), upload.signal);

@@ -172,7 +172,7 @@ export abstract class JobView extends JobResults<ReadOptions> {
     return () => this.#listeners.delete(listener);
   }
 
-  protected read(options: ReadOptions): AsyncGenerator<Result, void> {
+  read(options: ReadOptions): AsyncGenerator<Result, void> {
     return this.output.stream(this, options);
   }
 

@@ -64,7 +64,7 @@ export class RerunHandle extends JobHandle {
     );
   }
 
-  protected override async *read(options: ReadOptions): AsyncGenerator<Result, void> {
+  override async *read(options: ReadOptions): AsyncGenerator<Result, void> {
     const { indices, inherited } = await this.#loaded();
     const earlier = inherited.stream(options);
     let next = await earlier.next();

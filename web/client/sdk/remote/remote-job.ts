@@ -159,7 +159,7 @@ export class RemoteJob extends JobResults implements Job {
     this.#promises.done.resolve(this.state);
   }
 
-  protected read({ order, encoded }: StreamOptions): AsyncGenerator<Result, void> {
+  read({ order, encoded }: StreamOptions): AsyncGenerator<Result, void> {
     this.wasAwaited = this.wasRead = true;
     if (encoded) {
       // An older site has only input order.

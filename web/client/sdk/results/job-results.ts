@@ -27,13 +27,13 @@ export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptio
   /** Whether the handle has lost its connection, and so no longer follows the job. */
   isDisconnected = false;
 
-  /** Yields the results, and ends without a word if the job stops. */
-  protected abstract read(options: ReadOptions): AsyncGenerator<Result, void>;
+  /** Yields the stored results, and ends without a word if the job stops. */
+  abstract read(options: ReadOptions): AsyncGenerator<Result, void>;
 
   protected abstract runReduceStep(options: ReduceOptions): Promise<unknown>;
 
   /** For a caller that checks for itself whether it has had every result. */
-  readQuietly(options: ReadOptions): AsyncGenerator<Result, void> {
+  protected readQuietly(options: ReadOptions): AsyncGenerator<Result, void> {
     const results = this.read(options);
     return this.feed?.pace(results) ?? results;
   }
