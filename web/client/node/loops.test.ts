@@ -82,6 +82,15 @@ describeEachClient((connect) => {
     expect(jobs.map(({ state }) => state)).toEqual(['failed', 'cancelled', 'done']);
   });
 
+  test('an object that one item holds twice causes a warning, unlike one that items share', async () => {
+    const { net, warnings } = await open();
+    const point = { x: 1 };
+    await net.map(({ from }) => from.x, [{ from: point }, { from: point }]).values();
+    expect(warnings()).toEqual([]);
+    await net.map(({ from, to }) => from === to, [{ from: point, to: point }]).values();
+    expect(warnings()).toEqual([expect.stringContaining('occurs twice')]);
+  });
+
   test('with rethrow, a call rejects as a local one would', async () => {
     const { net } = await open();
     const [plain, rethrowing] = [net.wrap(oddFails), net.wrap(oddFails, { rethrow: true })];

@@ -4,6 +4,7 @@ import { codeBytesMax } from '../../../kernel/limits.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { JobSpec } from '../../api/types.ts';
 import { alterationsOf } from '../../../data/values/altered-values.ts';
+import { repeatsAnObject } from '../../../data/values/repeated-objects.ts';
 import type { Analysis, AnalysisRequest } from './analysis-types.ts';
 import type { ModuleBundle, ModuleBundler, ModuleFile } from './module-file.ts';
 import { listOf } from '../inputs/input-forms.ts';
@@ -90,7 +91,17 @@ export class Preflight {
   checkJob({ inputs, args, transient }: JobSpec): void {
     // Each job gets its own warnings. Those of a wrapped function were given with its calls.
     if (!transient) this.#warned.clear();
-    this.checkValues({ inputs: listOf(inputs), args });
+    this.checkItems(listOf(inputs));
+    if (args !== undefined) this.checkItems([args]);
+  }
+
+  /** For values that are each sent on their own. */
+  checkItems(items: readonly unknown[] = []): void {
+    this.checkValues(items);
+    if (items.some(repeatsAnObject))
+      this.#warn(
+        'An object that occurs twice in one value arrives as two. If the code changes it or compares its identity, refer to it by an index instead.',
+      );
   }
 
   async #analyze(request: AnalysisRequest): Promise<Analysis | undefined> {

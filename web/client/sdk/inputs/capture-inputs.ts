@@ -1,7 +1,7 @@
 // Fixes a job's inputs and options at the moment of the call, on the caller's side.
 import { isResultsInput } from '../../api/data.ts';
 import type { Inputs, JobSpec, ResultsInput } from '../../api/types.ts';
-import { snapshot } from '../lib/snapshot.ts';
+import { snapshot, snapshotEach } from '../lib/snapshot.ts';
 import { inputsOf, listOf } from './input-forms.ts';
 
 const handedOver = new WeakSet<readonly unknown[]>();
@@ -19,7 +19,7 @@ export function captureInputs(given: Inputs | readonly unknown[]): Inputs {
   if (typeof raw !== 'object' || raw === null || Symbol.iterator in raw) return inputs;
   const items = listOf(inputs);
   if (items !== undefined)
-    return { ...inputs, items: handedOver.has(items) ? items : handOver(snapshot(items)) };
+    return { ...inputs, items: handedOver.has(items) ? items : handOver(snapshotEach(items)) };
   // A form's list of files is live, and cannot be copied property by property.
   if ('files' in inputs && typeof inputs.files === 'object' && 'length' in Object(inputs.files))
     return { ...inputs, files: Array.from(inputs.files) };

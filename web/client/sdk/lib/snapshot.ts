@@ -18,12 +18,17 @@ const latestCopies = new WeakMap<object, WeakRef<object>>();
 
 /**
  * Returns a deep copy, which must not be changed: snapshots share the parts in which they are equal.
- * Copies keep their prototypes, so that Lull can still warn of what an instance will lose. What
+ * Copies keep their prototypes and repeated objects, so that Lull can still warn of losing them. What
  * cannot be sent is returned as it is, for the codec to refuse with its path.
  */
-export function snapshot<T>(value: T): T {
+export const snapshot = <T>(value: T): T => copyOf(value, 0);
+
+/** Like `snapshot`, for a list whose items are sent separately, and so need not share objects. */
+export const snapshotEach = <T>(items: readonly T[]): readonly T[] => copyOf(items, 1);
+
+function copyOf<T>(value: T, itemLevel: number): T {
   try {
-    return new Copier().copy(value, undefined, 0) as T;
+    return new Copier(itemLevel).copy(value, undefined, 0) as T;
   } catch (error) {
     // A failed allocation is the one error that the codec would not meet again.
     if (error instanceof RangeError) throw error;
@@ -34,14 +39,19 @@ export function snapshot<T>(value: T): T {
 class Copier {
   /** The large values that this snapshot has met, which it may well meet again. */
   readonly #copies = new Map<object, object>();
+  /** The small values of the current item. */
+  readonly #itemCopies = new Map<object, object>();
   /** An estimate of how much has been visited so far. */
   #bytes = 0;
+
+  constructor(private readonly itemLevel: number) {}
 
   /** Returns `earlier` if that is an equal copy. */
   copy(value: unknown, earlier: unknown, level: number): unknown {
     this.#bytes += 8;
     if (!isObject(value)) return value;
-    const known = this.#copies.get(value);
+    if (level === this.itemLevel && this.#itemCopies.size > 0) this.#itemCopies.clear();
+    const known = this.#copies.get(value) ?? this.#itemCopies.get(value);
     if (known !== undefined) return known;
     if (level > levelsMax || (Array.isArray(value) && value.length > listLengthMax))
       throw new TypeError('The value cannot be sent.');
@@ -55,7 +65,7 @@ class Copier {
     if (this.#bytes - before >= sharedBytesMin) {
       this.#copies.set(value, copy);
       latestCopies.set(value, new WeakRef(copy));
-    }
+    } else if (level > this.itemLevel) this.#itemCopies.set(value, copy);
     return copy;
   }
 

@@ -93,7 +93,7 @@ export class RemoteJob extends JobResults implements Job {
   wasAwaited = false;
   wasRead = false;
   /** Sees appended items before they are sent. */
-  checkItems: ((items: unknown) => void) | undefined;
+  checkItems: ((items: readonly unknown[] | undefined) => void) | undefined;
   /** Maps the stack traces of a bundled module to its source files. */
   mapStack: ((stack: string) => string) | undefined;
   readonly #listeners = new Listeners();

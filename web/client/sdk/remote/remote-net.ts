@@ -210,7 +210,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       const signal = callerSignal && job.untilEnded(callerSignal);
       if ((spec.runtime ?? 'js') === 'js') {
         preflight.checkJob(spec);
-        job.checkItems = (items) => preflight.checkValues(items);
+        job.checkItems = (items) => preflight.checkItems(items);
       }
       const file = moduleFileOf(spec.code, spec);
       Reflect.deleteProperty(plain, 'export');

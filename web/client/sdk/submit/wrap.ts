@@ -37,10 +37,10 @@ export function wrap(
       ? bundlerOf(code, preflight, options.shared)
       : linkerOf(code, preflight);
   const codeFor: CodeFor = async (items) => {
-    preflight.checkValues(items);
+    preflight.checkItems(items);
     return link(items);
   };
-  preflight.checkValues(options.args);
+  if (options.args !== undefined) preflight.checkItems([options.args]);
   const calls = new CallBatcher(map, clock, codeFor, rethrow ? thrownErrorOf : itemErrorOf, {
     name: code.name || 'wrap',
     transient: true,
