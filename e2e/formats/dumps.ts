@@ -64,7 +64,7 @@ export const storedValue = {
   value: { high: [6, 18] },
 };
 
-/** Those of the failure of the job with this name. */
+/** The job of this name has failed with these fields in its error. */
 export const errorFields = { job: 'With error fields', code: 'E_EMPTY', cause: 'Offline.' };
 
 export interface Dump {

@@ -12,7 +12,7 @@ export interface ItemFailure {
   readonly code?: unknown;
   /** An error is described like a failure, without `input`. */
   readonly cause?: unknown;
-  /** Those of an AggregateError. */
+  /** An AggregateError lists its errors here. */
   readonly errors?: unknown;
   readonly [field: string]: unknown;
 }

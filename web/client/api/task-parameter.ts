@@ -89,7 +89,7 @@ export function* parameterWarnings(
       yield `The parameter \`${labelOf(later)}\` is undefined, because the task before it is the last argument. Pass the value in \`args\`.`;
 }
 
-/** For `f(...list)` and `f.apply(self, list)`: `f`, and the position of the list's first element. */
+/** Finds `f` in `f(...list)` or `f.apply(self, list)`, and the position of the list's start. */
 function forwardedTo(module: ParsedModule, list: AnyNode): [FunctionNode, number][] {
   const parent = module.parentOf(list)!;
   const call = parent.type === 'SpreadElement' ? module.parentOf(parent) : parent;

@@ -13,7 +13,7 @@ export interface ExportHead {
 /** What the form needs to read the values back as they were. */
 interface TypeRecord {
   readonly runtime: string | undefined;
-  /** By index, for the values that JSON changes. */
+  /** Holds the types of the values that JSON changes, by their items' indices. */
   readonly types: Readonly<Record<number, ValueTypes | undefined>>;
 }
 

@@ -20,7 +20,7 @@ const bindingPrefix = '\0lull:global:';
 const shim = `${shimPrefix}supplied-globals.ts`;
 const targetName = 'lull$globals';
 
-/** For the bundler's `inject`. */
+/** The bundler's option `inject` turns these globals into imports. */
 export const injectedGlobals: Record<string, [module: string, name: string]> = {
   ...Object.fromEntries(
     Object.keys(nodeGlobals).map((name) => [name, [importPrefix + name, 'value']]),

@@ -27,7 +27,7 @@ export interface BundledModule {
   readonly assets: Readonly<Record<string, string | File>>;
   /** Maps a stack trace from the sandbox to the user's source files. */
   readonly mapStack: (stack: string) => string;
-  /** For a function that gets the task as the argument at this position. */
+  /** Names the parameters that are misused if the task is the argument at this position. */
   readonly parameterWarnings: (taskAt: number) => readonly string[];
 }
 

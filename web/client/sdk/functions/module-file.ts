@@ -9,7 +9,7 @@ export interface ModuleBundle {
   readonly shared: NonNullable<JobSpec['shared']>;
   /** Maps a stack trace from a donor to the source files. */
   mapStack(stack: string): string;
-  /** For a function that gets the task as the argument at this position. */
+  /** Names the parameters that are misused if the task is the argument at this position. */
   parameterWarnings(taskAt: number): readonly string[];
 }
 

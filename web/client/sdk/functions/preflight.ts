@@ -14,7 +14,7 @@ export type OuterNames = (fn: object) => readonly string[];
 
 let checkedSource: string | undefined;
 
-/** For a caller that has bundled the code itself, and has given the warnings about it. */
+/** Skips the check of code whose caller has bundled it, and has already given the warnings. */
 export function markSourceChecked(code: string): void {
   checkedSource = code;
 }
@@ -69,7 +69,7 @@ export class Preflight {
     return bundle;
   }
 
-  /** For a job whose code was given as text. */
+  /** Checks the parameters of a job whose code was given as text. */
   async checkSource(spec: JobSpec): Promise<void> {
     const { code, runtime = 'js', transient } = spec;
     if (!transient) this.#warned.clear();
@@ -95,7 +95,7 @@ export class Preflight {
     if (args !== undefined) this.checkItems([args]);
   }
 
-  /** For values that are each sent on their own. */
+  /** Checks values that are each sent on their own, so that they may share objects. */
   checkItems(items: readonly unknown[] = []): void {
     this.checkValues(items);
     if (items.some(repeatsAnObject))

@@ -200,7 +200,7 @@ async function uploadTable(
 const uploadItems = (upload: InputUploadContext, items: readonly unknown[]) =>
   uploadPages(upload, () => pagesOf(upload, items), items.length);
 
-/** For items that are already encoded: `count`, or a few less. @throws LullError */
+/** Uploads `count` items that are already encoded, or a few less. @throws LullError */
 export const uploadEncoded = (
   upload: InputUploadContext,
   items: () => AsyncIterable<Uint8Array>,

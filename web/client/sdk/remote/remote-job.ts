@@ -134,7 +134,7 @@ export class RemoteJob extends JobResults implements Job {
     return this.#promises.untilEnded(signal);
   }
 
-  /** Only until the site's frame knows the job. */
+  /** Shows what the job waits for, until the site's frame knows the job. */
   markPreparing(message: string): void {
     this.update({ ...this.#snapshot, activity: { kind: 'preparing', message }, reason: message });
   }

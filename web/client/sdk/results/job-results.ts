@@ -32,7 +32,7 @@ export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptio
 
   protected abstract runReduceStep(options: ReduceOptions): Promise<unknown>;
 
-  /** For a caller that checks for itself whether it has had every result. */
+  /** Yields the results to a loop that checks for itself whether it has had them all. */
   protected readQuietly(options: ReadOptions): AsyncGenerator<Result, void> {
     const results = this.read(options);
     return this.feed?.pace(results) ?? results;

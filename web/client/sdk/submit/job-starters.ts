@@ -48,7 +48,7 @@ export function jobStarters(backend: JobBackend): Pick<Lull, 'map' | 'run' | 'su
   };
 }
 
-/** Its submission lasts as long as the earlier job, so cancelling it cannot wait for that. */
+/** Makes the submission abortable, because it lasts until the earlier job has ended. */
 function startAfterEarlierJob(spec: JobSpec, begin: JobBackend['submit']): Job & JobResults {
   checkOptions(spec);
   const submission = new AbortController();

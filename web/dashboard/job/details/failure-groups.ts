@@ -11,7 +11,7 @@ export interface FailureGroup {
   readonly name: string;
   /** The unmodified message of the first item. */
   readonly message: string;
-  /** Its stack, its other fields and its causes. */
+  /** The text lists the error's stack, its other fields and its causes. */
   readonly details: string;
   readonly items: readonly FailedResult[];
 }

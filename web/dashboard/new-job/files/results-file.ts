@@ -26,7 +26,7 @@ async function textOf(file: File): Promise<string> {
   return textIn(await readFileBytes(file));
 }
 
-/** For a file that the user has said is a download. @throws Error with a user-facing message */
+/** Reads a file that the user has said is a download. @throws Error with a user-facing message */
 export const inputFromDownload = async (file: File): Promise<Partial<InputDraft>> =>
   asInput(file.name, readDownload(await textOf(file), file.name))!;
 

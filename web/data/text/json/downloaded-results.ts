@@ -26,7 +26,7 @@ const resultsSchema = v.array(
 const downloadSchema = v.object({
   job: v.object({ name: v.string(), state: v.string(), items: natural }),
   results: resultsSchema,
-  /** By index. Downloads of earlier releases lack it. */
+  /** The keys are the items' indices. Downloads of earlier releases have no types. */
   types: v.optional(v.record(v.string(), v.unknown())),
   runtime: v.optional(v.string()),
 });

@@ -10,7 +10,7 @@ export type ValueTypes = string | TypeRecord;
 
 interface TypeRecord {
   readonly type?: string | undefined;
-  /** By the keys or positions that the members have in the JSON. */
+  /** Members are listed under the keys or positions that they have in the JSON. */
   readonly members?: Readonly<Record<string, ValueTypes>> | undefined;
   readonly lastModified?: number | undefined;
   readonly colorSpace?: string | undefined;

@@ -174,7 +174,7 @@ export interface SandboxError {
   readonly name: string;
   readonly message: string;
   readonly stack: string;
-  /** Its further fields, encoded (web/data/values/error-fields.ts). */
+  /** The error's further fields stay encoded here (web/data/values/error-fields.ts). */
   readonly fields?: Uint8Array | undefined;
 }
 
