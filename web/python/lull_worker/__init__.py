@@ -66,6 +66,7 @@ from lull_worker.placeholders import (
     DonorLoader,
     forget_swallowed_use,
     raise_swallowed_use,
+    refuse_use,
 )
 from lull_worker.preloading import import_for_reuse, renew_authentication_key
 from lull_worker.recursive_caches import allow_recursive_caches
@@ -142,6 +143,17 @@ def refuse_differences() -> None:
     global _refuses_differences
     _refuses_differences = True
     watch_missing_features()
+
+
+def unsent_handler(message: str) -> object:
+    """Stands in for a log handler that only the submitter has, and fails the call that uses it."""
+    import logging
+
+    class UnsentHandler(logging.Handler):
+        def emit(self, record: logging.LogRecord) -> None:
+            refuse_use(message)
+
+    return UnsentHandler()
 
 
 def pickle_results() -> None:

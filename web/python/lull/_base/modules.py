@@ -11,6 +11,8 @@ import sys
 
 from lull._base.errors import is_lull_module
 
+SCRIPT_MODULES = ("__main__", "__mp_main__")
+"""The script has the second name in a process that multiprocessing has spawned."""
 _LIBRARY_FOLDERS = {"site-packages", "dist-packages"}
 
 
@@ -23,7 +25,7 @@ def is_own_module(name: str) -> bool:
     if is_lull_module(name):
         return False
     module = sys.modules.get(name)
-    if name == "__main__" or module is None:
+    if name in SCRIPT_MODULES or module is None:
         return True
     file = getattr(module, "__file__", None)
     if file is None:

@@ -31,6 +31,8 @@ class _Unsent:
 class NativeLoader(Loader):
     """Also imports the user's modules, as a process pool does: that may configure libraries."""
 
+    has_source_files = True
+
     def __init__(self) -> None:
         super().__init__()
         self._originals: dict[str, types.ModuleType | None] = {}

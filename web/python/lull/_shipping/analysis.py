@@ -13,6 +13,7 @@ from typing import Any
 
 from lull._shipping.definition import parse_if_valid
 from lull._shipping.source import nested_code
+from lull._values.instances import content_of, has_type
 
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
 _PROCESS_STATE = {"parse_args", "parse_known_args", "expandvars", "expanduser"}
@@ -34,11 +35,12 @@ def words_in(value: Any) -> set[str]:
     pending, seen = [value], set()
     while pending:
         value = pending.pop()
-        if isinstance(value, str):
+        if has_type(value, str):
             words.update(re.findall(r"\w+", value))
-        elif isinstance(value, (list, tuple, set, dict)) and id(value) not in seen:
+        elif has_type(value, (list, tuple, set, dict)) and id(value) not in seen:
             seen.add(id(value))
-            pending += [*value, *value.values()] if isinstance(value, dict) else value
+            content = content_of(value)
+            pending += [*content, *content.values()] if isinstance(content, dict) else content
     return words
 
 

@@ -60,13 +60,14 @@ class Bundle:
         seeded: bool = False,
         files: FileSession | None = None,
         is_stable: bool = False,
+        is_passive: bool = False,
     ) -> None:
         self._has_own_wheels = bool(wheels)
         self.may_send_file = lambda path: not (files and files.covers(path))
         self.filters = export_filters()
         self._revision_check = ""
         self._interpreter = interpreter_settings()
-        self.job = job = JobPickler(wheels, is_stable)
+        self.job = job = JobPickler(wheels, is_stable, is_passive)
         self._library_settings = LibrarySettings(job)
         self.variables = SentVariables(job)
         job.namespaces.mirrors_folders = files is not None and files.rules.mirrors

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import logging
 import threading
 import types
 from collections.abc import Collection, Sequence
@@ -21,6 +22,7 @@ from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
 from lull._shipping.session import Session
 from lull._shipping.steps import Step
+from lull._values.instances import has_type
 from lull._values.registry import Reduced, UnsupportedValue
 
 _CALL_PARTS = {"[0]": "function", "[1]": "args", "[2]": "kwargs"}
@@ -75,7 +77,7 @@ class _CallEncoder(ItemEncoder):
         return super().reference(self.roots.setdefault(id(value), value))
 
     def has_identity(self, value: Any) -> bool:
-        if isinstance(value, DEFINITION_TYPES) or type(value) is object:
+        if has_type(value, DEFINITION_TYPES) or type(value) is object:
             self.roots[id(value)] = value
         return id(value) in self.roots or id(value) in self._uncopied
 
@@ -104,9 +106,19 @@ class CodeSnapshot(NamedTuple):
 
 
 class CallBundle(Bundle):
-    """A bundle that grows. Each function and global is pickled once, when a call first needs it."""
+    """A bundle that grows. Each function and global is pickled once, when a call first needs it.
 
-    def __init__(self, first: Invocation, session: Session, initializer: Invocation | None) -> None:
+    If it `is_passive`, it leaves its process as it found it: it imports no module, and runs no
+    method of the user's classes. Their instances travel with their attributes, as in a fork.
+    """
+
+    def __init__(
+        self,
+        first: Invocation,
+        session: Session,
+        initializer: Invocation | None,
+        is_passive: bool = False,
+    ) -> None:
         self._first, self._session, self._initializer = first, session, initializer
         self.name = first.name
         self.warnings: list[str] = []
@@ -115,8 +127,9 @@ class CallBundle(Bundle):
         """With `local=True`, those whose arguments were searched for names when they were made."""
         self._is_damaged = False
         is_stable = session.options.resume is not None
+        wheels, files = session.wheel_names, session.files
         super().__init__(
-            "", [], wheels=session.wheel_names, files=session.files, is_stable=is_stable
+            "", [], wheels=wheels, files=files, is_stable=is_stable, is_passive=is_passive
         )
         self._built_for = self.extent()
         self._initial = Capture()
@@ -124,6 +137,12 @@ class CallBundle(Bundle):
             self.variables.record({})
             self._initial = self.variables.capture_initializer(*initializer[:2])
         del self._first
+
+    @property
+    def obstacle(self) -> str:
+        """Why donors would not start in this process's state. It is empty if they would."""
+        lost = self._library_settings.lost
+        return f"Donors import libraries afresh, without {lost[0]}." if lost else ""
 
     def add(
         self, call: Invocation, moment: Moment, inheritance: Inheritance | None
@@ -273,8 +292,11 @@ class CallBundle(Bundle):
     def _module(self, job: JobPickler, function: Any) -> str:
         """Also takes the `snapshot` of that code."""
         options, pickles, epilogue = self._session.options, job.output.getvalue(), ""
-        if options.files.needs_layout and b"logging" in pickles:
-            epilogue = f'__import__("logging.config").config.dictConfig({export_logging()!a})\n'
+        has_folders, logs = options.files.needs_layout, b"logging" in pickles
+        # A library may log to the root's handlers too.
+        if (logs or logging.root.handlers) if job.is_passive else (logs and has_folders):
+            config = export_logging(job.is_passive, has_folders)
+            epilogue = f'__import__("logging.config").config.dictConfig({config!a})\n'
         watches = options.front_end.watches_arguments
         runner = worker_call("call_runner", self.initializer_number, watches_arguments=watches)
         epilogue += f"{self._filter_code()}run = {runner}"
@@ -301,7 +323,7 @@ class CallBundle(Bundle):
     def _define(self, call: Invocation) -> None:
         job, function = self.job, call.function
         # One that another has brought along must not change the code.
-        if isinstance(function, types.FunctionType) and id(function) not in job.visited:
+        if type(function) is types.FunctionType and id(function) not in job.visited:
             job.number(function)
             job.dump(job.entry_variable(function))
         self._finish([call])

@@ -30,7 +30,7 @@ from lull._shipping.fingerprint import Fingerprint, StableFingerprint
 from lull._shipping.ordering import DEFINITION_TYPES, CachedFunction
 from lull._shipping.pickler import JobPickler
 from lull._shipping.written_names import written_names
-from lull._values.instances import attributes_of
+from lull._values.instances import attributes_of, has_type
 
 _Place = tuple[int, str]
 _IMMUTABLE = (type(None), bool, int, float, complex, str, bytes, *DEFINITION_TYPES)
@@ -161,7 +161,7 @@ class Capture:
 
 class SentVariables:
     def __init__(self, job: JobPickler) -> None:
-        self._job, self.scratch = job, JobPickler(())
+        self._job, self.scratch = job, JobPickler((), is_passive=job.is_passive)
         self._kind = StableFingerprint if job.is_stable else Fingerprint
         self._sent: dict[_Place, Fingerprint | None] = {}
         """None if donors may have an older state of one of its parts."""
@@ -221,7 +221,7 @@ class SentVariables:
         if not keeps_values:
             job.namespaces.note_new_variables()
         # Such code may find a class that nothing names.
-        found = [c for c in job.objects.values() if isinstance(c, type)] if job.introspects else []
+        found = [c for c in job.objects.values() if has_type(c, type)] if job.introspects else []
         pending, visited = [*roots, None, *found], capture.visited
 
         def follow(source: object, value: Fingerprint) -> None:

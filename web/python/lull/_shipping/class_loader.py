@@ -41,7 +41,7 @@ class ClassLoader:
             cls: vars(cls)["__init_subclass__"]
             for base in bases
             for cls in base.__mro__
-            if id(cls) in self.numbers and "__init_subclass__" in vars(cls)
+            if id(cls) in self.numbers and type(vars(cls).get("__init_subclass__")) is classmethod
         }
         for cls in hooks:
             type.__delattr__(cls, "__init_subclass__")

@@ -15,6 +15,7 @@ from typing import Any, Callable
 
 from lull._base.modules import is_standard_module
 from lull._shipping.steps import Step
+from lull._values.instances import has_type
 from lull._values.registry import UnsupportedValue
 
 _METACLASSES = (object, type, abc.ABCMeta, enum.EnumMeta, type(typing.Protocol))
@@ -39,6 +40,8 @@ def check_class(cls: type, is_own: Callable[[str], bool]) -> None:
         type(one) in _COMPILED_METHODS and one.__objclass__ is cls for one in vars(cls).values()
     ):
         raise UnsupportedValue(f"is a compiled class ({cls.__name__}) that cannot be imported")
+    if "__class__" in vars(cls):
+        raise UnsupportedValue(f"is a proxy ({cls.__name__}) that poses as another class")
     for meta in inspect.getmro(type(cls)):
         if not (meta in _METACLASSES or is_own(meta.__module__) or _is_typed_dict(cls)):
             raise UnsupportedValue(
@@ -84,7 +87,7 @@ def class_attributes(cls: type) -> dict[str, Any]:
 
 
 def _is_generated(cls: Any, name: str, value: Any) -> bool:
-    if isinstance(value, (types.MemberDescriptorType, types.GetSetDescriptorType)):
+    if has_type(value, (types.MemberDescriptorType, types.GetSetDescriptorType)):
         return True
     if _is_typed_dict(cls):
         return name == "__annotate__"
@@ -94,8 +97,8 @@ def _is_generated(cls: Any, name: str, value: Any) -> bool:
         is_reserved = name[:1] == name[-1:] == "_" and name[1:2] != "_" and name not in _ENUM_HOOKS
         if is_reserved or name in cls.__members__ or name in ("__new__", "__new_member__"):
             return True
-    function = value.__func__ if isinstance(value, (classmethod, staticmethod)) else value
-    if not isinstance(function, types.FunctionType):
+    function = value.__func__ if has_type(value, (classmethod, staticmethod)) else value
+    if not has_type(function, types.FunctionType):
         return False
     function = inspect.unwrap(function)
     if not isinstance(function, types.FunctionType):
@@ -131,9 +134,9 @@ def dataclass_step(cls: Any, is_own: Callable[[str], bool]) -> Step | None:
     fields = []
     for field in cls.__dataclass_fields__.values():
         field_options = {name: getattr(field, name, dataclasses.MISSING) for name in names}
-        field_options = {
-            name: value for name, value in field_options.items() if value is not dataclasses.MISSING
-        }
+        # In a class that cloudpickle has rebuilt, the marker is a copy.
+        missing = type(dataclasses.MISSING)
+        field_options = {k: one for k, one in field_options.items() if type(one) is not missing}
         role = field._field_type.name
         if role != "_FIELD_CLASSVAR":
             annotation = _portable(field.type, is_own)

@@ -21,7 +21,7 @@ from lull._shipping.sorted_sets import SortedSets, sorted_elements
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._shipping.unsendable import placeholder_step
 from lull._values.encoder import Encoder, label_of, reduce_library_value
-from lull._values.instances import aliased_dict, class_kind
+from lull._values.instances import aliased_dict, class_kind, has_type
 from lull._values.nans import is_nan, nan_key
 from lull._values.numpy_values import reduce_mapped_array
 from lull._values.registry import Reduced, UnsupportedValue, with_article
@@ -68,6 +68,8 @@ class ItemEncoder(Encoder):
     def reduce(self, value: Any) -> Reduced | None:
         cls: type = type(value)
         self.check_generator(value)
+        if self.job.bypasses_hooks(value) and not self.has_identity(value):
+            return "pickle", self._pickle(value), label_of(value)
         if isinstance(value, pathlib.Path) and not self._may_send_file(value):
             return reduce_library_value(value)
         mapped = reduce_mapped_array(value) if self.shares_memory_maps else None
@@ -96,7 +98,7 @@ class ItemEncoder(Encoder):
 
     def has_identity(self, value: Any) -> bool:
         """Whether a copy would not equal the object that the function compares it with."""
-        if isinstance(value, DEFINITION_TYPES) or type(value) is object:
+        if has_type(value, DEFINITION_TYPES) or type(value) is object:
             return True
         cls: Any = type(value)
         return id(value) in self.job.visited and cls.__eq__ is object.__eq__

@@ -12,7 +12,6 @@ import contextlib
 import csv
 import functools
 import os
-import pkgutil
 import re
 import sys
 import types
@@ -63,6 +62,8 @@ class LibrarySettings:
         self._assigned: set[str] = set()
         self._reported: set[str] = set()
         self.sent: dict[str, str] = {}
+        self.lost: list[str] = []
+        """Descriptions of the changes that donors lack, and that may affect a result."""
 
     def steps(self) -> list[Step]:
         """Omits those that have changed, because they would reach the job's earlier calls too."""
@@ -94,8 +95,13 @@ class LibrarySettings:
                 elif setting not in self._reported:
                     self._reported.add(setting)
                     losses[target.partition(".")[0]].append(setting)
+                    # The source need not be trusted for a setting that can be read back.
+                    self.lost += [setting] if target != "numpy.seterr" else []
         except Exception as error:
             losses["libraries"].append(f"any changes that Lull failed to find ({error!r:.200})")
+            self.lost += losses["libraries"]
+        if "numpy" in self._used and _acts_on_float_errors():
+            self.lost.append("the effect of numpy.seterr")
         for library, lost in losses.items():
             _warn_of_losses(library, lost)
         return steps
@@ -128,6 +134,11 @@ class LibrarySettings:
         for target in patched_names(inspected):
             if target not in reported and not _IGNORED_SETTINGS.match(target):
                 yield target, f"the change to {target}"
+
+
+def _acts_on_float_errors() -> bool:
+    """WebAssembly has no floating-point flags, so donors could not repeat this setting."""
+    return not {"ignore", "warn"}.issuperset(sys.modules["numpy"].geterr().values())
 
 
 def _notebook_cells() -> int:
@@ -216,14 +227,27 @@ def _library_of(value: Any) -> str:
 def _assignment_step(target: str) -> Step | None:
     """For numbers and library functions. Text may be a password."""
     with contextlib.suppress(Exception):
-        value = pkgutil.resolve_name(target)
+        value = _loaded_value(target)
         if value is None or type(value) in (bool, int, float):
             return Step("library_setting", target, value)
         name = f"{value.__module__}.{value.__qualname__}"
         is_sibling = name != target and name.partition(".")[0] == target.partition(".")[0]
-        if is_sibling and pkgutil.resolve_name(name) is value:
+        if is_sibling and _loaded_value(name) is value:
             return Step("library_alias", target, name)
     return None
+
+
+def _loaded_value(name: str) -> Any:
+    """Resolves a dotted name without importing anything."""
+    path, *attributes = name.split(".")
+    value: Any = sys.modules[path]
+    for attribute in attributes:
+        path = f"{path}.{attribute}"
+        if type(value) is types.ModuleType:
+            value = sys.modules.get(path) or vars(value)[attribute]
+        else:
+            value = getattr(value, attribute)
+    return value
 
 
 @functools.lru_cache(256)

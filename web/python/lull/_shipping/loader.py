@@ -53,6 +53,8 @@ class _Unpickler(pickle.Unpickler):
 
 
 class Loader(ClassLoader):
+    has_source_files = False
+
     def __init__(self) -> None:
         super().__init__()
         self.sources: list[str] = []
@@ -252,7 +254,9 @@ class Loader(ClassLoader):
 
     def code(self, source: int, *details: Any) -> types.CodeType:
         definition = Definition(self.sources[source], *details)
-        _show_in_tracebacks(definition.text, definition.file, definition.line)
+        # A process on the submitter's machine has the whole file, and may need to bundle it again.
+        if not (self.has_source_files and linecache.getlines(definition.file)):
+            _show_in_tracebacks(definition.text, definition.file, definition.line)
         return compile_definition(definition)
 
     def first_line(self, number: int) -> int:

@@ -9,21 +9,47 @@ from typing import Any
 from lull._base.errors import warn
 
 
-def export_logging() -> dict[str, Any]:
-    """In the schema of `logging.config.dictConfig`."""
+def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[str, Any]:
+    """Describes the configuration in the schema of `logging.config.dictConfig`.
+
+    A passive export changes no handler, and a call fails if it logs to one that donors lack.
+    `has_folders` says that donors have this machine's paths.
+    """
     config: dict[str, Any] = {"formatters": {}, "handlers": {}, "loggers": {}}
     for name, logger in {"": logging.root, **logging.root.manager.loggerDict}.items():
         if isinstance(logger, logging.Logger):
-            keys = [key for handler in logger.handlers if (key := _add_handler(config, handler))]
+            keys = []
+            for handler in logger.handlers:
+                if isinstance(handler, logging.NullHandler):
+                    continue
+                if is_passive and not _travels_unchanged(handler, has_folders):
+                    keys.append(_add_refusal(config, handler))
+                elif key := _add_handler(config, handler):
+                    keys.append(key)
             if keys or logger.level or not logger.propagate:
                 settings = {"level": logger.level, "propagate": logger.propagate}
                 config["loggers"][name] = {**settings, "handlers": keys}
     return {**config, "version": 1, "disable_existing_loggers": False}
 
 
+def _travels_unchanged(handler: logging.Handler, has_folders: bool) -> bool:
+    if type(handler) is logging.FileHandler and not (has_folders and "a" in handler.mode):
+        return False
+    has_plain_format = type(handler.formatter or logging.Formatter()) is logging.Formatter
+    return has_plain_format and not handler.filters and _target_of(handler) is not None
+
+
+def _add_refusal(config: dict[str, Any], handler: logging.Handler) -> str:
+    key = str(len(config["handlers"]))
+    config["handlers"][key] = {
+        "()": "lull_worker.unsent_handler",
+        "message": f"Donors cannot log to your {type(handler).__name__}.",
+        "level": handler.level,
+    }
+    return key
+
+
 def _add_handler(config: dict[str, Any], handler: logging.Handler) -> str | None:
-    if isinstance(handler, logging.NullHandler):
-        return None
     target, formatter = _target_of(handler), handler.formatter or logging.Formatter()
     if target is None or handler.filters or type(formatter) is not logging.Formatter:
         warn(f"Donors do not log to your {type(handler).__name__}. Create it in an initializer.")

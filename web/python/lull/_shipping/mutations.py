@@ -9,6 +9,8 @@ import types
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from lull._values.instances import has_type
+
 _ACCUMULATING_METHODS = {"append", "appendleft", "extend", "insert", "add", "update"}
 
 
@@ -50,9 +52,9 @@ def lasting_updates(
         return
     parameters = inspect.signature(function, follow_wrapped=False).parameters
     lasting = {"cls", *outer, *list(parameters)[:is_entry_method]}
-    lasting |= {k for k, one in parameters.items() if isinstance(one.default, (list, dict, set))}
+    lasting |= {k for k, one in parameters.items() if has_type(one.default, (list, dict, set))}
     for name in accumulated:
-        is_module_function = isinstance(outer.get(name), types.ModuleType)
+        is_module_function = has_type(outer.get(name), types.ModuleType)
         if (name.partition(".")[0] in lasting or ".__class__." in name) and not is_module_function:
             yield name
 

@@ -20,12 +20,13 @@ from typing import Any, Callable
 
 from lull._base.errors import is_lull_module, notify
 from lull._base.generators import default_generators
-from lull._base.modules import is_own_module, is_own_path
+from lull._base.modules import SCRIPT_MODULES, is_own_module, is_own_path
 from lull._shipping.analysis import Usage, imported_modules
 from lull._shipping.definition import parse_if_valid
 from lull._shipping.ordering import LoadOrder
 from lull._shipping.requirements import Requirements
 from lull._shipping.steps import Lazy, Step
+from lull._values.instances import has_type
 
 _IMPORT_SYSTEM_NAMES = {
     *("__annotate__", "__annotations__", "__builtins__", "__cached__", "__loader__"),
@@ -49,6 +50,8 @@ class Namespaces:
         """Which of "random" and "numpy.random" the code draws from."""
         self.dynamic: dict[int, dict[str, Any]] = {}
         """Namespaces whose names are looked up at run time, as by `eval`."""
+        self.is_passive = False
+        """Whether the user's modules that are not loaded stay so."""
         self.mirrors_folders = False
         """Whether donors have the user's files at the same absolute paths."""
         self.reached: dict[object, dict[tuple[int, str], dict[str, Any]]] = {}
@@ -95,7 +98,7 @@ class Namespaces:
         return self._namespaces[id(variables)]
 
     def variable(self, name: str, value: Any, module: str | None = None) -> Any:
-        if isinstance(value, types.ModuleType):
+        if has_type(value, types.ModuleType):
             return self.module(value)
         return self._named(name, module, value)
 
@@ -113,7 +116,7 @@ class Namespaces:
             return self._order.defer(variables[name], Lazy(steps))
 
         # Otherwise a module's files are elsewhere on a donor, and the loader sets its __file__.
-        keeps_path = module == "__main__" or self.mirrors_folders
+        keeps_path = module in SCRIPT_MODULES or self.mirrors_folders
         skipped = _IMPORT_SYSTEM_NAMES | (set() if keeps_path else {"__file__"})
         named = [name for name in names if name not in skipped]
         reached = self.reached.setdefault(self.reader, {})
@@ -138,7 +141,7 @@ class Namespaces:
         inner = [
             value
             for value in vars(module).values()
-            if isinstance(value, types.ModuleType)
+            if has_type(value, types.ModuleType)
             and value.__name__.startswith(f"{module.__name__}.")
         ]
         return [*self.bind(vars(module), list(vars(module))), *inner]
@@ -152,7 +155,7 @@ class Namespaces:
             module = self._import_own(name)
             if module is not None:
                 steps.append(self.module(module))
-            else:
+            elif not self._requirements.is_withheld(name):
                 # Other functions, such as a class's plot(), may never be called.
                 self._requirements.add_library(
                     name, optional or not is_entry, not usage.has_branches, is_lazy=True
@@ -175,11 +178,11 @@ class Namespaces:
                 self._requirements.certain.add(start.__name__.partition(".")[0])
             value = self._resolve(start, path, into)
             self._note_generator(value)
-            if isinstance(value, types.ModuleType) and not self.is_own(value.__name__):
+            if has_type(value, types.ModuleType) and not self.is_own(value.__name__):
                 into += _named_submodules(value.__name__, usage)
             if value is importlib.import_module:
                 steps += self._add_package_files()
-            if isinstance(value, type) and type(value) in copyreg.dispatch_table:
+            if has_type(value, type) and type(value) in copyreg.dispatch_table:
                 # Importing its library does not create it.
                 into.append(value)
             for problem, name in _process_state(value, usage):
@@ -209,20 +212,20 @@ class Namespaces:
     def _resolve(self, value: Any, path: list[str], steps: list[Any]) -> Any:
         """Follows attributes for as long as they belong to modules."""
         for name in path:
-            if not isinstance(value, types.ModuleType) or name == "__dict__":
+            if not has_type(value, types.ModuleType) or name == "__dict__":
                 break
             if self.is_own(value.__name__):
                 steps += self.bind(vars(value), [name if name in vars(value) else "__getattr__"])
             elif f"{value.__name__}.{name}" in sys.modules and not is_lull_module(value.__name__):
                 steps.append(Step("library", f"{value.__name__}.{name}"))
             value = vars(value).get(name)
-        if isinstance(value, types.ModuleType):
+        if has_type(value, types.ModuleType):
             # The module itself is passed around, as in getattr(models, name).
             steps += self.whole(value)
         return value
 
     def _note_generator(self, value: Any) -> None:
-        is_method = isinstance(value, (types.MethodType, types.BuiltinMethodType))
+        is_method = has_type(value, (types.MethodType, types.BuiltinMethodType))
         owner = value.__self__ if is_method else None
         for name, generator in default_generators().items():
             if owner is generator or (name == "random" and value is random):
@@ -241,7 +244,12 @@ class Namespaces:
                 )
                 if not any(os.path.exists(p) and is_own_path(p) for p in places):
                     return None
-            return importlib.import_module(name) if self.is_own(top) else None
+            if not self.is_own(top):
+                return None
+            if self.is_passive and name not in sys.modules:
+                self._requirements.withhold_module(name)
+                return None
+            return importlib.import_module(name)
         except (Exception, SystemExit) as error:
             if not isinstance(error, ImportError):
                 self.hazards.append(f"{name} is not sent, because importing it raised {error!r}.")

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 from lull._base.modules import is_own_module
 from lull._shipping.steps import Lazy, Step
+from lull._values.instances import has_type
 
 CachedFunction = type(functools.cache(len))
 DEFINITION_TYPES = (type, types.FunctionType, types.ModuleType, CachedFunction)
@@ -70,7 +71,7 @@ class LoadOrder:
 
 
 def _rank(value: Any, depth: int = 3) -> int:
-    if isinstance(value, DEFINITION_TYPES):
+    if has_type(value, DEFINITION_TYPES):
         return _CODE
     if is_own_module(str(type(value).__module__)):
         return _INSTANCES

@@ -7,7 +7,7 @@ import types
 from collections.abc import Iterator
 from typing import Any
 
-from lull._values.instances import attributes_of
+from lull._values.instances import attributes_of, content_of
 
 _BUILTIN_MEMBERS = (
     *("__closure__", "cell_contents", "__defaults__", "__kwdefaults__", "__self__", "__func__"),
@@ -24,7 +24,7 @@ def parts_of(value: Any) -> Iterator[tuple[str, Any]]:
         for at, (key, part) in enumerate(list(dict.items(value))):
             yield f"[{key!r}]" if type(key) in (str, int) else f".values()[{at}]", part
     elif issubclass(kind, (list, tuple, set, frozenset, collections.deque)):
-        yield from ((f"[{at}]", part) for at, part in enumerate(list(value)))
+        yield from ((f"[{at}]", part) for at, part in enumerate(content_of(value)))
     yield from ((f".{name}", part) for name, part in attributes_of(value).items())
     is_empty_cell = kind is types.CellType and value == types.CellType()
     if kind.__module__ in ("builtins", "collections", "functools") and not is_empty_cell:

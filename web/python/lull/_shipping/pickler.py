@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 
 from lull._base.errors import LullError, is_lull_module, warn
 from lull._base.generators import is_generator
+from lull._base.modules import SCRIPT_MODULES
 from lull._shipping.analysis import Usage, called_in_formulas, global_names, words_in
 from lull._shipping.classes import (
     annotations_of,
@@ -39,6 +40,7 @@ from lull._shipping.mutations import lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.parts import walk_parts
+from lull._shipping.passive_instances import has_pickling_hooks, reduce_passively
 from lull._shipping.preloads import leading_imports
 from lull._shipping.requirements import Requirements
 from lull._shipping.sorted_sets import SortedSets
@@ -53,6 +55,7 @@ from lull._shipping.unsendable import (
 )
 from lull._shipping.wrappers import reduce_wrapper
 from lull._values.encoder import reduce_library_value
+from lull._values.instances import has_type
 from lull._values.nans import is_nan, nan_key
 from lull._values.numpy_values import reduce_mapped_array
 from lull._values.registry import UnsupportedValue
@@ -73,9 +76,14 @@ class _Code(NamedTuple):
 
 
 class JobPickler(pickle.Pickler):
-    """If it `is_stable`, its output depends neither on the order of sets nor on line numbers."""
+    """If it `is_stable`, its output depends neither on the order of sets nor on line numbers.
 
-    def __init__(self, wheels: Iterable[str], is_stable: bool = False) -> None:
+    If it `is_passive`, it neither imports the user's modules nor runs the user's methods.
+    """
+
+    def __init__(
+        self, wheels: Iterable[str], is_stable: bool = False, is_passive: bool = False
+    ) -> None:
         self.output = io.BytesIO()
         super().__init__(self.output, PICKLE_PROTOCOL)
         self.requirements = Requirements()
@@ -85,6 +93,10 @@ class JobPickler(pickle.Pickler):
             self.requirements.add_revision(7)
         self.order = LoadOrder()
         self.namespaces = Namespaces(self.requirements, self.order, wheels, self._named)
+        self.is_passive = self.namespaces.is_passive = is_passive
+        self._has_hooks = functools.cache(
+            lambda cls: has_pickling_hooks(cls, self.namespaces.is_own)
+        )
         self.sources: list[str] = []
         self.file_aliases: dict[str, str] = {}
         self.objects: dict[int, Any] = {}
@@ -133,6 +145,11 @@ class JobPickler(pickle.Pickler):
             type(value) is types.FunctionType and value in self.namespaces.reached
         )
 
+    def bypasses_hooks(self, value: Any) -> bool:
+        """Whether it travels as its attributes, although its class may say otherwise."""
+        cls: type = type(value)
+        return self.is_passive and self._has_hooks(cls)
+
     def text_of(self, function: types.FunctionType) -> str:
         code = self._code.get(id(function.__code__))
         return self.sources[code.step.call[1]] if code else ""
@@ -152,7 +169,7 @@ class JobPickler(pickle.Pickler):
         while True:
             steps = self._dynamic_globals(items) + self._dynamic_modules(items)
             if any("__subclasses__" in code.usage.attributes for code in self._code.values()):
-                for cls in [one for one in self.objects.values() if isinstance(one, type)]:
+                for cls in [one for one in self.objects.values() if has_type(one, type)]:
                     if self.namespaces.is_own(cls.__module__):
                         for subclass in type.__subclasses__(cls):
                             self.number(subclass)
@@ -183,6 +200,8 @@ class JobPickler(pickle.Pickler):
             return self._substitute(value, error).then()
 
     def _reduce(self, value: Any) -> Any:
+        if self.bypasses_hooks(value):
+            return self.reduce_captured(value)
         if isinstance(value, types.ModuleType):
             return self.namespaces.module(value).then(*self.namespaces.whole(value))
         if isinstance(value, DEFINITION_TYPES):
@@ -213,13 +232,13 @@ class JobPickler(pickle.Pickler):
                 if owner is type(value):
                     self.check_definition(owner)
                 elif create is getattr and not self._singleton_place(owner):
-                    is_code = isinstance(owner, DEFINITION_TYPES)
+                    is_code = has_type(owner, DEFINITION_TYPES)
                     (self.check_definition if is_code else self.reduce_captured)(owner)
         return reduced
 
     def check_definition(self, value: Any) -> None:
         """Raises for a function or class that would arrive as a placeholder."""
-        if id(value) in self._sendable or not isinstance(value, (type, types.FunctionType)):
+        if id(value) in self._sendable or not has_type(value, (type, types.FunctionType)):
             return
         if self._is_sent_by_value(value) and not reduce_wrapper(value):
             if not isinstance(value, type):
@@ -232,6 +251,8 @@ class JobPickler(pickle.Pickler):
         """For everything but functions, classes and modules."""
         module = str(type(value).__module__)
         refuse_shared_state(value)
+        if self.bypasses_hooks(value):
+            return reduce_passively(value)
         if is_lull_module(module) and isinstance(value, list):
             # The results of an earlier job, without its connection.
             return list, (list(value),)
@@ -451,7 +472,7 @@ class JobPickler(pickle.Pickler):
         data = class_attributes(cls)
         if self.is_stable:
             data.pop("__firstlineno__", None)
-        methods = {k: data.pop(k) for k, v in list(data.items()) if isinstance(v, _METHOD_TYPES)}
+        methods = {k: data.pop(k) for k, v in list(data.items()) if has_type(v, _METHOD_TYPES)}
         data["__annotations__"] = annotations_of(cls, self.namespaces.is_own)
         steps: list[Any] = [
             dataclass_step(cls, self.namespaces.is_own),
@@ -519,7 +540,9 @@ class JobPickler(pickle.Pickler):
 
     def _source_of(self, module: str | None) -> str | None:
         """Of one of the user's modules. The script itself must not run again."""
-        if module in sys.modules and module != "__main__" and self.namespaces.is_own(module):
+        # Running a module again would miss what a worker has done to it since.
+        is_rerunnable = not (self.is_passive or module in SCRIPT_MODULES)
+        if is_rerunnable and module in sys.modules and self.namespaces.is_own(module):
             with contextlib.suppress(OSError, TypeError):
                 return inspect.getsource(sys.modules[module])
         return None

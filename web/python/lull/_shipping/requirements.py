@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import importlib.resources
+import importlib.util
 import pathlib
 import sys
 import time
@@ -10,7 +10,7 @@ import zlib
 import zoneinfo
 
 from lull._base.errors import is_lull_module
-from lull._base.modules import is_installed, is_standard_module
+from lull._base.modules import SCRIPT_MODULES, is_installed, is_standard_module
 from lull._protocol.caller_platform import PLATFORM_REVISION, platform_files
 from lull._protocol.revision import revision_check
 from lull._shipping.local_packages import local_version
@@ -36,6 +36,7 @@ class Requirements:
         self._libraries: dict[str, bool] = {}
         self._comments: dict[str, str] = {}
         self._installed_locally: set[str] = set()
+        self._withheld: set[str] = set()
         self._versions: dict[str, tuple[str, str]] = {}
 
     def add_library(
@@ -54,7 +55,7 @@ class Requirements:
         if top == "zoneinfo":
             # For keys that the code computes, which `add_zone` cannot know.
             self.add_library("tzdata", optional=True)
-        if not is_standard_module(top) and not is_lull_module(module) and top != "__main__":
+        if not is_standard_module(top) and not is_lull_module(module) and top not in SCRIPT_MODULES:
             if top not in self._libraries and (version := local_version(top)):
                 self._versions[top] = version
             self._libraries[top] = optional and self._libraries.get(top, True)
@@ -73,6 +74,16 @@ class Requirements:
         top = module.partition(".")[0]
         if top in sys.modules or is_installed(top):
             self._installed_locally.add(top)
+
+    def withhold_module(self, name: str) -> None:
+        """One of the user's modules is not sent. Donors report an attempt to import it."""
+        self._withheld.add(name)
+        while name and name not in sys.modules:
+            self._installed_locally.add(name)
+            name = name.rpartition(".")[0]
+
+    def is_withheld(self, name: str) -> bool:
+        return name in self._withheld
 
     def add_revision(self, revision: int) -> None:
         """Only jobs that use its additions are kept from older donors."""
@@ -103,8 +114,8 @@ class Requirements:
         if name in self.files:
             return
         folders = [pathlib.Path(folder) for folder in zoneinfo.TZPATH]
-        if is_installed("tzdata"):
-            folders.append(pathlib.Path(str(importlib.resources.files("tzdata")), "zoneinfo"))
+        if (package := importlib.util.find_spec("tzdata")) and package.origin:
+            folders.append(pathlib.Path(package.origin).with_name("zoneinfo"))
         if found := next((folder / key for folder in folders if (folder / key).is_file()), None):
             self.files[name] = found.read_bytes()
 

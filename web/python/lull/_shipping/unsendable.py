@@ -13,6 +13,7 @@ from lull._base.errors import LullError, is_lull_module
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.steps import Step
 from lull._shipping.wrappers import reduce_wrapper
+from lull._values.instances import has_type
 from lull._values.registry import UnsupportedValue, with_article
 from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
@@ -56,7 +57,7 @@ def default_reduction(value: Any) -> Any:
 
 def needs_processes(value: Any) -> bool:
     """Whether it is a pool or the like, which donors cannot create either."""
-    module = str(type(value.__self__ if inspect.ismethod(value) else value).__module__)
+    module = str(type(value.__self__ if type(value) is types.MethodType else value).__module__)
     return is_lull_module(module) or module.partition(".")[0] in ("multiprocessing", "concurrent")
 
 
@@ -86,7 +87,7 @@ class TrialPickler(pickle.Pickler):
         self._is_separate = is_separate
 
     def check(self, value: Any) -> None:
-        if type(value).__module__ in _CONTAINER_MODULES or isinstance(value, (dict, list, tuple)):
+        if type(value).__module__ in _CONTAINER_MODULES or has_type(value, (dict, list, tuple)):
             return
         try:
             if not self._skips(value):

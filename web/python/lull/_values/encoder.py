@@ -10,7 +10,14 @@ from collections.abc import Iterable, Iterator, Mapping, MappingView
 from typing import Any
 
 from lull._base.modules import is_own_module
-from lull._values.instances import aliased_dict, attributes_of, class_kind, content_of, field_names
+from lull._values.instances import (
+    aliased_dict,
+    attributes_of,
+    class_kind,
+    content_of,
+    field_names,
+    has_type,
+)
 from lull._values.msgpack import FloatBuffer, pack
 from lull._values.nans import nan_key
 from lull._values.numpy_values import reduce_numpy
@@ -163,5 +170,5 @@ def _is_helper(name: str, value: Any) -> bool:
 
 def label_of(value: Any) -> str:
     """What pages show for an object that only Python can use."""
-    has_name = isinstance(value, (type, types.FunctionType, types.BuiltinFunctionType))
+    has_name = has_type(value, (type, types.FunctionType, types.BuiltinFunctionType))
     return f"<{type(value).__name__}{f' {value.__name__}' if has_name else ''}>"

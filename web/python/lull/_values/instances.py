@@ -69,6 +69,11 @@ _ENUM_SCALARS = (NoneType, bool, int, float, str, bytes)
 _ITERATING_ERRORS = (SyntaxError, getattr(builtins, "BaseExceptionGroup", SyntaxError))
 
 
+def has_type(value: Any, kinds: Any) -> bool:
+    """Unlike `isinstance`, this never asks the value for `__class__`, which may run its code."""
+    return issubclass(type(value), kinds)
+
+
 @functools.lru_cache(256)
 def _base_of(cls: type) -> Any:
     return next(base for base in _CONTENT if issubclass(cls, base))
@@ -111,9 +116,9 @@ def _slots(cls: type) -> dict[str, Any]:
 
 
 def content_of(value: Any) -> Any:
-    if isinstance(value, enum.Enum):
+    if has_type(value, enum.Enum):
         return value.value
-    if isinstance(value, OSError):
+    if has_type(value, OSError):
         # Unlike `args`, this includes the file name.
         return OSError.__reduce__(value)[1]
     cls: type = type(value)

@@ -1,0 +1,57 @@
+"""Pickles an instance of the user's class as a fork copies it, without running its methods."""
+
+from __future__ import annotations
+
+import collections
+import copyreg
+import enum
+import operator
+import types
+from typing import Any, Callable
+
+from lull._shipping.steps import Step
+from lull._values.instances import aliased_dict, attributes_of, content_of
+from lull._values.registry import UnsupportedValue, with_article
+
+_PICKLING_HOOKS = frozenset(
+    (
+        *("__reduce__", "__reduce_ex__", "__getstate__", "__setstate__", "__getnewargs__"),
+        *("__getnewargs_ex__", "__getattr__", "__getattribute__", "__class__", "__fspath__"),
+    )
+)
+_CONTAINER_HOOKS = frozenset(("__iter__", "__len__", "__getitem__", "items", "keys", "copy"))
+_FILLED_BASES = (dict, list, set)
+_IMMUTABLE_BASES = (bytes, float, frozenset, int, str, tuple)
+
+
+def has_pickling_hooks(cls: type, is_own: Callable[[str], bool]) -> bool:
+    """Whether pickling an instance in the usual way may run the user's code."""
+    own = [base for base in cls.__mro__ if is_own(str(base.__module__))]
+    if not own or issubclass(cls, (type, enum.Enum, types.ModuleType)):
+        return False
+    is_container = issubclass(cls, (*_FILLED_BASES, frozenset, collections.deque))
+    hooks = _PICKLING_HOOKS | _CONTAINER_HOOKS if is_container else _PICKLING_HOOKS
+    return cls in copyreg.dispatch_table or any(not hooks.isdisjoint(vars(one)) for one in own)
+
+
+def reduce_passively(value: Any) -> tuple[Any, ...]:
+    cls: type = type(value)
+    attributes, steps = attributes_of(value), []
+    if (aliased := aliased_dict(value)) is not None:
+        attributes = {name: part for name, part in attributes.items() if name not in aliased}
+        steps.append(Step("set_attributes", value, {"__dict__": aliased}))
+    steps += (Step("set_slot", value, *entry) for entry in attributes.items())
+    base: Any = next(one for one in cls.__mro__ if _is_compiled_class(one))
+    if base in _FILLED_BASES:
+        content = Step("second", steps, content_of(value), None)
+        return base.__new__, (cls,), content, None, None, base.__init__
+    if base not in (object, types.SimpleNamespace, *_IMMUTABLE_BASES):
+        raise UnsupportedValue(f"is {with_article(cls.__name__)} that only its own code can copy")
+    arguments = (cls, content_of(value)) if base in _IMMUTABLE_BASES else (cls,)
+    return base.__new__, arguments, steps, None, None, operator.is_
+
+
+def _is_compiled_class(cls: type) -> bool:
+    constructors = vars(cls).get("__new__"), vars(cls).get("__init__")
+    compiled = types.BuiltinFunctionType, types.WrapperDescriptorType
+    return any(type(one) in compiled for one in constructors)
