@@ -8,10 +8,10 @@ from typing import Any
 from lull._base.errors import ItemError, LullError
 from lull._jobs.results import Results, raise_first_failure
 from lull._local.dispatcher import LocalDispatcher
-from lull._local.messages import RowFailure
 from lull._options.inputs import Inputs
 from lull._options.options import Options
 from lull._protocol.call_context import ITEM_TASK
+from lull._protocol.row_failure import RowFailure
 from lull._shipping.bundle import needs_task
 from lull._transport.tables import read_table
 

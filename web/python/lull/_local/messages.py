@@ -49,15 +49,6 @@ class Printed(NamedTuple):
     data: bytes
 
 
-class FileUse(NamedTuple):
-    """The process waits for the answer, which is empty or says why it is refused."""
-
-    kind: str
-    """One of "read", "write" and "append", or "unseen"."""
-    path: str
-    """For "unseen", the name of what opens files without Python's knowledge."""
-
-
 class Reply(NamedTuple):
     outcome: bytes
     """The pickled value, or with a `traceback` the exception."""
@@ -65,12 +56,6 @@ class Reply(NamedTuple):
     seconds: float = 0
     drawn: tuple[str, ...] = ()
     """The random sources that it has used. Known only with `resume=`."""
-
-
-class RowFailure(NamedTuple):
-    name: str
-    message: str
-    stack: str
 
 
 class Channel:

@@ -14,8 +14,9 @@ from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._base.interpreters import start_python
-from lull._local.messages import Assignment, Channel, FileUse, Printed, Reply, Scope
+from lull._local.messages import Assignment, Channel, Printed, Reply, Scope
 from lull._local.worker import broken_pool, serve_child, serve_fresh
+from lull._local.worker_files import FileUse
 from lull._shipping.call_bundle import Invocation
 
 _EXIT_SECONDS_MAX = 1

@@ -12,10 +12,12 @@ from typing import Any, Callable, NamedTuple
 from lull._base.digests import digest_of
 from lull._base.errors import LullError
 from lull._files.workspace import Workspace
-from lull._local.messages import FileUse, Printed, RowFailure
+from lull._local.messages import Printed
 from lull._local.pickles import dump_local, load_local
+from lull._local.worker_files import FileUse
 from lull._protocol.call_context import RANDOM_SOURCES
 from lull._protocol.effects import Effects
+from lull._protocol.row_failure import RowFailure
 from lull._receiving.receiver import Expected
 from lull._receiving.result_decoder import Outcome
 from lull._resume.file_ledger import CallTrace, FileChange

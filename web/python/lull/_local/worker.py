@@ -21,18 +21,17 @@ from lull._local.messages import (
     Assignment,
     Channel,
     CodeUpdate,
-    FileUse,
     Printed,
     Reply,
-    RowFailure,
     Scope,
 )
 from lull._local.pickles import dump_local, find_cloudpickle, load_local, numbered_roots
-from lull._local.worker_files import unseen_readers, watch_files
+from lull._local.worker_files import FileUse, unseen_readers, watch_files
 from lull._local.worker_loader import NativeLoader
 from lull._local.worker_output import ForwardedOutput
 from lull._local.worker_streams import LocalStreams
 from lull._protocol.call_context import lacks_task, with_item_task
+from lull._protocol.row_failure import RowFailure
 from lull._shipping.call_bundle import Invocation
 from lull._shipping.changed_variables import ChangedVariables
 

@@ -6,9 +6,7 @@ import os
 import re
 import sys
 from collections.abc import Iterator
-from typing import Any, Callable
-
-from lull._local.messages import FileUse
+from typing import Any, Callable, NamedTuple
 
 _FILE_EVENTS = {
     *("open", "os.listdir", "os.mkdir", "os.remove", "os.rename", "os.scandir", "os.truncate"),
@@ -23,6 +21,15 @@ _UNSEEN_READERS = (
     *("pysam", "rasterio", "soundfile", "tables"),
 )
 _CODE_READERS = ("importlib", "_frozen_importlib", "zipimport", "tokenize")
+
+
+class FileUse(NamedTuple):
+    """The process waits for the answer, which is empty or says why it is refused."""
+
+    kind: str
+    """One of "read", "write" and "append", or "unseen"."""
+    path: str
+    """For "unseen", the name of what opens files without Python's knowledge."""
 
 
 def watch_files(report: Callable[[FileUse], None]) -> None:
