@@ -79,6 +79,21 @@ def test_a_package_that_cannot_work_on_donors_yields_with_those_that_need_it(ins
     assert sent("server", site_with(["kernel 1.0"])) == ["dated", "models", "plain", "server"]
 
 
+def test_a_package_whose_compiled_code_is_elsewhere_gets_the_sites_build(install, capsys):
+    install("frames", {"frames.py": ""}, ["engine"], version="2.0")
+    install("engine", {"engine.py": ""}, ["runtime"])
+    install("runtime", {"runtime.so": ""})
+    install("trees", {"trees.py": "ctypes.cdll.LoadLibrary(path)"}, version="3.0")
+    assert sent("frames trees", site_with(["frames 1.0", "trees 2.0"])) == []
+    assert capsys.readouterr().err.endswith(
+        "frames 1.0 (you have 2.0, which needs the compiled runtime), "
+        "trees 2.0 (you have 3.0, whose compiled library is installed separately)\n"
+    )
+    assert sent("trees", site_with(pure=["trees 2.0"])) == ["trees"]
+    with pytest.warns(lull.LullWarning, match="engine needs runtime"):
+        assert sent("frames", site_with(["frames 1.0 runtime"])) == ["engine", "frames"]
+
+
 def test_a_release_that_fails_on_the_donors_python_yields(install, capsys):
     install("six", {"old_six.py": ""}, version="1.15.0")
     install("dates", {"dates.py": ""}, ["six"])

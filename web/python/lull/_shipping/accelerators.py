@@ -13,6 +13,7 @@ _EXTENSION_MODULE = re.compile(r"((?:\w+/)*(?!lib)\w+)(\.[\w-]+)?\.(so|pyd)")
 # Wheels keep the libraries that their extension modules link to in such folders.
 _LINKED_LIBRARY = re.compile(r"\.(libs|dylibs)/")
 _TEST_FILE = re.compile(r"(^|/)(tests?/|conftest\.py$)")
+_LIBRARY_LOADER = re.compile(rb"\b(CDLL|LoadLibrary|dlopen|load_library)\(")
 _CATCHES_IMPORTS = {"ImportError", "ModuleNotFoundError", "Exception", "BaseException"}
 
 
@@ -43,6 +44,12 @@ def accelerated_names(root: pathlib.Path, files: list[str]) -> set[str] | None:
     except (OSError, SyntaxError, ValueError):
         return None
     return lost if has_fallback else None
+
+
+def loads_shared_library(root: pathlib.Path, files: list[str]) -> bool:
+    """Whether it opens one with ctypes or cffi."""
+    paths = (root / name for name in files if name.endswith(".py") and not _TEST_FILE.search(name))
+    return any(path.is_file() and _LIBRARY_LOADER.search(path.read_bytes()) for path in paths)
 
 
 def _is_dispensable(root: pathlib.Path, sources: list[str], module: str) -> bool:

@@ -15,7 +15,7 @@ from collections.abc import Iterable, Mapping
 
 from lull._base.errors import notify
 from lull._base.modules import is_standard_module
-from lull._shipping.accelerators import accelerated_names
+from lull._shipping.accelerators import accelerated_names, loads_shared_library
 from lull._shipping.published_wheels import COMPILED_FILE, WheelError, published_wheel
 from lull._shipping.site_index import explaining_wait
 from lull._shipping.specifiers import Requirement, canonical_name
@@ -50,6 +50,11 @@ class LocalPackage:
     def compiled_names(self) -> set[str] | None:
         """The modules and classes that its own wheel lacks. None if it needs its compiled code."""
         return set() if self.is_pure else accelerated_names(self._root, self._files)
+
+    @functools.cached_property
+    def uses_outside_library(self) -> bool:
+        """conda and Linux distributions install the library of such a wrapper separately."""
+        return self.is_pure and loads_shared_library(self._root, self._files)
 
     @property
     def is_portable(self) -> bool:

@@ -140,6 +140,13 @@ class _Selection:
         for name, package in self.own.items():
             if used := uses & (package.compiled_names or set()):
                 yield name, f"whose {min(used)} is compiled"
+            if package.is_pure and self._is_compiled(name):
+                # The site's build has the compiled code that this one finds elsewhere.
+                unsent = self._unsent_below(name)
+                if unsent and (built_in := unsent - self._required_by_site(name)):
+                    yield name, f"which needs the compiled {_spelled(min(built_in))}"
+                if package.uses_outside_library:
+                    yield name, "whose compiled library is installed separately"
             if not package.has_files:
                 yield name, "whose files are elsewhere"
             if not satisfies(DONOR_PYTHON, package.requires_python):
@@ -155,6 +162,17 @@ class _Selection:
                     yield other, f"but {_spelled(name)} needs {specifiers[0]}"
                 elif other in self.own and self._is_later_major(other) and self._is_compiled(name):
                     yield other, f"which is too new for the site's {_spelled(name)}"
+
+    def _unsent_below(self, name: str) -> set[str]:
+        """Finds what donors cannot get among its requirements, and those of its pure ones."""
+        found = [name]
+        for one in found:
+            if one in self.own:
+                found += self._specifiers_of(one).keys() - set(found)
+        return self.unsent.keys() & found
+
+    def _required_by_site(self, name: str) -> set[str]:
+        return {one.name for one in self._site.requirements(name) or ()}
 
     def _is_later_major(self, name: str) -> bool:
         """A build cannot declare what came after it: pandas 3.0 miscomputes with dateutil 4."""
