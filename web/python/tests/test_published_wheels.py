@@ -2,6 +2,8 @@
 
 import hashlib
 import importlib.metadata
+import importlib.util
+import os
 import socket
 import zipfile
 
@@ -42,6 +44,17 @@ def test_a_wheel_beside_the_installed_build_is_used(package, tmp_path):
     for index in ("private", "public"):
         publish(tmp_path / index, NATIVE, INSTALLED)
     wheel = publish(tmp_path / "public", WASM, OTHER_BUILD)
+    assert package.wheel() == (wheel.name, wheel.read_bytes())
+
+
+def test_an_environment_of_uv_needs_no_pip(package, tmp_path, monkeypatch):
+    monkeypatch.setattr(importlib.util, "find_spec", lambda _: None)
+    monkeypatch.setenv("UV_DEFAULT_INDEX", os.environ["PIP_INDEX_URL"])
+    monkeypatch.setenv("UV_INDEX", f"lab={os.environ['PIP_EXTRA_INDEX_URL']}")
+    for name in ("PIP_INDEX_URL", "PIP_EXTRA_INDEX_URL"):
+        monkeypatch.delenv(name)
+    publish(tmp_path / "private", NATIVE, INSTALLED)
+    wheel = publish(tmp_path / "private", WASM, OTHER_BUILD)
     assert package.wheel() == (wheel.name, wheel.read_bytes())
 
 

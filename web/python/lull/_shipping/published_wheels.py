@@ -8,11 +8,15 @@ from __future__ import annotations
 
 import hashlib
 import importlib.metadata
+import importlib.util
 import io
+import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
+import sysconfig
 import tempfile
 import urllib.parse
 import zipfile
@@ -36,6 +40,10 @@ _PIP_OPTIONS = (
     "--dest=.",
     "--log=log",
 )
+_UV_VARIABLES = {
+    "PIP_INDEX_URL": ("UV_DEFAULT_INDEX", "UV_INDEX_URL"),
+    "PIP_EXTRA_INDEX_URL": ("UV_INDEX", "UV_EXTRA_INDEX_URL"),
+}
 _FOUND_LINK = re.compile(r"Found link (\S+)/(\S+\.whl)(#\w+=\w+)?(?: \(from (\S+)\))?")
 
 
@@ -102,11 +110,38 @@ def _is_installed_at(root: pathlib.Path, files: Mapping[str, bytes], required: l
     )
 
 
+def _pip_command() -> list[str]:
+    """uv's environments have no pip, but Python brings a wheel of it, which runs as it is."""
+    if importlib.util.find_spec("pip"):
+        return [sys.executable, "-m", "pip"]
+    bundled = pathlib.Path(sysconfig.get_path("stdlib"), "ensurepip", "_bundled")
+    # Linux distributions move it.
+    for folder in filter(None, (bundled, sysconfig.get_config_var("WHEEL_PKG_DIR"))):
+        if wheel := max(pathlib.Path(folder).glob("pip-*.whl"), default=None):
+            return [sys.executable, str(wheel / "pip")]
+    if uv := shutil.which(os.environ.get("UV", "uv")):
+        return [uv, "tool", "run", "--quiet", "pip"]
+    raise WheelError("this environment has neither pip nor uv")
+
+
+def _pip_environment() -> dict[str, str]:
+    """Gives pip the indexes that uv's variables name, unless its own variables name some."""
+    indexes = {}
+    for variable, uv_variables in _UV_VARIABLES.items():
+        if urls := next(filter(None, map(os.environ.get, uv_variables)), None):
+            # uv lets a name precede each address.
+            indexes[variable] = re.sub(r"(?<!\S)[\w.-]+=", "", urls)
+    return {**indexes, **os.environ}
+
+
 def _download(requirement: str, options: Iterable[str]) -> _Download:
-    command = [sys.executable, "-m", "pip", "download", *_PIP_OPTIONS, *options, "--", requirement]
+    command = [*_pip_command(), "download", *_PIP_OPTIONS, *options, "--", requirement]
+    env = _pip_environment()
     with tempfile.TemporaryDirectory() as folder:
         # In an empty folder, no file of the user's can shadow pip's modules.
-        pip = subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, capture_output=True)
+        pip = subprocess.run(
+            command, cwd=folder, env=env, stdin=subprocess.DEVNULL, capture_output=True
+        )
         log_file = pathlib.Path(folder, "log")
         log = log_file.read_text("utf-8", "replace") if log_file.exists() else ""
         path = next(pathlib.Path(folder).glob("*.whl"), None)
