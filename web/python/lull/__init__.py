@@ -24,11 +24,11 @@ from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, LullWarning, warn
 from lull._base.file import File
+from lull._base.import_hooks import when_imported
 from lull._base.secrets import Sensitive
 from lull._front_ends.app import App, app_request
 from lull._front_ends.dask_scheduler import register_with_dask
 from lull._front_ends.executor import Executor
-from lull._front_ends.import_hooks import when_imported
 from lull._front_ends.joblib_backend import register_with_joblib
 from lull._front_ends.launcher import launch  # noqa: F401
 from lull._front_ends.local_map import map_locally

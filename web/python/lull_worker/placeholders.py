@@ -9,7 +9,7 @@ import types
 from collections.abc import Iterator, Sequence
 from typing import Any, NoReturn
 
-from lull._front_ends.import_hooks import when_imported
+from lull._base.import_hooks import when_imported
 from lull._shipping.loader import Loader
 
 _BINARY_OPERATORS = "add sub mul matmul truediv floordiv mod divmod pow lshift rshift and xor or"

@@ -13,8 +13,8 @@ from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._base.errors import notify
+from lull._base.import_hooks import when_imported
 from lull._front_ends.executor import Executor
-from lull._front_ends.import_hooks import when_imported
 from lull._front_ends.pool import Pool
 
 _LAUNCH_NOTICE = (

@@ -10,7 +10,7 @@ import functools
 import sys
 from typing import Any, Callable
 
-from lull._front_ends.import_hooks import when_imported
+from lull._base.import_hooks import when_imported
 from lull_worker.numerics.dtype_tests import names_default
 from lull_worker.numerics.native import Native
 

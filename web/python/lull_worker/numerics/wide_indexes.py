@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Callable
 
-from lull._front_ends.import_hooks import when_imported
+from lull._base.import_hooks import when_imported
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.native import Native, Wrap
 
