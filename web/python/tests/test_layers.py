@@ -4,7 +4,7 @@ import pathlib
 import re
 
 STAGES = [
-    *("_base", "_values", "_protocol", "_random", "_transport", "_progress", "_options"),
+    *("_base", "_values", "_protocol", "_random", "_traces", "_transport", "_progress", "_options"),
     *(
         "_files",
         "_shipping",

@@ -1,0 +1,198 @@
+"""Finds the files that a call has changed on this machine, from audit events and open files."""
+
+from __future__ import annotations
+
+import builtins
+import contextlib
+import gc
+import io
+import os
+import stat
+import sys
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
+
+from lull._base.paths import is_within
+
+_WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
+# Each event has the positions of the arguments that name the paths which it may change.
+PATH_EVENTS = {
+    **dict.fromkeys(("open", "os.mkdir", "os.remove", "os.rmdir", "os.truncate"), (0,)),
+    **dict.fromkeys(("os.chmod", "os.chown", "os.utime", "sqlite3.connect"), (0,)),
+    **dict.fromkeys(("os.link", "os.symlink", "_winapi.CopyFile2"), (1,)),
+    "os.rename": (0, 1),
+}
+_DESCRIPTORS_PROBED = 256
+
+
+class WrittenFile(NamedTuple):
+    offset: int | None
+    """Its size before the call, if the call only appended to it."""
+    appended: bytes = b""
+    """What the call appended through `open`. Other processes may have appended too."""
+
+
+class ChangedPaths:
+    """Follows the paths that the call names. It ignores what the call creates and also removes."""
+
+    def __init__(self, outputs: Sequence[str]) -> None:
+        self._outputs = [os.path.realpath(output) for output in outputs]
+        self._before: dict[str, tuple[int, ...] | None] = {}
+        self._offsets: dict[str, int | None] = {}
+        self._appended: dict[str, bytearray] = {}
+
+    def note(self, event: str, arguments: tuple[Any, ...]) -> None:
+        """Must be called before the event takes effect."""
+        if event == "open" and not arguments[2] & _WRITE_FLAGS:
+            return
+        for given in (arguments[at] for at in PATH_EVENTS[event]):
+            if isinstance(given, int) or os.fsdecode(given) == os.devnull:
+                continue
+            path = os.path.realpath(os.fsdecode(given))
+            self._before.setdefault(path, _signature(path))
+            if event == "open" and arguments[2] & os.O_APPEND:
+                self._offsets.setdefault(path, os.path.getsize(path) if os.path.isfile(path) else 0)
+            elif event in ("open", "os.remove", "os.rename", "os.truncate"):
+                self._offsets[path] = None
+
+    @contextlib.contextmanager
+    def recording_appends(self) -> Iterator[None]:
+        plain_open = io.open
+
+        def open_recording(*args: Any, **kwargs: Any) -> Any:
+            file = plain_open(*args, **kwargs)
+            raw = getattr(buffer := getattr(file, "buffer", file), "raw", buffer)
+            if "a" in raw.mode and not isinstance(raw.name, int):
+                self._record_writes(raw)
+            return file
+
+        owners = [one for one in (builtins, io) if self._outputs and one.open is plain_open]
+        for owner in owners:
+            vars(owner)["open"] = open_recording
+        try:
+            yield
+        finally:
+            for owner in owners:
+                vars(owner)["open"] = plain_open
+
+    def outside_outputs(self) -> str:
+        """Returns a path that the call has created or changed there, or ""."""
+        paths = (path for path in self._changed() if not self._is_output(path))
+        return next((path for path in paths if os.path.lexists(path)), "")
+
+    def removed(self) -> str:
+        return next((path for path in self._changed() if not os.path.lexists(path)), "")
+
+    def written(self) -> dict[str, WrittenFile]:
+        """Returns the files in the outputs, by their real paths."""
+        paths = [path for path in self._changed() if self._is_output(path)]
+        # A folder that was moved there has brought its files.
+        for moved in [path for path in paths if path in self._offsets]:
+            paths += [os.path.join(top, name) for top, _, names in os.walk(moved) for name in names]
+        return {
+            path: WrittenFile(self._offsets.get(path), bytes(self._appended.get(path, b"")))
+            for path in paths
+            if os.path.isfile(path)
+        }
+
+    def _record_writes(self, raw: Any) -> None:
+        recorded = self._appended.setdefault(os.path.realpath(os.fsdecode(raw.name)), bytearray())
+        # A reference to the file would keep it from being flushed when it is dropped.
+        descriptor = raw.fileno()
+
+        def write(data: Any) -> int:
+            count = os.write(descriptor, data)
+            recorded.extend(memoryview(data).cast("B")[:count])
+            return count
+
+        raw.write = write
+
+    def _changed(self) -> Iterator[str]:
+        for path, before in self._before.items():
+            # A file's times are too coarse to show that it was rewritten just now.
+            is_rewritten = path in self._offsets and os.path.isfile(path)
+            if is_rewritten or _signature(path) != before:
+                yield path
+
+    def _is_output(self, path: str) -> bool:
+        is_above = os.path.isdir(path) and any(is_within(one, path) for one in self._outputs)
+        return is_above or any(is_within(path, output) for output in self._outputs)
+
+
+class OpenFiles:
+    """Notices writes through the files that are open now, even those that stay in a buffer."""
+
+    def __init__(self) -> None:
+        self._sizes = _writable_descriptors()
+        files = [one for one in gc.get_objects() if _is_writer(one)] if self._sizes else []
+        self._files = [file for file in files if _descriptor_of(file) in self._sizes]
+        self._positions = [_position(file) for file in self._files]
+        # A text file then passes each write to its buffer. Flushing it instead would write what
+        # a forked worker has inherited.
+        self._chunk_sizes = [(f, f._CHUNK_SIZE) for f in self._files if hasattr(f, "_CHUNK_SIZE")]
+        for file, _ in self._chunk_sizes:
+            file._CHUNK_SIZE = 1
+
+    def finish(self) -> str:
+        """Returns a phrase for what the call has done to an open file, or ""."""
+        for file, size in self._chunk_sizes:
+            with contextlib.suppress(ValueError):
+                file._CHUNK_SIZE = size
+        for file, position in zip(self._files, self._positions):
+            if _position(file) != position:
+                return f"wrote to {getattr(file, 'name', 'a file')}, which was already open"
+        sizes = _writable_descriptors()
+        if any(sizes.get(descriptor) != size for descriptor, size in self._sizes.items()):
+            return "wrote to a file that was already open"
+        return "left a file open for writing" if sizes.keys() - self._sizes.keys() else ""
+
+
+def _signature(path: str) -> tuple[int, ...] | None:
+    try:
+        found = os.lstat(path)
+    except (OSError, ValueError):
+        return None
+    is_file = stat.S_ISREG(found.st_mode)
+    return found.st_mode, found.st_ino, *((found.st_size, found.st_mtime_ns) if is_file else ())
+
+
+def _writable_descriptors() -> dict[int, tuple[int, int]]:
+    """Returns the size and the time of change of each regular file that is open for writing."""
+    listed = os.listdir("/dev/fd") if os.path.isdir("/dev/fd") else range(_DESCRIPTORS_PROBED)
+    found, standard = {}, set()
+    for descriptor in sorted(map(int, listed)):
+        with contextlib.suppress(OSError):
+            status = os.fstat(descriptor)
+            if descriptor <= 2:
+                standard.add((status.st_dev, status.st_ino))
+            # The script's output may be redirected to a file, and an unlinked one is temporary.
+            is_lasting = status.st_nlink and (status.st_dev, status.st_ino) not in standard
+            if stat.S_ISREG(status.st_mode) and is_lasting and _is_writable(descriptor):
+                found[descriptor] = status.st_size, status.st_mtime_ns
+    return found
+
+
+def _is_writable(descriptor: int) -> bool:
+    if sys.platform == "win32":
+        return True
+    import fcntl
+
+    return bool(fcntl.fcntl(descriptor, fcntl.F_GETFL) & (os.O_WRONLY | os.O_RDWR))
+
+
+def _is_writer(value: Any) -> bool:
+    return issubclass(type(value), (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom))
+
+
+def _descriptor_of(file: Any) -> int | None:
+    try:
+        return int(file.fileno()) if file.writable() else None
+    except (OSError, ValueError):
+        return None
+
+
+def _position(file: Any) -> int | None:
+    try:
+        return int(getattr(file, "buffer", file).tell())
+    except (OSError, ValueError):
+        return None

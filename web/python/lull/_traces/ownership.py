@@ -1,0 +1,80 @@
+"""Tells the user's definitions, whose variables count as state, from those of libraries."""
+
+from __future__ import annotations
+
+import sys
+import types
+from types import FrameType
+from typing import Any
+
+from lull._base.errors import is_lull_module
+from lull._base.modules import is_own_path
+
+_MAIN_MODULES = ("__main__", "__mp_main__")
+
+
+def canonical_module_name(name: Any) -> str:
+    """A spawned worker imports the script under another name."""
+    return "__main__" if type(name) is not str or name in _MAIN_MODULES else name
+
+
+def module_namespace(module: Any) -> dict[str, Any]:
+    """Unlike `vars`, this does not make a lazy module load."""
+    if not issubclass(type(module), types.ModuleType):
+        return {}
+    namespace: dict[str, Any] = vars(types.ModuleType)["__dict__"].__get__(module)
+    return namespace
+
+
+def loaded_namespace(name: str) -> dict[str, Any]:
+    """Returns the variables of a module, or none if it has not been imported."""
+    return module_namespace(sys.modules.get(name))
+
+
+def class_attribute(cls: type, name: str) -> Any:
+    """Reads one of the attributes that every class has, without asking its metaclass."""
+    return vars(type)[name].__get__(cls)
+
+
+def is_own_namespace(namespace: dict[str, Any]) -> bool:
+    name, file = canonical_module_name(namespace.get("__name__")), namespace.get("__file__")
+    if name == "__main__" or is_lull_module(name):
+        return name == "__main__"
+    if type(file) is str:
+        return file.endswith(".py") and is_own_path(file)
+    if namespace is not loaded_namespace(name):
+        # A function that was pickled by value has globals of its own.
+        return name not in sys.modules or is_own_namespace(loaded_namespace(name))
+    folders = getattr(namespace.get("__path__"), "_path", namespace.get("__path__")) or ()
+    return any(is_own_path(folder) for folder in folders)
+
+
+def is_own_class(cls: type) -> bool:
+    name = canonical_module_name(class_attribute(cls, "__module__"))
+    return not is_compiled_class(cls) and is_own_namespace({"__name__": name})
+
+
+def is_compiled_class(cls: type) -> bool:
+    """The instances of such a class may hold more than their attributes."""
+    heap_type, immutable_type = 1 << 9, 1 << 8
+    if class_attribute(cls, "__flags__") & (heap_type | immutable_type) != heap_type:
+        return True
+    return any(
+        (type(member) is types.BuiltinFunctionType and member.__self__ is cls)
+        or (type(member) is types.MethodDescriptorType and member.__objclass__ is cls)
+        or (type(member) is types.WrapperDescriptorType and member.__objclass__ is cls)
+        for member in class_attribute(cls, "__dict__").values()
+    )
+
+
+def libraries_at_work(frame: FrameType | None) -> set[str]:
+    """Returns the modules on the stack between a frame and the user's innermost one."""
+    names = set()
+    while frame is not None and not is_own_namespace(frame.f_globals):
+        names.add(str(frame.f_globals.get("__name__")))
+        frame = frame.f_back
+    return names
+
+
+def is_importing_library(frame: FrameType | None) -> bool:
+    return not libraries_at_work(frame).isdisjoint(("importlib._bootstrap", "_frozen_importlib"))

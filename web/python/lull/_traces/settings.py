@@ -1,0 +1,101 @@
+"""Reads the settings of the process that one call may change and a later one may see.
+
+Importing a library must change none of them, so what libraries add for themselves is left out.
+"""
+
+from __future__ import annotations
+
+import builtins
+import decimal
+import locale
+import logging
+import os
+import sys
+import time
+import warnings
+from typing import Any, Callable
+
+from lull._traces.ownership import is_own_namespace, loaded_namespace
+
+# scikit-learn and threadpoolctl set these when they are imported.
+_OPENMP_VARIABLES = ("KMP_DUPLICATE_LIB_OK", "KMP_INIT_AT_FORK")
+_DECIMAL_SETTINGS = ("prec", "rounding", "Emin", "Emax", "capitals", "clamp")
+
+_LIBRARY_SETTINGS: dict[str, tuple[str, Callable[[Any], Any]]] = {
+    "NumPy's error state": ("numpy", lambda numpy: [numpy.geterr(), numpy.geterrcall()]),
+    "NumPy's print options": ("numpy", lambda numpy: numpy.get_printoptions()),
+    "pandas' options": ("pandas._config.config", lambda config: config._global_config),
+    "scikit-learn's configuration": ("sklearn._config", lambda config: config.get_config()),
+    "Matplotlib's rcParams": (
+        "matplotlib",
+        # It selects a backend on first use.
+        lambda plots: [pair for pair in dict.items(plots.rcParams) if "backend" not in pair[0]],
+    ),
+    "pyplot's open figures": ("matplotlib._pylab_helpers", lambda plots: list(plots.Gcf.figs)),
+    "mpmath's precision": ("mpmath", lambda mpmath: mpmath.mp.prec),
+    "the settings of csv": ("_csv", lambda csv: [csv.field_size_limit(), csv.list_dialects()]),
+    "the timeout of sockets": ("_socket", lambda socket: socket.getdefaulttimeout()),
+}
+
+
+def current_settings() -> dict[str, Any]:
+    """Returns their values by a name that is fit for a message."""
+    context = decimal.getcontext()
+    settings = {
+        "os.environ": sorted(one for one in os.environ.items() if one[0] not in _OPENMP_VARIABLES),
+        "the working folder": _attempt(os.getcwd),
+        "sys.path": sys.path,
+        "sys.argv": sys.argv if type(sys.argv) is list else None,
+        "the recursion limit": sys.getrecursionlimit(),
+        "the limit on an integer's digits": getattr(sys, "get_int_max_str_digits", int)(),
+        "the locale": locale.setlocale(locale.LC_ALL),
+        "the time zone": [time.timezone, time.tzname],
+        "the decimal context": [
+            *(getattr(context, name) for name in _DECIMAL_SETTINGS),
+            {signal for signal, is_trapped in context.traps.items() if is_trapped},
+        ],
+        "the filters of warnings": _general_warning_filters(),
+        "the names in builtins": sorted(name for name in vars(builtins) if name[0] != "_"),
+        **_logging_settings(),
+    }
+    for name, (module, read) in _LIBRARY_SETTINGS.items():
+        if module in sys.modules:
+            settings[name] = _attempt(read, sys.modules[module])
+    return settings
+
+
+def _attempt(read: Callable[..., Any], *arguments: Any) -> Any:
+    """The folder may be gone, and another version of a library may have other internals."""
+    try:
+        return read(*arguments)
+    except (AttributeError, OSError):
+        return None
+
+
+def _general_warning_filters() -> list[Any]:
+    """The filters that libraries add name a message, a module or a category of their own."""
+    return [
+        (action, message, category, module)
+        for action, message, category, module, _ in warnings.filters
+        if action == "error" or not (message or module or category.__module__ != "builtins")
+    ]
+
+
+def _logging_settings() -> dict[str, Any]:
+    """A library configures its loggers when it is imported, so each of those has its own name."""
+    general: list[Any] = [logging.root.manager.disable]
+    settings: dict[str, Any] = {"the configuration of logging": general}
+    for name, logger in sorted({"": logging.root, **logging.root.manager.loggerDict}.items()):
+        if isinstance(logger, logging.Logger):
+            handlers = [
+                (type(one), one.level, getattr(one.formatter, "_fmt", None))
+                for one in logger.handlers
+                if type(one) is not logging.NullHandler
+            ]
+            changes = logger.level, handlers, len(logger.filters), logger.disabled
+            package = loaded_namespace(name.partition(".")[0])
+            if package and not is_own_namespace(package):
+                settings[f"the logger {name}"] = [logger.propagate, changes]
+            elif any(changes) or not logger.propagate:
+                general.append([name, logger.propagate, changes])
+    return settings

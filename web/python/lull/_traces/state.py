@@ -1,0 +1,166 @@
+"""Reads the state that a call can see, as digests that are the same in every process."""
+
+from __future__ import annotations
+
+import collections
+import itertools
+import time
+import types
+from collections.abc import Container, Hashable, Iterable, Mapping
+from typing import Any, NamedTuple
+
+from lull._base.generators import default_generators
+from lull._traces.buffers import short_digest
+from lull._traces.contents import InstanceLayout, qualified_name
+from lull._traces.ownership import canonical_module_name, module_namespace
+from lull._traces.settings import current_settings
+from lull._traces.variables import ALL_NAMES, Variable, namespace_variables, own_modules
+from lull._traces.walk import Reading, ValueWalk
+
+_unreadable_values = itertools.count()
+
+
+class State(NamedTuple):
+    """Compare the dictionaries with `changed_name`, since caches and imports add names to them."""
+
+    variables: dict[str, bytes]
+    """The globals, class attributes and functions that the function and its arguments reach."""
+    settings: dict[str, bytes]
+    function: bytes
+    """It covers a closure, the arguments of a partial, and a bound object."""
+    arguments: bytes
+    argument_ids: set[int]
+    """The mutable objects that the arguments reach."""
+    definitions: list[Any]
+    """The user's functions, classes and sentinels, in an order that depends only on the state."""
+    function_generators: bytes
+    """The part of `function` that comes from random generators."""
+
+
+class StateReader:
+    """Never runs the user's code. What it cannot read has another digest each time.
+
+    `ignored` has the ids of objects whose content is no part of the state.
+    """
+
+    def __init__(self, ignored: Container[int] = ()) -> None:
+        self._ignored = _IgnoredIds(ignored)
+        self._readings: dict[tuple[str, Hashable], tuple[Reading, Variable]] = {}
+        self._layouts: dict[int, InstanceLayout] = {}
+
+    def read(self, function: Any, arguments: Any) -> State:
+        self._ignored.refresh()
+        argument_ids: set[int] = set()
+        roots = self._walk(function), self._walk(arguments, argument_ids)
+        readings = self._read_variables(one for root in roots for one in root.variables)
+        settings = {name: _digest_of(self._walk(one)) for name, one in current_settings().items()}
+        # The caller has made this container, and its id may be reused.
+        argument_ids.discard(id(arguments))
+        return State(
+            _digests_by_name(readings),
+            settings,
+            _digest_of(roots[0]),
+            _digest_of(roots[1]),
+            argument_ids,
+            _definitions_in([*(one for one, at in readings if not at.is_cache_entry), *roots]),
+            b"".join(roots[0].generators),
+        )
+
+    def read_all(self) -> dict[str, bytes]:
+        """Returns the `variables` of all of the user's modules that are loaded."""
+        self._ignored.refresh()
+        namespaces = (module_namespace(module) for module in own_modules())
+        variables = (variable for one in namespaces for variable in namespace_variables(one))
+        return _digests_by_name(self._read_variables(variables))
+
+    def forget(self) -> None:
+        """Until this is called, each variable keeps the digest of its first reading."""
+        self._readings.clear()
+        self._layouts.clear()
+
+    def _walk(self, value: Any, mutable_ids: set[int] | None = None) -> Reading:
+        return ValueWalk(self._ignored, self._layouts, mutable_ids).read([value])
+
+    def _read_variables(self, first: Iterable[Variable]) -> list[tuple[Reading, Variable]]:
+        """Reads them and all that they lead to, and sorts the result by name."""
+        pending, found = list(first), {}
+        for variable in pending:
+            if (key := (variable.name, variable.place)) not in found:
+                if key not in self._readings:
+                    self._readings[key] = self._walk(variable.values), variable
+                found[key] = self._readings[key]
+                pending += found[key][0].variables
+        return sorted(found.values(), key=lambda pair: (pair[1].name, pair[0].digest or b""))
+
+
+def changed_name(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> str:
+    """Returns the name of an entry that differs, or "".
+
+    A name that only one side has counts only if both have listed its module or class.
+    """
+    changed = [name for name, digest in before.items() if after.get(name, digest) != digest]
+    name = min(changed, key=lambda one: one.endswith(ALL_NAMES), default="")
+    if not name.endswith(ALL_NAMES):
+        return name.partition(" #")[0]
+    prefix = name.removesuffix(ALL_NAMES)
+    members = (one for one in sorted(before.keys() ^ after.keys()) if one.startswith(prefix))
+    names = (one for one in members if one.removeprefix(prefix).isidentifier())
+    return next(names, prefix.rstrip(".") or "the script's globals")
+
+
+class _IgnoredIds:
+    def __init__(self, given: Container[int]) -> None:
+        self._given = given
+        self._defaults: set[int] = set()
+
+    def refresh(self) -> None:
+        self._defaults = {id(generator) for generator in default_generators().values()}
+
+    def __contains__(self, key: Any) -> bool:
+        return key in self._defaults or key in self._given
+
+
+def _digest_or_unique(reading: Reading) -> bytes:
+    return reading.digest or short_digest(b"%d %d" % (next(_unreadable_values), time.time_ns()))
+
+
+def _digest_of(reading: Reading) -> bytes:
+    return short_digest(b"".join([_digest_or_unique(reading), *reading.generators]))
+
+
+def _digests_by_name(readings: list[tuple[Reading, Variable]]) -> dict[str, bytes]:
+    """Several variables have one name if a class was defined twice, or a function was copied."""
+    digests = collections.defaultdict(set)
+    for reading, variable in readings:
+        digests[variable.name].add(_digest_or_unique(reading))
+        if reading.generators:
+            digests[f"the random generator in {variable.name}"].add(b"".join(reading.generators))
+    digests.update(_sentinel_sharing(readings))
+    return {name: short_digest(b"".join(sorted(found))) for name, found in digests.items()}
+
+
+def _sentinel_sharing(readings: list[tuple[Reading, Variable]]) -> dict[str, set[bytes]]:
+    """All sentinels look alike, so an entry says which variables hold the same one."""
+    holders = [
+        (variable.name, id(one))
+        for reading, variable in readings
+        for one in reading.definitions
+        if type(one) is object and not variable.is_cache_entry
+    ]
+    numbers: dict[int, int] = {}
+    pattern = ascii([numbers.setdefault(key, len(numbers)) for _, key in holders]).encode()
+    names = list(dict.fromkeys(name for name, _ in holders))
+    key = short_digest(ascii(names).encode()).hex()
+    return {f"one of {', '.join(names):.80} #{key}": {pattern}} if len(names) > 1 else {}
+
+
+def _definitions_in(readings: list[Reading]) -> list[Any]:
+    found = {id(one): one for reading in readings for one in reading.definitions}
+    # A set of them may have any order.
+    return sorted(found.values(), key=_definition_name)
+
+
+def _definition_name(definition: Any) -> str:
+    if type(definition) is types.FunctionType:
+        return f"{canonical_module_name(definition.__module__)}.{definition.__qualname__}"
+    return "" if type(definition) is object else qualified_name(definition)

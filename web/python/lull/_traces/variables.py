@@ -1,0 +1,110 @@
+"""Names the places where state lives: globals, class attributes, and the entries of caches."""
+
+from __future__ import annotations
+
+import functools
+import gc
+import sys
+import types
+from collections.abc import Hashable, Iterator
+from typing import Any, NamedTuple
+
+from lull._traces.code_names import names_in_code
+from lull._traces.contents import qualified_name
+from lull._traces.ownership import (
+    canonical_module_name,
+    class_attribute,
+    is_own_namespace,
+    loaded_namespace,
+    module_namespace,
+)
+
+ALL_NAMES = "*"
+"""It ends the name of the variable that lists the names in a module or a class."""
+CACHE_WRAPPER: Any = type(functools.cache(len))
+
+# Python keeps these for itself. Some appear on first use, and others depend on the start method.
+_BOOKKEEPING_NAMES = {
+    *("__name__", "__file__", "__cached__", "__loader__", "__spec__", "__package__", "__path__"),
+    *("__builtins__", "__warningregistry__", "__doc__", "__module__", "__dict__", "__weakref__"),
+    *("__annotations__", "__annotate__", "__annotate_func__", "__annotations_cache__"),
+    *("__conditional_annotations__", "__firstlineno__", "__static_attributes__", "__slotnames__"),
+    *("_abc_impl", "_value2member_map_"),
+}
+
+
+class Variable(NamedTuple):
+    name: str
+    place: Hashable
+    """It tells apart the variables of two classes or namespaces that have one name."""
+    values: tuple[Any, ...]
+    """The tuple is empty if the variable is not defined."""
+    is_cache_entry: bool = False
+
+
+def short_name(qualified: str) -> str:
+    return qualified.removeprefix("__main__.")
+
+
+def own_modules() -> list[types.ModuleType]:
+    modules = [module for module in list(sys.modules.values()) if module_namespace(module)]
+    return [module for module in modules if is_own_namespace(module_namespace(module))]
+
+
+def namespace_variables(namespace: dict[str, Any]) -> Iterator[Variable]:
+    module = canonical_module_name(namespace.get("__name__"))
+    names = []
+    for name, value in list(namespace.items()):
+        if module_namespace(value).get("__name__") == f"{module}.{name}":
+            # The import of a submodule adds it to its package, which is no change.
+            yield Variable(f"the module {module}.{name}", id(value), (value,))
+        elif type(name) is str and name not in _BOOKKEEPING_NAMES:
+            names.append(name)
+            yield _global_variable(namespace, name)
+    yield Variable(short_name(f"{module}.{ALL_NAMES}"), id(namespace), (sorted(names),))
+
+
+def class_variables(cls: type) -> Iterator[Variable]:
+    prefix, members = short_name(qualified_name(cls)), class_attribute(cls, "__dict__")
+    names = sorted(name for name in members if type(name) is str and name not in _BOOKKEEPING_NAMES)
+    for name in names:
+        yield Variable(f"{prefix}.{name}", id(cls), (members[name],))
+    header = names, class_attribute(cls, "__bases__"), type(cls)
+    yield Variable(f"{prefix}.{ALL_NAMES}", id(cls), header)
+
+
+def variables_named_by(function: types.FunctionType) -> Iterator[Variable]:
+    names, namespace = names_in_code(function.__code__), function.__globals__
+    for name in names.variables - _BOOKKEEPING_NAMES:
+        yield _global_variable(namespace, name)
+    if names.reaches_any_variable:
+        yield from namespace_variables(namespace)
+    if names.reaches_any_module:
+        imported = [module_namespace(module) for module in own_modules()]
+    else:
+        own_package = str(namespace.get("__package__") or namespace.get("__name__"))
+        packages = (name or own_package.partition(".")[0] for name in names.packages)
+        imported = [loaded_namespace(name) for name in packages]
+    for one in imported:
+        if one and is_own_namespace(one):
+            yield from namespace_variables(one)
+
+
+def cache_entries(wrapper: Any) -> Iterator[tuple[Any, Any]]:
+    """Yields the keys and results of an `lru_cache`, which only the garbage collector can see."""
+    referents = [one for one in gc.get_referents(wrapper) if not _is_cache_class(one)]
+    if CACHE_WRAPPER.cache_info(wrapper).maxsize is None:
+        yield from next(one for one in referents if type(one) is dict).items()
+    else:
+        entries = referents[: 2 * CACHE_WRAPPER.cache_info(wrapper).currsize]
+        yield from zip(entries[::2], entries[1::2])
+
+
+def _is_cache_class(value: Any) -> bool:
+    return type(value) is type and qualified_name(value).startswith("functools._lru_")
+
+
+def _global_variable(namespace: dict[str, Any], name: str) -> Variable:
+    module = canonical_module_name(namespace.get("__name__"))
+    values = (namespace[name],) if name in namespace else ()
+    return Variable(short_name(f"{module}.{name}"), id(namespace), values)

@@ -1,0 +1,193 @@
+"""Digests one value as a Merkle tree, and notes the variables and definitions that it leads to.
+
+A digest depends on contents alone, so it is the same in every process. Modules and classes count
+by name, since their contents are variables with digests of their own.
+"""
+
+from __future__ import annotations
+
+import functools
+import types
+from collections.abc import Container, Iterator, Sequence
+from typing import Any
+
+from lull._base.generators import is_generator
+from lull._traces.buffers import ATOM_TYPES, atom_digest, plain_digest, short_digest
+from lull._traces.contents import Contents, InstanceLayout, qualified_name
+from lull._traces.ownership import (
+    canonical_module_name,
+    is_own_class,
+    is_own_namespace,
+    module_namespace,
+)
+from lull._traces.variables import (
+    CACHE_WRAPPER,
+    Variable,
+    cache_entries,
+    class_variables,
+    namespace_variables,
+    short_name,
+    variables_named_by,
+)
+
+_PARTS_PER_RUN = 1024
+_IMMUTABLE_TYPES = (tuple, frozenset, range, type, types.CodeType, types.FunctionType)
+_CODE_ATTRIBUTES = (
+    *("co_code", "co_consts", "co_names", "co_varnames", "co_freevars", "co_exceptiontable"),
+    *("co_argcount", "co_posonlyargcount", "co_kwonlyargcount", "co_flags"),
+)
+
+
+class Reading:
+    """What a walk from one value has found. `digest` is None if a part of it is unreadable."""
+
+    def __init__(self) -> None:
+        self.digest: bytes | None = None
+        self.generators: list[bytes] = []
+        """The digests of its random generators, which `digest` leaves out."""
+        self.variables: list[Variable] = []
+        self.definitions: list[Any] = []
+
+
+class ValueWalk:
+    """`layouts` is a cache by the id of a class. `mutable_ids` collects those that it meets."""
+
+    def __init__(
+        self,
+        ignored: Container[int],
+        layouts: dict[int, InstanceLayout],
+        mutable_ids: set[int] | None = None,
+    ) -> None:
+        self._ignored, self._layouts, self._mutable_ids = ignored, layouts, mutable_ids
+        self._reading = Reading()
+        # Holding the values keeps their ids from being reused.
+        self._finished: dict[int, tuple[bytes, Any]] = {}
+        self._depths: dict[int, int] = {}
+
+    def read(self, value: Any) -> Reading:
+        try:
+            self._reading.digest = self._digest(value)
+        except Exception:
+            self._reading.digest = None
+        return self._reading
+
+    def _digest(self, root: Any) -> bytes:
+        """Keeps its own stack, since data may be deeper than the recursion limit."""
+        stack: list[Any] = [self._visit(root)]
+        digest: bytes | None = None
+        while stack:
+            try:
+                part = stack[-1].send(digest)
+            except StopIteration as stop:
+                digest = stop.value
+                stack.pop()
+            else:
+                if (digest := self._known_digest(part)) is None:
+                    stack.append(self._visit(part))
+        assert digest is not None
+        return digest
+
+    def _known_digest(self, value: Any) -> bytes | None:
+        if type(value) in ATOM_TYPES:
+            return atom_digest(value)
+        if id(value) in self._finished:
+            return self._finished[id(value)][0]
+        if id(value) in self._depths:
+            return short_digest(b"cycle %d" % (len(self._depths) - self._depths[id(value)]))
+        return short_digest(b"ignored") if id(value) in self._ignored else None
+
+    def _visit(self, value: Any) -> Any:
+        """A coroutine that yields each part, is sent its digest, and returns that of the whole."""
+        kind, digests = type(value), []
+        self._depths[id(value)] = len(self._depths)
+        parts, cached = self._contents(value)
+        if kind is set or kind is frozenset:
+            for part in parts:
+                digests.append((yield part))
+            digests.sort()
+        else:
+            for at in range(0, len(parts), _PARTS_PER_RUN):
+                run = parts[at : at + _PARTS_PER_RUN]
+                if plain := plain_digest(run, self._mutable_ids):
+                    digests.append(plain)
+                else:
+                    for part in run:
+                        digests.append((yield part))
+        digest = short_digest(b"".join([(yield kind) if kind is not type else b"", *digests]))
+        for name, entry in cached:
+            self._add_cache_entry(f"the cached {name}", digest, value, entry)
+        if is_generator(value):
+            self._reading.generators.append(digest)
+            digest = short_digest(b"generator")
+        del self._depths[id(value)]
+        self._finished[id(value)] = digest, value
+        return digest
+
+    def _contents(self, value: Any) -> Contents:
+        kind = type(value)
+        if issubclass(kind, type):
+            if is_own_class(value):
+                self._add_definition(value, class_variables(value))
+            return Contents([qualified_name(value)])
+        if issubclass(kind, types.ModuleType):
+            namespace = module_namespace(value)
+            if is_own_namespace(namespace):
+                self._reading.variables += namespace_variables(namespace)
+            return Contents([canonical_module_name(namespace.get("__name__"))])
+        if kind is types.FunctionType:
+            return Contents(self._function_parts(value))
+        if kind is CACHE_WRAPPER:
+            return Contents(self._cached_function_parts(value))
+        if kind is types.CodeType:
+            return Contents([getattr(value, name, None) for name in _CODE_ATTRIBUTES])
+        if kind is object:
+            self._reading.definitions.append(value)
+        elif self._mutable_ids is not None and kind not in _IMMUTABLE_TYPES:
+            self._mutable_ids.add(id(value))
+        if kind is list or kind is tuple:
+            return Contents(value)
+        if kind is set or kind is frozenset:
+            return Contents(list(value))
+        if kind is dict:
+            return Contents([*value, *value.values()])
+        if id(kind) not in self._layouts:
+            self._layouts[id(kind)] = InstanceLayout(kind)
+        return self._layouts[id(kind)].contents(value)
+
+    def _function_parts(self, function: types.FunctionType) -> Sequence[Any]:
+        name = f"{canonical_module_name(function.__module__)}.{function.__qualname__}"
+        cells = function.__closure__ or ()
+        if function.__globals__ is vars(functools) and "registry" in vars(function):
+            # The closure of `singledispatch` has a cache.
+            return [name, dict(vars(function)["registry"])]
+        if not is_own_namespace(function.__globals__):
+            # Its closure may hold the user's values, but a library's own may hold its caches.
+            is_for_user = "<locals>" in name or is_own_namespace({"__name__": function.__module__})
+            return [name, *cells] if is_for_user else [name]
+        self._add_definition(function, variables_named_by(function))
+        attributes = function.__defaults__, function.__kwdefaults__, vars(function)
+        parts = (function.__code__, *attributes, *cells)
+        if "<" in function.__qualname__:
+            return [name, *parts]
+        # Its state outlives the call, even if it is one of the arguments.
+        self._reading.variables.append(Variable(f"{short_name(name)}()", id(function), parts))
+        return [name, *cells]
+
+    def _cached_function_parts(self, wrapper: Any) -> Sequence[Any]:
+        function = vars(wrapper)["__wrapped__"]
+        if type(function) is types.FunctionType and is_own_namespace(function.__globals__):
+            for key, entry in list(cache_entries(wrapper)):
+                if type(entry) not in ATOM_TYPES:
+                    key_digest = ValueWalk(self._ignored, self._layouts).read([key]).digest
+                    label = f"a cached result of {function.__qualname__}()"
+                    self._add_cache_entry(label, key_digest or b"", wrapper, entry)
+        return [function]
+
+    def _add_definition(self, definition: Any, variables: Iterator[Variable]) -> None:
+        self._reading.definitions.append(definition)
+        self._reading.variables += variables
+
+    def _add_cache_entry(self, label: str, key: bytes, cache: Any, entry: Any) -> None:
+        """Its name has its key, so a new entry is a new variable, which is no change."""
+        name, place = f"{label} #{key[:6].hex()}", (id(cache), id(entry))
+        self._reading.variables.append(Variable(name, place, (entry,), is_cache_entry=True))
