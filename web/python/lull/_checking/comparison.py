@@ -27,13 +27,15 @@ class Tolerance(NamedTuple):
     is_lenient: bool
     """Whether it omits what is large or often differs harmlessly, such as the order of a list."""
     excuses_order: bool = True
+    omits_blobs: bool = True
+    """Whether a lenient comparison omits bytes and long text."""
 
 
 # Both are wide enough for float32, and the second for solvers that stop one step sooner.
 THOROUGH = Tolerance(1e-5, 1e-12, is_lenient=False)
 LENIENT = Tolerance(1e-4, 1e-7, is_lenient=True)
 # Where a false alarm costs only the help of donors.
-ORDERED = Tolerance(1e-5, 1e-12, is_lenient=True, excuses_order=False)
+ORDERED = Tolerance(1e-5, 1e-12, is_lenient=True, excuses_order=False, omits_blobs=False)
 
 
 class Comparison:
@@ -43,11 +45,16 @@ class Comparison:
         self._tolerance = tolerance
         # Holding the values keeps their ids from being reused.
         self._seen: dict[tuple[int, int], Any] = {}
-        values = remote, local, local if again is ... else again
+        values = [remote, local, local if again is ... else again]
         self.omissions: dict[str, str] = {}
         """By reason, the first part that was not compared, such as `result['sums'][2]`."""
-        self.difference = self._walk([snapshot(v) if tolerance.is_lenient else v for v in values])
+        self._has_compared_part = False
+        if tolerance.is_lenient:
+            values = [snapshot(one, omits_blobs=tolerance.omits_blobs) for one in values]
+        self.difference = self._walk(values)
         """A sentence about the first one, or None."""
+        self.has_compared = self._has_compared_part or not (local is None or self.omissions)
+        """It is False if the result is None, or if all that it holds was omitted."""
 
     def _walk(self, values: list[Any], path: str = "result") -> str | None:
         if (pair := (id(values[0]), id(values[1]))) in self._seen:
@@ -58,6 +65,7 @@ class Comparison:
         if omission or not _is_alike(local, again):
             self.omissions.setdefault(omission or "it changes from run to run", path)
             return None
+        self._has_compared_part |= local is not None and type(local) not in (dict, list)
         if are_arrays:
             difference = self._array_difference(remote, local, path)
         elif type(local) in (dict, list) and _is_alike(remote, local):
@@ -112,11 +120,13 @@ class Comparison:
         return _describe(path + "".join(f"[{n}]" for n in at), remote[at].item(), local[at].item())
 
     def _agree(self, remote: Any, local: Any) -> bool:
-        pair, (relative, absolute, is_lenient, _) = (remote, local), self._tolerance
+        pair, (relative, absolute, is_lenient, *_) = (remote, local), self._tolerance
         if _is_alike(*pair):
             return True
         if is_lenient and type(remote) is type(local) is str:
-            return self._all_agree(_words_of(remote), _words_of(local))
+            # A donor's text must not cost much more to split than this machine's.
+            is_bounded = len(remote) <= 2 * len(local) + 1000
+            return is_bounded and self._all_agree(_words_of(remote), _words_of(local))
         try:
             return (
                 any(isinstance(v, (float, complex)) for v in pair)

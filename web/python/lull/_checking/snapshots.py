@@ -76,7 +76,7 @@ def plain_form(value: Any) -> Any:
     return value if has_equality and not is_record else attributes_of(value) or value
 
 
-def snapshot(value: Any, parts_max: int = 20_000) -> Any:
+def snapshot(value: Any, parts_max: int = 20_000, omits_blobs: bool = True) -> Any:
     """A bounded copy that can leave its process. It omits what may differ harmlessly."""
     parts_left, elements_left = parts_max, parts_max * _ELEMENTS_PER_PART
 
@@ -85,6 +85,8 @@ def snapshot(value: Any, parts_max: int = 20_000) -> Any:
         cls, library = type(part), type(part).__module__.partition(".")[0]
         if (parts_left := parts_left - 1) < 0 or depth > _SNAPSHOT_DEPTH_MAX:
             return TOO_LARGE
+        if cls in (bytes, bytearray) and not omits_blobs:
+            return bytes(part)
         if library in ("numpy", "pandas") and hasattr(cls, "shape"):
             # An empty array or a range may have any length, at no cost to a donor.
             if (extent := math.prod(side or 1 for side in part.shape)) > elements_left:
@@ -103,7 +105,7 @@ def snapshot(value: Any, parts_max: int = 20_000) -> Any:
                 return Omitted(f"it has the type {cls.__name__:.80}")
             part = {"__content__": content_of(part), **attributes_of(part)}
         if type(part := plain_form(part)) in _LEAF_TYPES:
-            is_long = type(part) is str and len(part) > _TEXT_CHARS_MAX
+            is_long = omits_blobs and type(part) is str and len(part) > _TEXT_CHARS_MAX
             return Omitted("it is a long text") if is_long else part
         if type(part) not in (list, dict, set, frozenset):
             return copy(part, depth + 1)

@@ -1,0 +1,77 @@
+"""Compares the content of a donor's file with this machine's, which alone is trusted."""
+
+from __future__ import annotations
+
+import io
+import itertools
+import re
+import sys
+import zipfile
+
+from lull._checking.comparison import ORDERED, Comparison
+
+_NUMERIC_NPY_HEADER = re.compile(rb"(?s)\x93NUMPY\x01\x00..\{'descr': '([<>][fc]\d+)'[^\n]*\n")
+_ELEMENTS_PER_COMPARISON = 2**20
+
+
+def content_difference(name: str, remote: bytes, local: bytes) -> str:
+    """Numbers in text and in NumPy's files may differ by rounding. All else must be equal."""
+    if remote == local:
+        return ""
+    is_bounded = len(remote) <= 2 * len(local) + 1000
+    if is_bounded and _is_text(local) and _is_text(remote):
+        return _text_difference(name, remote, local)
+    if _arrays_agree(remote, local) or (name.endswith(".npz") and _archives_agree(remote, local)):
+        return ""
+    return f"{name} has other content on donors."
+
+
+def _is_text(data: bytes) -> bool:
+    try:
+        return "\0" not in data.decode()
+    except UnicodeError:
+        return False
+
+
+def _text_difference(name: str, remote: bytes, local: bytes) -> str:
+    pairs = itertools.zip_longest(remote.splitlines(), local.splitlines(), fillvalue=b"")
+    for number, (there, here) in enumerate(pairs, 1):
+        if there != here:
+            found = Comparison(there.decode(), here.decode(), tolerance=ORDERED).difference
+            if found:
+                return found.replace("result", f"line {number} of {name}", 1)
+    return ""
+
+
+def _arrays_agree(remote: bytes, local: bytes) -> bool:
+    """The headers must be equal, so the donor's is never parsed."""
+    header, numpy = _NUMERIC_NPY_HEADER.match(local), sys.modules.get("numpy")
+    if not (header and numpy and len(remote) == len(local) and remote.startswith(header[0])):
+        return False
+    there, here = (
+        numpy.frombuffer(data, header[1].decode(), offset=header.end()) for data in (remote, local)
+    )
+    step = _ELEMENTS_PER_COMPARISON
+    return not any(
+        Comparison(there[at : at + step], here[at : at + step], tolerance=ORDERED).difference
+        for at in range(0, len(here), step)
+    )
+
+
+def _archives_agree(remote: bytes, local: bytes) -> bool:
+    """No member is inflated beyond the size of its local counterpart."""
+    if len(remote) > 2 * len(local):
+        return False
+    with zipfile.ZipFile(io.BytesIO(remote)) as there, zipfile.ZipFile(io.BytesIO(local)) as here:
+        outlines = (
+            [(one.filename, one.file_size, one.compress_type) for one in archive.infolist()]
+            for archive in (there, here)
+        )
+        if next(outlines) != next(outlines):
+            return False
+        for member in here.infolist():
+            with there.open(member.filename) as file:
+                pair = file.read(member.file_size), here.read(member)
+            if pair[0] != pair[1] and not _arrays_agree(*pair):
+                return False
+    return True
