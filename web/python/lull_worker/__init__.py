@@ -76,6 +76,7 @@ __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_b
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
 __all__ += ["skip_items", "take_contexts", "take_increments", "track_draws", "track_uses"]
 __all__ += ["job_args_of", "refuse_differences", "watch_time_zone"]
+__all__ += ["keep_generators", "match_local_generators"]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
@@ -175,6 +176,16 @@ def track_draws() -> None:
     _worker.randomness.track_draws()
 
 
+def keep_generators(inherited: dict[str, bytes]) -> None:
+    """For `streams=False`. `inherited` has the states of the script's seeded default generators."""
+    _worker.randomness.keep_generators(inherited)
+
+
+def match_local_generators(has_streams: bool, has_seed: bool) -> None:
+    """For `local=True`: a call draws what it would draw in a local worker, or reports otherwise."""
+    _worker.randomness.match_local_workers(has_streams, has_seed)
+
+
 def call_runner(
     initializer: int | None, recorder: EffectRecorder | None = None, watches_arguments: bool = False
 ) -> Any:
@@ -191,7 +202,7 @@ def call_runner(
         recorder,
         _overflows,
         watches_arguments,
-        lambda row: _worker.randomness.begin_row(row),
+        _worker.randomness,
     )
     return lambda call, task: runner.run(call, CallTask(task, _worker.resume_generators))
 
@@ -349,7 +360,7 @@ class Worker:
 
     def _start(self, context: CallContext | None) -> Any:
         self.randomness.begin_item(self._index, context)
-        self._local_generators = LocalGenerators(self.randomness.streams.generator_ids)
+        self._local_generators = LocalGenerators(self.randomness.saved_ids())
         self._restored = [self.decode_untrusted(part) for part in self._checkpoint or ()] or [None]
         return self._restored[0]
 
@@ -365,12 +376,12 @@ class Worker:
         if _overflows is not None:
             _overflows.end_call()
         self._local_generators.report_draws()
-        drawn, result = self.randomness.end_item(index), self._recorder.end_call(value)
+        draws, result = self.randomness.end_item(index), self._recorder.end_call(value)
         if _refuses_differences:
             raise_difference()
-        if drawn:
+        if draws:
             result = result if type(result) is ResultWithEffects else ResultWithEffects(result, {})
-            result.effects["drawn"] = drawn
+            result.effects.update(draws)
         return result
 
     def resume_generators(self) -> Any:

@@ -14,13 +14,14 @@ from typing import Any, Callable
 from lull._base.generators import default_generators, generator_state
 from lull._protocol.call_context import lacks_task, with_item_task
 from lull._protocol.report import RAISED, Report
-from lull._random.streams import same_state
+from lull._random.states import same_state
 from lull._shipping.loader import Loader
 from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue
 from lull_worker.codecs import ResultEncoder
 from lull_worker.diagnostics.error_notes import add_error_notes
 from lull_worker.effect_recorder import EffectRecorder
+from lull_worker.item_randomness import ItemRandomness
 from lull_worker.notices import log_once
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.out_of_memory import is_out_of_memory
@@ -30,7 +31,7 @@ _TRACEBACK_FRAMES_MAX = 50
 _TRACEBACK_CHARS_MAX = 20_000
 _INITIALIZER_SEED_NOTICE = (
     "Lull: the initializer's seed has no effect, because each call has its own random stream. "
-    "Seed in the script, or pass seed=, for repeatable numbers."
+    "Seed in the script, or pass seed=, for repeatable numbers. streams=False keeps that seed."
 )
 _CHANGED_ARGUMENT_NOTICE = (
     "Lull: {} changed its object or an argument, but that is a copy, unlike in Dask's threads. "
@@ -65,9 +66,9 @@ class CallRunner:
         recorder: EffectRecorder,
         overflows: OverflowReports | None,
         watches_arguments: bool,
-        begin_row: Callable[[int], None],
+        randomness: ItemRandomness,
     ) -> None:
-        self._watches_arguments, self._begin_row = watches_arguments, begin_row
+        self._watches_arguments, self._randomness = watches_arguments, randomness
         self._loader, self._recorder, self._overflows = loader, recorder, overflows
         self._failure: dict[str, Any] | None = None
         self._has_lost_seed = False
@@ -96,7 +97,7 @@ class CallRunner:
     def _call(
         self, function: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any] | None
     ) -> Any:
-        if self._has_lost_seed:
+        if self._has_lost_seed and self._randomness.has_streams:
             log_once(_INITIALIZER_SEED_NOTICE)
         if self._failure is not None:
             return self._failure
@@ -105,7 +106,7 @@ class CallRunner:
             if kwargs is None:
                 values: list[Any] = []
                 for row in args:
-                    self._begin_row(len(values))
+                    self._randomness.begin_row(len(values))
                     values.append(self._checked(function(*row)))
                 return values
             if self._watches_arguments:

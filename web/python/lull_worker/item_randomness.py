@@ -3,24 +3,38 @@
 from __future__ import annotations
 
 import types
+from collections.abc import Set
 from typing import Any
 
-from lull._base.generators import default_generators, generator_digest
-from lull._protocol.call_context import CallContext
-from lull._random.call_streams import CallStreams
+from lull._base.errors import is_lull_module
+from lull._base.generators import (
+    default_generators,
+    generator_digest,
+    generator_state,
+    set_generator_state,
+)
+from lull._protocol.call_context import UNKNOWN_REPETITION, CallContext, row_keys
+from lull._protocol.default_states import unpack_default_state
+from lull._random.call_streams import REPLACEMENT_NOTICE, CallStreams, seed_from_key
+from lull._random.discovery import find_generators
 from lull._random.entropy import Entropy
-from lull._random.streams import Streams
 from lull._shipping.loader import Loader
+from lull_worker.default_uses import DefaultUse, watch_defaults
 from lull_worker.diagnostics.kept_generators import KeptGenerators
 from lull_worker.diagnostics.one_time_seeds import OneTimeSeeds
-from lull_worker.draws import Draws
-from lull_worker.notices import log_once
+from lull_worker.index_streams import IndexStreams
+from lull_worker.notices import log_once, note_difference
 from lull_worker.seedings import Seedings
 
 _STREAMS_NOTICE = (
     "Lull: a random generator created outside the function has a separate stream for each item, "
     "so its numbers differ from those of a loop."
 )
+_SHARED_INDEXED_ERROR = (
+    "Several items draw from one random generator in a list or dictionary, so donors would repeat "
+    "its numbers. Create it inside the function, or give it a variable."
+)
+_ENTROPY_DIFFERENCE = "It uses os.urandom, secrets or uuid4, whose values no donor should know."
 
 
 class ItemRandomness:
@@ -29,97 +43,182 @@ class ItemRandomness:
     def __init__(self, loader: Loader, seeded: bool, checked: bool) -> None:
         self._loader, self._seeded, self._is_repeatable = loader, seeded, seeded or checked
         self.entropy = Entropy()
-        self._seedings, self._calls = Seedings(self.entropy.seed), CallStreams(self.entropy)
-        self._draws: Draws | None = None
-        self._has_keys, self._root_count = False, 0
-        self.streams: Streams
+        self.entropy.replace_urandom()
+        self._seedings = Seedings(self.entropy, self._before_seeding, self._after_seeding)
+        self._calls = CallStreams(self.entropy, lambda: log_once(f"Lull: {REPLACEMENT_NOTICE}"))
+        self.has_streams, self._is_for_local_workers = True, False
+        self._has_keys = self._is_in_call = self._previous_failed = False
+        self._root_count, self._begun = 0, set[int]()
+        self._found: list[Any] = []
+        self._saved: list[Any] = []
+        """The generators whose states a checkpoint has, in an order that all donors share."""
+        self._uses: dict[int, tuple[str, DefaultUse]] = {}
+        self._seeded_by_user: set[int] = set()
+        self._checks: tuple[OneTimeSeeds, KeptGenerators] | None = None
 
     def track_draws(self) -> None:
-        self._draws = Draws(self.entropy)
+        self._calls.notes_draws = True
+
+    def keep_generators(self, inherited: dict[str, bytes]) -> None:
+        """Turns streams off. `inherited` are the states that the script has seeded, by source."""
+        self.has_streams, self._calls.announce = False, None
+        self._seeded_by_user = set()
+        for source, generator in default_generators().items():
+            if source in inherited:
+                set_generator_state(generator, unpack_default_state(source, inherited[source]))
+                self._seeded_by_user.add(id(generator))
+
+    def match_local_workers(self, has_streams: bool, has_seed: bool) -> None:
+        self.has_streams, self._is_for_local_workers = has_streams, True
+        self._calls.announce = None
+        self.entropy.only_seeds = not has_seed
+        self.entropy.on_system_draw = self._on_system_draw
 
     def discover(self, roots: list[Any], engine: dict[str, Any]) -> None:
-        """Whenever code or variables have been loaded."""
-        loader, seedings = self._loader, self._seedings
-        owners = {}
-        if self._has_keys:
-            self.streams.set_repetition(0)
-            # A changed variable must not hide that two calls share an indexed generator.
-            owners = self.streams.owners if len(roots) == self._root_count else {}
-        self.streams = streams = Streams(
-            roots, loader.default_seeds, loader.salt, self._is_overridden
+        """Called whenever code or variables have been loaded."""
+        loader, calls, self._is_in_call = self._loader, self._calls, False
+        defaults = list(default_generators().values())
+        self._found, indexed = find_generators(roots, {id(one) for one in defaults})
+        self._saved = [*defaults, *self._found]
+        if not self.has_streams:
+            self._saved += indexed
+            return
+        self._by_index = IndexStreams(
+            self._found, loader.default_seeds, loader.salt, self._is_overridden
         )
-        self._root_count = len(roots)
-        streams.owners = {key: owners[key] for key in owners.keys() & streams.generator_ids}
-        self._calls.note_loaded(streams.shared_generators)
-        self._kept = KeptGenerators(roots, streams.generator_ids, seedings, self._is_repeatable)
-        self._one_time_seeds = OneTimeSeeds(roots, streams.shared_generators, engine)
-        seedings.listener = self._on_seeding
+        # A changed variable must not hide that two calls share an indexed generator.
+        calls.indexed.load(indexed, keeps_owners=len(roots) == self._root_count)
+        calls.indexed.set_repetition(loader.salt or 0)
+        calls.load(self._found, {})
+        self._root_count, self._begun, self._previous_failed = len(roots), set(), False
+        kept = KeptGenerators(roots, self.saved_ids(), self._seedings, self._is_repeatable)
+        self._checks = OneTimeSeeds(roots, self._saved, engine), kept
+
+    def managed_ids(self) -> Set[int]:
+        """The ids of the generators whose states Lull sets for each call."""
+        placed = (one for *_, one in self._calls.generators)
+        ids = (id(one) for one in (*default_generators().values(), *placed))
+        return {*ids, *self._calls.indexed.origins}
+
+    def saved_ids(self) -> set[int]:
+        """The ids of the generators that every checkpoint includes."""
+        return {*(id(one) for one in self._saved), *self._calls.indexed.origins}
 
     def begin_item(self, index: int, context: CallContext | None) -> None:
-        """Without a `context`, its streams follow from its index."""
-        streams, self._has_keys = self.streams, context is not None
-        if self._draws:
-            self._draws.take()
+        """Without a `context`, the item's streams follow from its index."""
+        calls, self._has_keys, self._is_in_call = self._calls, context is not None, False
+        calls.end_call()
+        calls.draws.take()
         self.entropy.begin(None)
-        streams.begin_item(index)
+        # An item that runs again must draw what it drew before.
+        if calls.indexed.origins:
+            if self._previous_failed or index in self._begun:
+                calls.indexed.rewind()
+            self._begun.add(index)
+            self._previous_failed = True
         if context is None:
-            streams.seed_by_index(index)
+            self._begin_by_index(index)
+        elif self.has_streams:
+            self._begin_streams(context)
         else:
-            streams.set_repetition(context.repetition)
-            self._calls.begin_item(context, streams.shared_generators)
-            streams.shared_generators = [one for *_, one in self._calls.generators]
-        self._begin_call(0)
-        is_unseeded_call = context and context.generators and not self._is_repeatable
-        if streams.replaces_captured and (index == 0 or is_unseeded_call):
-            log_once(_STREAMS_NOTICE)
+            self._begin_without_streams(context)
+        self._is_in_call = True
+        if self._checks:
+            self._checks[0].begin_item()
 
     def begin_row(self, row: int) -> None:
-        """For each call of a chunk."""
-        if self._has_keys and 0 < row < self._calls.rows:
-            self._one_time_seeds.end_item()
-            if self._draws:
-                self._draws.release_all()
-            self._begin_call(row)
+        """Called for each call of a chunk."""
+        if self._checks and 0 < row < self._calls.rows:
+            self._checks[0].end_item()
+            self._is_in_call = False
+            self._calls.begin_row(row)
+            self._is_in_call = True
+            self._checks[0].begin_item()
 
-    def end_item(self, index: int) -> list[str]:
-        """Returns the sources that it has drawn from, if those are tracked."""
-        used = self.streams.end_item(index)
-        self._one_time_seeds.end_item()
-        self._kept.end_item()
+    def end_item(self, index: int) -> dict[str, Any]:
+        """Returns the fields of the item's `Effects` that concern random numbers."""
+        calls, self._is_in_call, self._previous_failed = self._calls, False, False
+        calls.end_call()
+        used, is_shared = calls.indexed.end_item(index, rewinds=True)
+        if is_shared:
+            raise RuntimeError(_SHARED_INDEXED_ERROR)
+        for check in self._checks or ():
+            check.end_item()
+        drawn = calls.draws.take() if calls.notes_draws else []
+        states = [(source, use.end()) for source, use in self._uses.values()]
+        drawn += [name for name, use in self._uses.values() if use.has_drawn and name not in drawn]
         # Only the client can tell that calls on different donors share an indexed generator.
-        reported = used if self._has_keys and not self._is_repeatable else []
-        return [
-            *(self._draws.take() if self._draws else ()),
-            *(generator_digest(rng) for rng in reported),
-        ]
+        if self._has_keys and (self._is_for_local_workers or not self._is_repeatable):
+            drawn += [generator_digest(one) for one in used]
+        seeded = [(source, state) for source, state in states if state is not None]
+        return {name: value for name, value in (("drawn", drawn), ("seeded", seeded)) if value}
 
     def snapshot(self) -> Any:
-        entropy = [self.entropy.draws] if self._draws or self._has_keys else []
-        return (*self.streams.snapshot(), *entropy)
+        entropy = [self.entropy.draws] if self._calls.notes_draws or self._has_keys else []
+        states = [generator_state(generator) for generator in self._saved]
+        return states, self._calls.indexed.changed_states(), *entropy
 
     def restore(self, snapshot: Any) -> None:
         # The draws before the checkpoint count too, so this is no seeding.
-        draws, self._draws = self._draws, None
-        self.streams.restore(snapshot[:2])
-        self._draws, self.entropy.draws = draws, sum(snapshot[2:])
-        for generator in self.streams.shared_generators:
-            self._one_time_seeds.record(generator, None)
+        self._is_in_call, seeded = False, set(self._seeded_by_user)
+        for generator, state in zip(self._saved, snapshot[0]):
+            set_generator_state(generator, state)
+            if self._checks:
+                self._checks[0].record(generator, None)
+        self._calls.indexed.restore(snapshot[1])
+        self._is_in_call, self._seeded_by_user, self.entropy.draws = True, seeded, sum(snapshot[2:])
+        for _, use in self._uses.values():
+            use.lose_track()
 
-    def _begin_call(self, row: int) -> None:
-        sources = list(default_generators().items())
-        if self._has_keys:
-            self._seedings.listener = None
-            self._calls.begin_row(row)
-            self._seedings.listener = self._on_seeding
-            sources = [(source, one) for source, _, one in self._calls.generators]
-        self._one_time_seeds.begin_item()
-        if self._draws:
-            self._draws.watch(sources)
+    def _begin_by_index(self, index: int) -> None:
+        self._by_index.begin_item(index)
+        if self._calls.notes_draws:
+            self._calls.draws.watch(default_generators().items())
+        if self._found and index == 0:
+            log_once(_STREAMS_NOTICE)
 
-    def _on_seeding(self, generator: Any, caller: types.FrameType | None) -> None:
-        self._one_time_seeds.record(generator, caller)
-        if self._draws:
-            self._draws.release(generator)
+    def _begin_streams(self, context: CallContext) -> None:
+        keys = row_keys(context.streams)
+        if keys[0].repetition == UNKNOWN_REPETITION:
+            raise RuntimeError("Its generators in a list or dictionary have other states here.")
+        self._calls.begin_call(context.generators, keys)
+        self._saved = [one for *_, one in self._calls.generators]
+
+    def _begin_without_streams(self, context: CallContext) -> None:
+        key, self._uses = row_keys(context.streams)[0].entropy, {}
+        for source, generator in default_generators().items():
+            if self._is_for_local_workers or id(generator) not in self._seeded_by_user:
+                seed_from_key(generator, source, 0, key)
+                self._seeded_by_user.discard(id(generator))
+        self.entropy.begin(key)
+        self._calls.select([])
+        self._calls.watch()
+        if self._is_for_local_workers:
+            self._uses = watch_defaults()
+
+    def _before_seeding(self, generator: Any, caller: types.FrameType | None) -> None:
+        if self._is_in_call:
+            self._calls.on_seeding(generator)
+            if self._checks:
+                self._checks[0].record(generator, caller)
+            if watched := self._uses.get(id(generator)):
+                watched[1].before_seeding()
+
+    def _after_seeding(self, generator: Any, is_explicit: bool) -> None:
+        if not self.has_streams and generator in default_generators().values():
+            seeded = self._seeded_by_user
+            (seeded.add if is_explicit else seeded.discard)(id(generator))
+        if self._is_in_call and (watched := self._uses.get(id(generator))):
+            watched[1].after_seeding(is_explicit)
+
+    def _on_system_draw(self, frame: types.FrameType) -> None:
+        module = frame.f_globals.get("__name__", "")
+        if module == "uuid" and frame.f_back:
+            module = frame.f_back.f_globals.get("__name__", "")
+        # joblib names each of its loops with a UUID, even one that runs in a single process.
+        is_internal = is_lull_module(module) or module.startswith(("lull_worker", "joblib."))
+        if self._is_in_call and not is_internal:
+            note_difference(_ENTROPY_DIFFERENCE)
 
     def _is_overridden(self, generator: Any) -> bool:
         """The others already follow from the job's seed, and must keep their numbers."""

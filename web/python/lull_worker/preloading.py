@@ -8,8 +8,8 @@ import sys
 from collections.abc import Iterable
 
 from lull._base.generators import default_generators
+from lull._random.draws import Draws
 from lull._random.entropy import Entropy
-from lull_worker.draws import Draws
 
 # For the examples in four docstrings, and for the key that `renew_authentication_key` replaces.
 _HARMLESS_DRAWS = {"scipy.stats": 4, "multiprocessing": 1}

@@ -10,6 +10,7 @@ from types import FrameType
 from typing import Any, Callable
 
 from lull._base.generators import seed_sequence_of
+from lull._random.entropy import Entropy
 
 # NumPy gives an unseeded generator 128 bits of entropy.
 _ENTROPY_MIN = 2**96
@@ -31,13 +32,18 @@ def _portable_seed(seed: Any) -> Any:
 class Seedings:
     """Hooks into the standard library's generators and NumPy's default one. Create it only once.
 
-    `listener` gets the generator, and the calling frame if that chose the seed.
+    `before` gets the generator, and the calling frame if that chose the seed. `after` gets the
+    generator, and whether it was given a seed or a state.
     """
 
-    def __init__(self, entropy: Callable[[], bytes | None]) -> None:
-        self._entropy = entropy
+    def __init__(
+        self,
+        entropy: Entropy,
+        before: Callable[[Any, FrameType | None], None],
+        after: Callable[[Any, bool], None],
+    ) -> None:
+        self._entropy, self._before, self._after = entropy, before, after
         self.recent: set[int] = set()
-        self.listener: Callable[[Any, FrameType | None], None] | None = None
         self._explicit: set[int] = set()
         self._hook_standard_library()
         if "numpy.random" in sys.modules:
@@ -48,11 +54,13 @@ class Seedings:
 
         def recording_seed(generator: Any, a: Any = None, version: int = 2) -> None:
             self._record(generator, a is not None, None if a is None else sys._getframe(1))
-            seed(generator, self._entropy() if a is None else _portable_seed(a), version)
+            seed(generator, self._entropy.seed() if a is None else _portable_seed(a), version)
+            self._after(generator, a is not None)
 
         def recording_setstate(generator: Any, state: Any) -> None:
             self._record(generator, True, None)
             setstate(generator, state)
+            self._after(generator, True)
 
         type.__setattr__(random.Random, "seed", recording_seed)
         type.__setattr__(random.Random, "setstate", recording_setstate)
@@ -62,17 +70,20 @@ class Seedings:
 
     def _hook_numpy(self, module: Any) -> None:
         original_seed, original_set_state = module.seed, module.set_state
+        module.bit_generator.randbits = self._entropy.random_bits
 
         @functools.wraps(original_seed)
         def recording_seed(seed: Any = None) -> None:
             caller = None if seed is None else sys._getframe(1)
             self._record(module.mtrand._rand, seed is not None, caller)
             original_seed(seed)
+            self._after(module.mtrand._rand, seed is not None)
 
         @functools.wraps(original_set_state)
         def recording_set_state(state: Any) -> None:
             self._record(module.mtrand._rand, True, None)
             original_set_state(state)
+            self._after(module.mtrand._rand, True)
 
         for holder in (module, module.mtrand):
             vars(holder).update(seed=recording_seed, set_state=recording_set_state)
@@ -80,8 +91,7 @@ class Seedings:
     def _record(self, generator: Any, is_explicit: bool, caller: FrameType | None) -> None:
         self.recent.add(id(generator))
         (self._explicit.add if is_explicit else self._explicit.discard)(id(generator))
-        if self.listener is not None:
-            self.listener(generator, caller)
+        self._before(generator, caller)
 
     def is_unseeded(self, generator: Any) -> bool:
         if isinstance(generator, random.Random):

@@ -22,6 +22,7 @@ from lull._protocol.call_context import (
     ENTROPY,
     RANDOM_SOURCES,
     STREAM_KEY_BYTES,
+    PackedKeys,
     has_item_task,
     lacks_task,
 )
@@ -37,6 +38,7 @@ from lull._shipping.call_bundle import CallBundle, Invocation, Moment
 from lull._shipping.call_seeds import Seed, captured_seed, plain_outline, script_seeds
 from lull._shipping.captures import Capture
 from lull._shipping.fingerprint import StableFingerprint
+from lull._shipping.repetitions import LATER_FUNCTION_MIN, repetitions_of
 from lull._values.msgpack import pack
 
 _GENERATORS_NAMED_MAX = 32
@@ -54,7 +56,7 @@ class Request:
     def __init__(self, dispatcher: BaseDispatcher, *inputs: Iterable[Any]) -> None:
         self._dispatcher, self._receiver = dispatcher, dispatcher.receiver
         calls = operator.length_hint(inputs[0], _CALLS_GUESSED) if inputs else 1
-        self._moment = Moment(max(calls, 1), is_map=bool(inputs))
+        self._moment = Moment(max(calls, 1), is_map=bool(inputs) and dispatcher.options.has_streams)
         self._seeds = {ENTROPY: dispatcher.seed} if dispatcher.seed else script_seeds()
         self._loops = enclosing_loops() if self._receiver.saved else ""
         self._prepared: dict[Capture, Prepared] = {}
@@ -130,11 +132,11 @@ class Request:
         all_keys = {ENTROPY: os.urandom(STREAM_KEY_BYTES), **keys}
         if (source := CAPTURED if CAPTURED in keys else ENTROPY) in keys:
             on_draws = functools.partial(seeds[source].note_draws, keys[source])
-        repetition = (
-            self._repetition(call, prepared.bundle, prepared.capture, undo) if prepared else 0
-        )
         key_list = [all_keys.get(source, b"") for source in RANDOM_SOURCES]
-        return StreamKeys((key_list, repetition), keys, undo or [], on_draws)
+        counts = self._repetitions(call, prepared, undo) if prepared else []
+        if len(counts) > 1:
+            key_list.append(b"".join(one.to_bytes(STREAM_KEY_BYTES, "little") for one in counts))
+        return StreamKeys((key_list, max(counts, default=0)), keys, undo or [], on_draws)
 
     def _identify(
         self, call: Invocation, item: bytes, prepared: Prepared, streams: StreamKeys
@@ -156,24 +158,19 @@ class Request:
                 s: keys[ENTROPY] for s in RANDOM_SOURCES if s != CAPTURED or prepared.generators
             }
         arguments = arguments_digest(found, capture)
+        if (repetition := streams.for_context[1]) >= LATER_FUNCTION_MIN:
+            arguments = digest_of(arguments, repetition)
         identity = CallIdentity(
             call.name, prepared.version, arguments, keys, self._loops, streams.undo, former
         )
         self.calls.identities.append(saved.number(identity))
         return identity
 
-    def _repetition(
-        self, call: Invocation, bundle: CallBundle, capture: Capture, undo: Undo | None
-    ) -> int:
-        """Only a call that is equal in everything is certain to pick the same `generators[n]`."""
-        values = [variable.seen for variable in capture.variables]
-        firsts = [value.generators[0][0] for value in values if len(value.generators) > 1]
-        if not firsts:
-            return 0
-        values += [bundle.variables.outline(definition) for definition in capture.definitions]
-        values.append(bundle.variables.fingerprint(tuple(call)))
-        seed = self._seeds.get(ENTROPY) or captured_seed(firsts)
-        return seed.repetition(digest_of([value.digest for value in values]), undo)
+    def _repetitions(self, call: Invocation, prepared: Prepared, undo: Undo | None) -> list[int]:
+        if not self._dispatcher.options.has_streams:
+            return []
+        variables, seed = prepared.bundle.variables, self._seeds.get(ENTROPY)
+        return repetitions_of(call, prepared.capture, variables, seed, undo)
 
     def _prepare(self, bundle: CallBundle, capture: Capture) -> Prepared:
         if capture not in self._prepared:
@@ -215,7 +212,7 @@ class Prepared(NamedTuple):
 
 
 class StreamKeys(NamedTuple):
-    for_context: tuple[list[bytes], int]
+    for_context: PackedKeys
     seeded: dict[str, bytes]
     undo: Undo
     on_draws: Callable[[Sequence[str]], None] | None

@@ -17,6 +17,7 @@ class Scope(NamedTuple):
     uses_numpy: bool = False
     catches_errors: bool = False
     """A chunk goes on after an error, and has a `RowFailure` in its place."""
+    has_seed: bool = False
 
 
 class CodeUpdate(NamedTuple):

@@ -185,6 +185,7 @@ class LocalRequest(Request):
             [],
             bool(prepared and "numpy" in prepared.bundle.job.requirements.libraries),
             self._dispatcher.options.front_end.catches_errors,
+            self._dispatcher.seed is not None,
         )
         is_named, calls = self._is_named(roots), self._moment.expected_calls
         route = self._parts.router.route(roots, scope, prepared, is_named, calls)

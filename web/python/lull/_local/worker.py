@@ -29,7 +29,7 @@ from lull._local.pickles import dump_local, find_cloudpickle, load_local, number
 from lull._local.worker_files import FileUse, unseen_readers, watch_files
 from lull._local.worker_loader import NativeLoader
 from lull._local.worker_output import ForwardedOutput
-from lull._local.worker_streams import LocalStreams
+from lull._local.worker_streams import LocalStreams, StreamScope
 from lull._protocol.call_context import lacks_task, with_item_task
 from lull._protocol.row_failure import RowFailure
 from lull._shipping.call_bundle import Invocation
@@ -41,7 +41,10 @@ _PARENT_POLL_SECONDS = 0.5
 class _LocalWorker:
     def __init__(self, channel: Any, objects: dict[int, Any]) -> None:
         self._channel, self._sending, self._is_heard = channel, threading.RLock(), False
-        self._output, self._streams = ForwardedOutput(self._send), LocalStreams()
+        self._output, self._streams = (
+            ForwardedOutput(self._send),
+            LocalStreams(True, lambda _: None),
+        )
         self._loader = NativeLoader()
         self._changes = ChangedVariables(self._loader)
         self._loader.objects.update(objects)
@@ -144,7 +147,8 @@ class _LocalWorker:
         roots = numbered_roots(load_local(scope.roots, known := self._loader.objects))
         self._objects, self._catches_errors = {**known, **roots}, scope.catches_errors
         self._numbers = {id(one): number for number, one in self._objects.items()}
-        self._streams.enter(scope, roots, known.values())
+        own = StreamScope(scope.generators, scope.digests, scope.uses_numpy, scope.has_seed)
+        self._streams.enter(own, roots, known.values())
 
     def _call(self, function: Any, args: tuple[Any, ...], kwargs: dict[str, Any] | None) -> Any:
         first_args = args[0] if kwargs is None and args else args

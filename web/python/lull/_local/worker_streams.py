@@ -1,88 +1,280 @@
-"""Gives a call in a local process the random numbers that it would draw on a donor."""
+"""Decides which random numbers a local worker's calls draw, and whether a donor's would do.
+
+With streams, each call's keys seed the generators, here as on donors. Without them, the worker's
+generators are its own. A donor then starts from fresh ones, which stand in for unseeded ones only.
+"""
 
 from __future__ import annotations
 
 import contextlib
-import functools
 import importlib
-import random
+import itertools
+import os
 import sys
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterable, Iterator, Set
+from typing import Any, Callable, NamedTuple
 
-from lull._base.generators import default_generators, generator_digest
-from lull._local.messages import Scope
-from lull._protocol.call_context import ENTROPY, CallContext
-from lull._random.call_streams import CallStreams
+from lull._base.generators import (
+    default_generators,
+    generator_digest,
+    generator_state,
+    set_generator_state,
+)
+from lull._protocol.call_context import (
+    RANDOM_SOURCES,
+    STREAM_KEY_BYTES,
+    UNKNOWN_REPETITION,
+    PackedKeys,
+    RowKeys,
+    row_keys,
+)
+from lull._protocol.default_states import DEFAULT_SOURCES, unpack_default_state
+from lull._protocol.effects import Effects
+from lull._protocol.revision import revision_check, worker_call
+from lull._random.call_streams import REPLACEMENT_NOTICE, CallStreams, seed_from_key
 from lull._random.discovery import find_generators
-from lull._random.entropy import Entropy
-from lull._random.streams import Streams
+from lull._random.seed_watch import seed_watch
+from lull._values.msgpack import pack, unpack
+
+_SHARED_INDEXED_NOTICE = (
+    "several calls draw from one random generator in a list or dictionary, so their numbers depend "
+    "on the process that runs them. Create it inside the function, or give it a variable."
+)
+# Comparing states takes longer than many calls, and sharing shows early.
+_WATCHED_ROWS_MAX = 256
+
+
+class StreamScope(NamedTuple):
+    """What the script knows of the generators that a function reaches."""
+
+    generators: list[str]
+    """Their digests, as in a `CallContext`."""
+    digests: dict[int, str]
+    """The same digests, by a generator's id in the script, or by its number as a root."""
+    uses_numpy: bool = False
+    has_seed: bool = False
+    """The user has passed the option `seed`."""
+
+
+def donor_prelude(has_streams: bool, has_seed: bool) -> str:
+    """The lines of a job's code that make donors do their part of this."""
+    return revision_check(12) + worker_call("match_local_generators", has_streams, has_seed)
 
 
 class LocalStreams:
-    """Create it only once."""
+    """One worker's generators. `say` shows a line once in the script."""
 
-    def __init__(self) -> None:
-        self._entropy = entropy = Entropy()
-        self._calls = CallStreams(entropy)
-        self._streams: Streams | None = None
+    def __init__(self, has_streams: bool, say: Callable[[str], None]) -> None:
+        self._has_streams, self._say, self._watch = has_streams, say, seed_watch()
+        self._entropy = self._watch.entropy
+        announce = (lambda: say(REPLACEMENT_NOTICE)) if has_streams else None
+        self._calls = CallStreams(self._entropy, announce)
+        self._calls.keys_entropy, self._entropy.only_seeds = False, True
+        self._watch.before_seeding = self._calls.on_seeding
+        self._watch.on_numpy_import = self._seed_late_numpy
+        self._scope, self._managed = StreamScope([], {}), list[Any]()
         self._older: set[int] | None = None
-        self.rows = 0
-        """Those of the current chunk that have keys of their own."""
-        self._undrawn: set[tuple[str, object]] = set()
+        self._is_first_call = True
+        self._keys: RowKeys | None = None
+        """Those of the current row, or of the donor's call that is being checked."""
+        self._row_numbers, self._watched_rows = itertools.count(), 0
+        self._shares_indexed = False
         self._drawn: set[str] = set()
-        seed = random.Random.seed
+        self._chunk: list[RowKeys] = []
+        self._row = 0
 
-        @functools.wraps(seed)
-        def seed_from_stream(self: Any, a: Any = None, version: int = 2) -> None:
-            seed(self, entropy.seed() if a is None else a, version)
-
-        type.__setattr__(random.Random, "seed", seed_from_stream)
-        # Numba recognises this function by its identity.
-        if "numba" not in sys.modules:
-            vars(random)["seed"] = default_generators()["random"].seed
+    @property
+    def rows(self) -> int:
+        """The number of the current chunk's rows that have keys of their own."""
+        return len(self._chunk)
 
     def before_initializer(self, initializer: Any) -> None:
-        self._older = {id(one) for one in find_generators([initializer], ())[0]}
+        if self._has_streams:
+            self._older = {id(one) for one in find_generators([initializer], ())[0]}
 
-    def enter(self, scope: Scope, roots: dict[int, Any], others: Iterable[Any]) -> None:
+    def enter(self, scope: StreamScope, roots: dict[int, Any], others: Iterable[Any]) -> None:
+        """Called with streams, when the function or its scope changes."""
         if scope.uses_numpy or "numpy" in sys.modules:
             with contextlib.suppress(ImportError):
                 importlib.import_module("numpy.random")
-        if self._streams:
-            self._streams.set_repetition(0)
+        self._scope, self._calls.keys_entropy = scope, scope.has_seed
+        self._entropy.only_seeds = not scope.has_seed
+        if scope.has_seed:
+            self._entropy.replace_urandom()
+        shared: list[Any] = []
         # A fork has all of the script's data, which takes long to search.
-        searched = [*roots.values(), *others] if scope.generators or self._older is not None else []
-        self._streams, self._generators = Streams(searched, {}, None, bool), scope.generators
-        found = self._streams.shared_generators[len(default_generators()) :]
+        if scope.generators or self._older is not None:
+            defaults = {id(one) for one in default_generators().values()}
+            shared, indexed = find_generators([*roots.values(), *others], defaults)
+            self._calls.indexed.load(indexed)
         # Donors lack those that the code does not name, so these must not shift any positions.
-        self._shared = sorted(found, key=lambda one: id(one) in (self._older or ()))
+        shared.sort(key=lambda one: id(one) in (self._older or ()))
         digests = {id(roots[key]) if key < 0 else key: one for key, one in scope.digests.items()}
-        self._calls.note_loaded(self._shared, digests)
+        self._calls.load(shared, digests)
+        self._calls.select(scope.generators)
+        self._managed, self._watched_rows = shared, 0
 
-    def begin_call(self, streams: tuple[list[bytes], int], notes_draws: bool) -> None:
-        assert self._streams
-        context = CallContext(b"", [], self._generators, streams)
-        self._streams.set_repetition(context.repetition)
-        self._calls.begin_item(context, [*default_generators().values(), *self._shared])
-        self.rows = self._calls.rows
-        self._calls.begin_row(0)
-        self._drawn, self._undrawn = set(), self._states() if notes_draws else set()
+    def begin_call(self, streams: PackedKeys | None, notes_draws: bool) -> None:
+        """Also begins the first row. `streams` is None in a pool without them."""
+        calls = self._calls
+        if self._is_first_call:
+            self._watch.catch_up()
+            self._is_first_call, calls.seeded_tests = False, dict(self._watch.tests)
+        calls.notes_draws = notes_draws
+        if notes_draws:
+            # Nothing else shows its use. Without a seed, it still returns the system's bytes.
+            self._entropy.replace_urandom()
+            self._entropy.begin(None)
+            calls.draws.take()
+            self._drawn = set()
+        if streams is not None:
+            self._chunk = row_keys(streams)
+            self._keys, self._row = self._chunk[0], 0
+            calls.begin_call(self._scope.generators, self._chunk)
+        elif notes_draws:
+            calls.select([])
+            calls.watch()
 
     def begin_row(self, row: int) -> None:
-        self._drawn = self.drawn()
-        self._calls.begin_row(row)
-        self._undrawn = self._undrawn and self._states()
+        if row != self._row and row < self.rows:
+            self._end_row()
+            self._keys, self._row = self._chunk[row], row
+            self._calls.begin_row(row)
 
     def drawn(self) -> set[str]:
         """The sources that the call has drawn from, if it was to note them."""
-        changed = self._undrawn and self._undrawn - self._states()
-        return self._drawn | {source for source, _ in changed}
-
-    def _states(self) -> set[tuple[str, object]]:
-        states = ((source, generator_digest(one)) for source, _, one in self._calls.generators)
-        return {(ENTROPY, self._entropy.draws), *states}
+        if self._calls.notes_draws:
+            self._drawn.update(self._calls.draws.take())
+            self._calls.watch()
+        return set(self._drawn)
 
     def end_call(self) -> None:
-        self.rows = 0
-        self._entropy.begin(None)
+        if self._chunk:
+            self._end_row()
+            self._calls.end_call()
+            self._chunk, self._keys = [], None
+            self._entropy.key = None
+
+    def managed_ids(self) -> Set[int]:
+        """The ids of the generators whose states are no part of the worker's state."""
+        shared = [*default_generators().values(), *self._managed]
+        return {*(id(one) for one in shared), *self._calls.indexed.origins}
+
+    def donor_context(self, streams: PackedKeys | None, row: int) -> bytes:
+        """The last two fields of a `CallContext`, for one row and a bundle that is made now."""
+        chunk, indexed = row_keys(streams) if streams else [], self._calls.indexed
+        keys = chunk[row] if row < len(chunk) else RowKeys({}, b"", streams[1] if streams else 0)
+        # A donor must not learn the key from which this worker's unseeded rows continue.
+        entropy = keys.entropy if self._scope.has_seed else os.urandom(STREAM_KEY_BYTES)
+        # The bundle has the states of this worker's repetition, from which no other follows.
+        is_current = keys.repetition == indexed.repetition or not indexed.origins
+        keys = RowKeys(keys.own, entropy, 0 if is_current else UNKNOWN_REPETITION)
+        return pack(self._calls.current_digests() if streams else []) + pack(list(keys.packed()))
+
+    def refusal(self, effects: Effects) -> str:
+        """Says why this worker cannot use a donor's answer. It is empty if the worker can."""
+        if self._has_streams:
+            digests = set(effects.drawn).difference(RANDOM_SOURCES)
+            if digests and (self._shares_indexed or not digests <= self._indexed().keys()):
+                return "Several calls draw from the same generator in a list or dictionary."
+            return ""
+        self._watch.catch_up()
+        defaults, seeded = default_generators(), dict(effects.seeded)
+        for source in DEFAULT_SOURCES:
+            if source in effects.drawn and source in defaults and self._watch.tests[source]():
+                return f"It draws from the random generator of `{source}`, seeded earlier."
+        if "numpy.random" in seeded:
+            if "numpy.random" not in defaults:
+                return "It seeds `numpy.random`, which this process has not imported."
+            if generator_state(defaults["numpy.random"])["bit_generator"] != "MT19937":
+                return "It seeds `numpy.random`, which has another bit generator here."
+        return ""
+
+    def adopt(self, effects: Effects) -> None:
+        """Leaves the generators as the call would have. `refusal` must have accepted the answer."""
+        if self._has_streams:
+            if digests := set(effects.drawn).difference(RANDOM_SOURCES):
+                used = [one for digest, one in self._indexed().items() if digest in digests]
+                self._note_sharing(self._calls.indexed.claim(used, next(self._row_numbers)))
+            return
+        for source, data in effects.seeded:
+            generator = default_generators()[source]
+            if data:
+                set_generator_state(generator, unpack_default_state(source, data))
+            else:
+                generator.seed()
+            self._watch.note(source, bool(data))
+
+    @contextlib.contextmanager
+    def checking(self, donor_context: bytes) -> Iterator[None]:
+        """The call that runs inside starts from the seeds that a donor had for it."""
+        _, streams = unpack(b"\x92" + donor_context)
+        own_keys, own_entropy = self._keys, self._entropy.key
+        self._keys = keys = row_keys(streams)[0]
+        try:
+            with self._donors_streams(keys) if self._has_streams else self._donors_defaults(keys):
+                self._entropy.begin(keys.entropy)
+                try:
+                    yield
+                finally:
+                    self.drawn()
+                    self._entropy.key = own_entropy
+        finally:
+            self._keys = own_keys
+            self._calls.watch()
+
+    @contextlib.contextmanager
+    def _donors_streams(self, keys: RowKeys) -> Iterator[None]:
+        self._reseed(keys)
+        try:
+            yield
+        finally:
+            if not self._scope.has_seed:
+                self._reseed(keys._replace(entropy=os.urandom(STREAM_KEY_BYTES)))
+
+    def _reseed(self, keys: RowKeys) -> None:
+        self._calls.end_row()
+        self._calls.seed(keys)
+        self._calls.watch()
+
+    @contextlib.contextmanager
+    def _donors_defaults(self, keys: RowKeys) -> Iterator[None]:
+        watch = self._watch
+        watch.catch_up()
+        self._calls.end_row()
+        for source, generator in default_generators().items():
+            if not watch.tests[source]():
+                seed_from_key(generator, source, 0, keys.entropy)
+                watch.note(source, False)
+        self._calls.watch()
+        try:
+            yield
+        finally:
+            watch.catch_up()
+            self._calls.end_row()
+            for source, generator in default_generators().items():
+                if not watch.tests[source]():
+                    generator.seed()
+                    watch.note(source, False)
+
+    def _seed_late_numpy(self) -> None:
+        """A call has imported `numpy.random`, which a donor would have had before it began."""
+        if self._keys and (key := self._keys.of("numpy.random")):
+            seed_from_key(default_generators()["numpy.random"], "numpy.random", 0, key)
+            self._watch.note("numpy.random", False)
+        self._calls.add_numpy()
+
+    def _end_row(self) -> None:
+        indexed = self._calls.indexed
+        if indexed.origins and self._watched_rows < _WATCHED_ROWS_MAX:
+            self._watched_rows += 1
+            # As in a standard pool, a generator that several calls share goes on advancing.
+            self._note_sharing(indexed.end_item(next(self._row_numbers), rewinds=False)[1])
+
+    def _note_sharing(self, is_shared: bool) -> None:
+        if is_shared and not self._shares_indexed:
+            self._shares_indexed = True
+            self._say(_SHARED_INDEXED_NOTICE)
+
+    def _indexed(self) -> dict[str, Any]:
+        return {generator_digest(one): one for one in self._calls.indexed.watched()}

@@ -22,7 +22,7 @@ _RUN_OPTIONS = (
     "resume",
     "unpickle",
 )
-POOL_OPTIONS = (*POOL_JOB_OPTIONS, *_RUN_OPTIONS)
+POOL_OPTIONS = (*POOL_JOB_OPTIONS, *_RUN_OPTIONS, "streams")
 # The gateway refuses all unknown options, but cannot suggest these, which it never sees.
 _CLIENT_OPTIONS = (*TABLE_OPTIONS, *_RUN_OPTIONS, "return_exceptions")
 # Local workers have no time limit. This is the most that a job allows.
@@ -45,6 +45,8 @@ class Options:
         self.packages: object = raw.get("packages", ())
         self.resume: str | os.PathLike[str] | None = raw.get("resume")
         self.seed = None if raw.get("seed") is None else str(raw["seed"])
+        self.has_streams: bool = raw.get("streams", True)
+        """Each call gets its own stream from every generator that it reaches."""
         self.unpickles = bool(raw.get("unpickle"))
         self.has_bar = bool(raw.get("progress"))
         self.shows_links = self.has_bar or raw.get("progress") is None
@@ -53,7 +55,7 @@ class Options:
         self.cross_checks: bool = raw.get("cross_check", self.fails_on_mismatch)
         self.verifies_donors: bool = raw.get("cross_check", True)
         """With `local=True`, where that runs nothing twice."""
-        own = (*_CLIENT_OPTIONS, "args", "packages", "shared")
+        own = (*_CLIENT_OPTIONS, "args", "packages", "shared", "streams")
         self.forwarded = {name: value for name, value in raw.items() if name not in own}
         """The SDK's options, which the gateway validates."""
         self.limits: dict[str, int] = raw.get("limits") or {}
@@ -63,6 +65,8 @@ class Options:
             self.forwarded.pop("seed", None)
         self.semantics = sorted(p for p in self.forwarded.items() if p[0] not in SCHEDULING_OPTIONS)
         """Those of them that may change a result."""
+        if not self.has_streams:
+            self.semantics.append(("streams", False))
         self._validate()
 
     def _validate(self) -> None:
@@ -70,6 +74,7 @@ class Options:
         if not isinstance(self.cross_checks, bool):
             raise LullError("cross_check= must be True or False.")
         self._validate_local()
+        self._validate_streams()
         if self.resume == "" or not isinstance(self.resume, (str, os.PathLike, type(None))):
             raise LullError('resume= takes the path of a folder, such as resume="progress".')
         if self.resume and (reduces or self.forwarded.get("open")):
@@ -79,6 +84,14 @@ class Options:
         if self.front_end.is_pool and not isinstance(redundancy, int) and redundancy != "audited":
             # The other checks may hold results back until the job ends.
             raise LullError('Here, redundancy= must be a number or "audited".')
+
+    def _validate_streams(self) -> None:
+        if not isinstance(self.has_streams, bool):
+            raise LullError("streams= must be True or False.")
+        if not self.has_streams and self.seed is not None:
+            raise LullError("seed= gives each call its own streams, so omit it or streams=False.")
+        if not self.has_streams and not self.front_end.is_pool:
+            raise LullError("streams=False is for pools, and for lull.map with local=True.")
 
     def _validate_local(self) -> None:
         if not isinstance(self.is_local, bool):

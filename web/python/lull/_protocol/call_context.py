@@ -13,8 +13,50 @@ ENTROPY, CAPTURED = "entropy", "captured"
 RANDOM_SOURCES = ("random", "numpy.random", ENTROPY, CAPTURED)
 """The default generators, the system's entropy, and the generators in the code's variables."""
 STREAM_KEY_BYTES = 8
+UNNAMED_FOLLOW = "unnamed"
+"""In the digests that a local worker sends, this precedes the generators that follow the entropy.
+A donor then leaves any generator alone that is not listed."""
+UNKNOWN_REPETITION = -1
+"""The generators in collections cannot be given the states that the call needs."""
 ITEM_TASK = "lull:task"
 """The only key of an argument that stands for a task of `lull.map`. It has `index` and `args`."""
+
+PackedKeys = tuple[list[bytes], int]
+"""For each source, a key for each call of the chunk. A source without any follows the entropy.
+
+The number is the chunk's repetition. If a further entry follows the sources, it has each call's.
+"""
+
+
+class RowKeys(NamedTuple):
+    """What the streams of one call of a chunk follow from."""
+
+    own: dict[str, bytes]
+    """The keys of the sources that the script has seeded."""
+    entropy: bytes
+    """If this is empty, the other sources continue the streams of the call before."""
+    repetition: int
+    """Tells it from the earlier calls that may have drawn from the same `generators[n]`."""
+
+    def of(self, source: str) -> bytes:
+        return self.own.get(source, self.entropy)
+
+    def packed(self) -> PackedKeys:
+        keys = {**self.own, ENTROPY: self.entropy}
+        return [keys.get(source, b"") for source in RANDOM_SOURCES], self.repetition
+
+
+def row_keys(packed: PackedKeys) -> list[RowKeys]:
+    """Calls at the end of a chunk that need no keys of their own are left out."""
+    lists, repetition = packed
+    rows = []
+    for start in range(0, max(len(keys) for keys in lists), STREAM_KEY_BYTES):
+        parts = [keys[start : start + STREAM_KEY_BYTES] for keys in lists]
+        own = {source: key for source, key in zip(RANDOM_SOURCES, parts) if key}
+        if len(parts) > len(RANDOM_SOURCES):
+            repetition = int.from_bytes(parts[-1], "little")
+        rows.append(RowKeys(own, own.pop(ENTROPY, b""), repetition))
+    return rows
 
 
 class CallContext(NamedTuple):
@@ -24,17 +66,7 @@ class CallContext(NamedTuple):
     """Each is a pickled list of values, followed by their slots and the caches they outdate."""
     generators: list[str]
     """The digests of the captured generators. Their positions tell their streams apart."""
-    streams: tuple[list[bytes], int]
-
-    @property
-    def keys(self) -> list[bytes]:
-        """For each source, a key for each call of the chunk. With none, it follows the entropy."""
-        return self.streams[0]
-
-    @property
-    def repetition(self) -> int:
-        """How many equal calls came before it, if it reaches a collection of generators."""
-        return self.streams[1]
+    streams: PackedKeys
 
 
 def lacks_task(function: Any, args: Sequence[Any], kwargs: Collection[str] = ()) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
+from lull._protocol.default_states import check_default_states
 from lull._values.registry import require_type
 
 PATH_CHARS_MAX = 1024
@@ -35,7 +36,12 @@ class Effects(NamedTuple):
     uses: Sequence[str] = ()
     """With `resume=`, a link of the interpreter's `UseChain`."""
     drawn: Sequence[str] = ()
-    """The digests of the indexed generators that it drew from. With `resume=`, also the sources."""
+    """The digests of the indexed generators that it drew from. With `resume=`, also the sources.
+
+    For a local worker without streams, it has the default generators that it drew from unseeded.
+    """
+    seeded: Sequence[tuple[str, bytes]] = ()
+    """For such a worker, each default generator that it seeded, with its final state."""
 
 
 NO_EFFECTS = Effects()
@@ -63,7 +69,8 @@ def split_effects(result: Any, encoded_bytes: int = RESULT_BYTES_MAX) -> tuple[A
 def _parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
     """Bounds the work that a donor can cause: through aliases, a small result could be huge."""
     effects = Effects(**{require_type(k, str): v for k, v in require_type(fields, dict).items()})
-    stdout, files, *path_lists = effects
+    stdout, files, *path_lists = effects._replace(seeded=())
+    check_default_states(effects.seeded)
     require_type(stdout, bytes)
     lengths = [len(require_type(p, str)) for paths in path_lists for p in require_sequence(paths)]
     written = sum(_written_bytes(file) for file in require_sequence(files))

@@ -1,6 +1,6 @@
 """Lets a job say that it needs more of `lull_worker` than older donors have."""
 
-REVISION = 11
+REVISION = 12
 """Raise it with each new step or tag. Revision 1 does not have this name."""
 
 

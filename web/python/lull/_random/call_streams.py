@@ -1,54 +1,157 @@
-"""Seeds the generators for each call of a pool, from the keys that the call brings."""
+"""Seeds the generators for each call of a pool, from the keys that the call brings.
+
+Donors and local workers both use this driver, so a call draws the same numbers wherever it runs.
+"""
 
 from __future__ import annotations
 
 import hashlib
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, Callable
 
 from lull._base.generators import default_generators, generator_digest, seed_generator
-from lull._protocol.call_context import (
-    CAPTURED,
-    ENTROPY,
-    RANDOM_SOURCES,
-    STREAM_KEY_BYTES,
-    CallContext,
-)
+from lull._protocol.call_context import CAPTURED, ENTROPY, UNNAMED_FOLLOW, RowKeys
+from lull._protocol.default_states import DEFAULT_SOURCES
+from lull._random.draws import Draws
 from lull._random.entropy import Entropy
+from lull._random.indexed import IndexedGenerators
+from lull._random.states import seeded_test
+
+REPLACEMENT_NOTICE = (
+    "each call gets its own random stream in place of a generator that the program has seeded or "
+    "used. For the numbers of a standard pool, pass streams=False, or leave out the flag --seed."
+)
 
 
 class CallStreams:
-    def __init__(self, entropy: Entropy) -> None:
-        self._entropy = entropy
-        self._loaded: dict[int, tuple[Any, str]] = {}
-        """By id: a generator, and the digest of the state with which it arrived."""
+    """`announce` is called once, when the replacement of a seeded generator first matters."""
+
+    def __init__(self, entropy: Entropy, announce: Callable[[], None] | None) -> None:
+        self._entropy, self.announce = entropy, announce
+        self.indexed, self.draws = IndexedGenerators(), Draws(entropy)
+        self.notes_draws = False
+        self.keys_entropy = True
+        """Otherwise, generators that a call creates without a seed get the system's entropy."""
+        self.seeded_tests: dict[str, Callable[[], bool]] = {}
+        """By source: whether the default generator was seeded before the first call."""
+        self._shared: list[Any] = []
+        self._loaded: dict[int, tuple[Any, str, Callable[[], bool]]] = {}
+        """By id: a generator, the digest of the state with which it arrived, and its test."""
+        self._suspects = Draws(Entropy())
+        """Watches the generators that were seeded, until that has been announced."""
+        self._keys: list[RowKeys] = []
         self.generators: list[tuple[str, int, Any]] = []
-        """Each after its source and position, in an order that depends only on the call."""
+        """Each generator after its source and position, which depend only on the call."""
 
-    def note_loaded(self, generators: list[Any], digests: Mapping[int, str] | None = None) -> None:
-        """Before anything seeds them. `digests`, by id, are those that the script knows them by."""
-        for generator in generators:
-            if (digest := (digests or {}).get(id(generator))) or id(generator) not in self._loaded:
-                self._loaded[id(generator)] = generator, digest or generator_digest(generator)
+    @property
+    def rows(self) -> int:
+        """Unseeded calls of a chunk need no keys of their own, and continue the first's streams."""
+        return len(self._keys)
 
-    def begin_item(self, context: CallContext, shared: list[Any]) -> None:
-        defaults, captured, others = default_generators(), [], list[tuple[str, int, Any]]()
-        for generator in shared[len(defaults) :]:
-            if (digest := self._loaded[id(generator)][1]) in context.generators:
-                captured.append((CAPTURED, context.generators.index(digest), generator))
-            else:
+    def load(self, shared: list[Any], digests: Mapping[int, str]) -> None:
+        """Takes the generators before anything seeds them, and the script's digests by id."""
+        self._shared = shared
+        for generator in shared:
+            _, digest, test = self._loaded.get(key := id(generator), (None, "", None))
+            digest = digests.get(key) or digest or generator_digest(generator)
+            self._loaded[key] = generator, digest, test or seeded_test(generator)
+
+    def select(self, digests: list[str]) -> None:
+        """Places the generators by the digests of a `CallContext`."""
+        end = digests.index(UNNAMED_FOLLOW) if UNNAMED_FOLLOW in digests else len(digests)
+        named, unnamed = digests[:end], digests[end + 1 :]
+        captured, others = [], list[tuple[str, int, Any]]()
+        for generator in self._shared:
+            if (digest := self._loaded[id(generator)][1]) in named:
+                captured.append((CAPTURED, named.index(digest), generator))
+            elif digest in unnamed:
+                others.append((ENTROPY, unnamed.index(digest), generator))
+            elif end == len(digests):
                 others.append((ENTROPY, len(others), generator))
         captured.sort(key=lambda entry: entry[1])
-        self.generators = [*((name, 0, one) for name, one in defaults.items()), *captured, *others]
-        self._keys = {name: keys for name, keys in zip(RANDOM_SOURCES, context.keys) if keys}
-        self.rows = max(len(keys) for keys in context.keys) // STREAM_KEY_BYTES
-        """Unseeded calls of a chunk need no keys of their own, and continue the first's streams."""
+        defaults = [(name, 0, one) for name, one in default_generators().items()]
+        self.generators = [*defaults, *captured, *others]
+
+    def current_digests(self) -> list[str]:
+        """With these, `select` places copies of the generators, made now, as they are here."""
+        places: dict[str, list[str]] = {CAPTURED: [], ENTROPY: []}
+        for source, position, generator in self.generators:
+            if (digests := places.get(source)) is not None:
+                digests += [""] * (position + 1 - len(digests))
+                digests[position] = generator_digest(generator)
+        return [*places[CAPTURED], UNNAMED_FOLLOW, *places[ENTROPY]]
+
+    def begin_call(self, digests: list[str], keys: list[RowKeys]) -> None:
+        self.end_call()
+        self.select(digests)
+        self._keys = keys
+        # A call may copy such a generator, or read its state, and never draw from it.
+        if self.announce and any(self._was_seeded(*e) for e in self.generators if e[0] == CAPTURED):
+            self._announce()
+        self.begin_row(0)
 
     def begin_row(self, row: int) -> None:
-        part = slice(row * STREAM_KEY_BYTES, (row + 1) * STREAM_KEY_BYTES)
-        if key := self._keys[ENTROPY][part]:
-            self._entropy.begin(key)
+        self.end_row()
+        self.indexed.set_repetition(self._keys[row].repetition)
+        self.seed(self._keys[row])
+        self.watch()
+
+    def seed(self, keys: RowKeys) -> None:
+        if keys.entropy:
+            self._entropy.begin(keys.entropy if self.keys_entropy else None)
         for source, position, generator in self.generators:
-            if key := self._keys.get(source, self._keys[ENTROPY])[part]:
-                digest = hashlib.sha256(f"{source} {position} ".encode() + key).digest()
-                seed_generator(generator, int.from_bytes(digest[:24], "little"))
+            if key := keys.of(source):
+                seed_from_key(generator, source, position, key)
+
+    def watch(self) -> None:
+        if self.notes_draws:
+            self.draws.watch((source, one) for source, _, one in self.generators)
+        if self.announce and self._keys:
+            entries = enumerate(self.generators)
+            self._suspects.watch((str(at), e[2]) for at, e in entries if self._may_be_seeded(*e))
+
+    def add_numpy(self) -> None:
+        """Adds the default generator of `numpy.random`, which the call has just imported."""
+        self.generators.append(
+            ("numpy.random", 0, generator := default_generators()["numpy.random"])
+        )
+        if self.notes_draws:
+            self.draws.add("numpy.random", generator)
+
+    def on_seeding(self, generator: Any) -> None:
+        """The call is about to seed this generator."""
+        self.draws.release(generator)
+        self._suspects.release(generator)
+
+    def end_call(self) -> None:
+        self.end_row()
+        self._keys = []
+
+    def end_row(self) -> None:
+        if self.notes_draws:
+            self.draws.release_all()
+        for at in self._suspects.take():
+            if self._was_seeded(*(entry := self.generators[int(at)])):
+                self._announce()
+            else:
+                self.seeded_tests.pop(entry[0], None)
+
+    def _may_be_seeded(self, source: str, _: int, generator: Any) -> bool:
+        if source in DEFAULT_SOURCES:
+            return source in self.seeded_tests or source in self._keys[0].own
+        return source == ENTROPY
+
+    def _was_seeded(self, source: str, _: int, generator: Any) -> bool:
+        if source in DEFAULT_SOURCES:
+            return source in self._keys[0].own or self.seeded_tests[source]()
+        return self._loaded[id(generator)][2]()
+
+    def _announce(self) -> None:
+        announce, self.announce = self.announce, None
+        if announce:
+            announce()
+
+
+def seed_from_key(generator: Any, source: str, position: int, key: bytes) -> None:
+    digest = hashlib.sha256(f"{source} {position} ".encode() + key).digest()
+    seed_generator(generator, int.from_bytes(digest[:24], "little"))

@@ -1,4 +1,4 @@
-"""Stands in for the system's entropy, so that a call's seed covers `default_rng()` and the like."""
+"""Stands in for the system's entropy, so that a call's key covers `default_rng()` and the like."""
 
 from __future__ import annotations
 
@@ -6,29 +6,64 @@ import hashlib
 import os
 import random
 import sys
+import types
+from typing import Callable
 
 
 class Entropy:
-    """Create it only once."""
+    """Create it only once. Its owner passes `seed` and `random_bits` to the generators."""
 
     def __init__(self) -> None:
         self.key: bytes | None = None
         """Without one, the system's own source serves."""
-        self.draws = 0
+        self.draws = self.system_draws = 0
+        """The position in the key's stream, and the number of draws that have bypassed it."""
+        self.only_seeds = False
+        """The key serves only to seed generators, and not those that an import creates."""
+        self.on_system_draw: Callable[[types.FrameType], None] | None = None
         self._system = os.urandom
+
+    def replace_urandom(self) -> None:
         vars(os)["urandom"] = vars(sys.modules[os.name])["urandom"] = self.urandom
         vars(random)["_urandom"] = self.urandom
 
+    def begin(self, key: bytes | None) -> None:
+        self.key, self.draws, self.system_draws = key, 0, 0
+
     def urandom(self, size: int, /) -> bytes:
+        if not self.only_seeds:
+            return self._draw(size)
+        if not _is_importing():
+            self.system_draws += 1
+            if self.on_system_draw:
+                self.on_system_draw(sys._getframe(1))
+        return self._system(size)
+
+    def seed(self) -> bytes | None:
+        """The seed of a `random.Random` that was given none."""
+        if self.only_seeds and _is_importing():
+            return None
+        self.draws += 1
+        return self.key and self._draw(16)
+
+    def random_bits(self, count: int) -> int:
+        """Replaces `randbits`, with which NumPy seeds a generator that was given no seed."""
+        draw = self._system if self.only_seeds and _is_importing() else self._draw
+        return int.from_bytes(draw((count + 7) // 8), "big") >> -count % 8
+
+    def _draw(self, size: int) -> bytes:
         self.draws += 1
         if self.key is None or size < 0:
             return self._system(size)
         return hashlib.shake_256(b"%s %d" % (self.key, self.draws)).digest(size)
 
-    def begin(self, key: bytes | None) -> None:
-        self.key, self.draws = key, 0
 
-    def seed(self) -> bytes | None:
-        """For `random.seed()`, whose compiled code would bypass this."""
-        self.draws += 1
-        return self.key and os.urandom(16)
+def _is_importing() -> bool:
+    """A module loads in whichever call needs it first, which differs from worker to worker."""
+    frame: types.FrameType | None = sys._getframe()
+    # A fork inherits the script's frames, which may be those of an import too.
+    while frame and frame.f_code.co_name != "_bootstrap":
+        if frame.f_code.co_name == "_find_and_load":
+            return True
+        frame = frame.f_back
+    return False

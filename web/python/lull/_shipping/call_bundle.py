@@ -13,6 +13,7 @@ from lull._base.errors import LullError
 from lull._base.function_names import function_name
 from lull._protocol.revision import revision_check, worker_call
 from lull._shipping.bundle import Bundle, encode_input
+from lull._shipping.call_seeds import inherited_states
 from lull._shipping.captures import Capture, Captured
 from lull._shipping.fingerprint import Fingerprint
 from lull._shipping.inheritance import Inheritance
@@ -126,6 +127,7 @@ class CallBundle(Bundle):
         self.searched_calls = 0
         """With `local=True`, those whose arguments were searched for names when they were made."""
         self._is_damaged = False
+        self._inherited_states = {} if session.options.has_streams else inherited_states()
         is_stable = session.options.resume is not None
         wheels, files = session.wheel_names, session.files
         super().__init__(
@@ -215,6 +217,8 @@ class CallBundle(Bundle):
             code += f"_calls_max = {calls_max:d}\n"
         if is_local:
             code += worker_call("refuse_differences")
+        elif not self._session.options.has_streams:
+            code += revision_check(12) + worker_call("keep_generators", self._inherited_states)
         if files.is_strict:
             code += worker_call("refuse_programs")
         if (settings := files.recorder_settings()) is not None:

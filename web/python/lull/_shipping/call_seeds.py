@@ -19,7 +19,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from lull._base.digests import digest_of
-from lull._base.errors import warn
+from lull._base.errors import LullError, warn
 from lull._base.generators import (
     default_generators,
     generator_digest,
@@ -28,6 +28,8 @@ from lull._base.generators import (
 )
 from lull._base.occurrences import Occurrences, Undo
 from lull._protocol.call_context import RANDOM_SOURCES, STREAM_KEY_BYTES
+from lull._protocol.default_states import pack_default_state
+from lull._random.states import seeded_test
 from lull._shipping.unseeded import is_unseeded
 from lull._values.instances import attributes_of
 
@@ -42,9 +44,10 @@ class Seed:
     def __init__(self, state: str, *_origin: object) -> None:
         self._salt, self._calls = state, Occurrences()
         self._owners: dict[str, bytes] = {}
+        self._functions: dict[str, list[str]] = {}
 
     def note_draws(self, key: bytes, drawn: Sequence[str]) -> None:
-        """Of the call with this key."""
+        """`drawn` is what the call with this key has reported."""
         generators = set(drawn[:_LABELLED_ELEMENTS_MAX]).difference(RANDOM_SOURCES)
         if [state for state in generators if self._owners.setdefault(state, key) != key]:
             warn(
@@ -54,6 +57,14 @@ class Seed:
 
     def repetition(self, label: str, undo: Undo | None) -> int:
         return self._calls.take(label, undo)
+
+    def rank(self, label: str, function: str) -> int:
+        """The number of other functions that had this label before this one first had it."""
+        if len(self._functions) >= _CALLS_COUNTED_MAX:
+            self._functions.clear()
+        if function not in (functions := self._functions.setdefault(label, [])):
+            functions.append(function)
+        return functions.index(function)
 
     def key_for(self, label: bytes, undo: Undo | None) -> bytes:
         if len(self._calls.counts) >= _CALLS_COUNTED_MAX:
@@ -75,6 +86,16 @@ def script_seeds() -> dict[str, Seed]:
         if not _is_untouched(module, state):
             seeds[module] = _default_seed(state, _seeding_of(generator))
     return seeds
+
+
+def inherited_states() -> dict[str, bytes]:
+    """The seeded default generators that a fork would inherit. It would seed `random` anew."""
+    generator = default_generators().get("numpy.random")
+    if generator is None or not seeded_test(generator)():
+        return {}
+    if (state := generator_state(generator))["bit_generator"] != "MT19937":
+        raise LullError("With streams=False, numpy.random must have its default bit generator.")
+    return {"numpy.random": pack_default_state(state)}
 
 
 def captured_seed(generators: list[Any]) -> Seed:

@@ -11,7 +11,7 @@ from typing import Any
 
 from lull._base.generators import generator_state
 from lull._random.discovery import find_generators
-from lull._random.streams import same_state
+from lull._random.states import same_state
 from lull_worker.notices import log_once
 from lull_worker.seedings import Seedings
 

@@ -1,0 +1,50 @@
+"""The state of the generator behind `random` or `numpy.random`, as it travels."""
+
+from __future__ import annotations
+
+import math
+import struct
+from typing import Any
+
+from lull._values.registry import require_type
+
+DEFAULT_SOURCES = ("random", "numpy.random")
+TWISTER_WORDS = 624
+FROM_ENTROPY = b""
+"""Stands for any state that follows from `seed()` without an argument."""
+
+# A Mersenne Twister's words and position, and the second of a pair of normal variates, if any.
+_TWISTER_STATE = struct.Struct(f"<{TWISTER_WORDS + 1}I?d")
+
+
+def pack_default_state(state: Any) -> bytes:
+    if isinstance(state, tuple):
+        _, numbers, variate = state
+        return _TWISTER_STATE.pack(*numbers, variate is not None, variate or 0)
+    words, position = state["state"]["key"].tolist(), state["state"]["pos"]
+    return _TWISTER_STATE.pack(*words, position, state["has_gauss"], state["gauss"])
+
+
+def unpack_default_state(source: str, data: bytes) -> Any:
+    """Raises a ValueError for a state that could crash a generator, or make it loop forever."""
+    if len(data) != _TWISTER_STATE.size:
+        raise ValueError("A generator's state is malformed.")
+    *words, position, has_variate, variate = _TWISTER_STATE.unpack(data)
+    is_varied = len(set(words)) > TWISTER_WORDS // 2
+    if not (is_varied and position <= TWISTER_WORDS and math.isfinite(variate)):
+        raise ValueError("A generator's state is malformed.")
+    if source == "random":
+        return 3, (*words, position), variate if has_variate else None
+    return "MT19937", words, position, int(has_variate), variate
+
+
+def check_default_states(pairs: object) -> None:
+    """Raises unless these are the sources and states of a donor's `Effects.seeded`."""
+    if len(checked := require_type(pairs, tuple, list)) > len(DEFAULT_SOURCES):
+        raise ValueError("There are too many generators.")
+    for pair in checked:
+        source, data = require_type(pair, tuple, list)
+        if require_type(source, str) not in DEFAULT_SOURCES:
+            raise ValueError("The generator is unknown.")
+        if require_type(data, bytes) != FROM_ENTROPY:
+            unpack_default_state(source, data)

@@ -1,0 +1,85 @@
+"""Generators in a collection, as in `generators[item]`, where each belongs to one item.
+
+Such a generator is not replaced, so the first map draws what a loop draws. A loop would also have
+advanced it, so each later repetition seeds it anew from its original state.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from typing import Any
+
+from lull._base.generators import generator_state, seed_generator, set_generator_state
+from lull._random.states import same_state
+from lull._values.encoder import Encoder
+
+# Comparing states after every item is slow, so only this many generators are watched.
+_WATCHED = 32
+
+
+class IndexedGenerators:
+    def __init__(self) -> None:
+        self.repetition = 0
+        self.origins: dict[int, tuple[Any, Any]] = {}
+        """By id: a generator, and the state in which it was first found."""
+        self._starts: list[tuple[Any, Any]] = []
+        """Each generator, with the state in which the next item is to find it."""
+        self._owners: dict[int, int] = {}
+        """By a generator's id: the item that has drawn from it."""
+
+    def load(self, generators: list[Any], keeps_owners: bool = True) -> None:
+        self.set_repetition(0)
+        former, self._starts = self.origins, [(one, generator_state(one)) for one in generators]
+        self.origins = {id(pair[0]): former.pop(id(pair[0]), pair) for pair in self._starts}
+        for generator, origin in former.values():
+            set_generator_state(generator, origin)
+        kept = self._owners.keys() & self.origins.keys() if keeps_owners else ()
+        self._owners = {key: self._owners[key] for key in kept}
+
+    def set_repetition(self, count: int) -> None:
+        if count != self.repetition:
+            for generator, origin in self.origins.values():
+                set_generator_state(generator, origin)
+                if count:
+                    seed_generator(generator, base_seed(generator, count))
+            self._starts = [(one, generator_state(one)) for one, _ in self._starts]
+            self.repetition, self._owners = count, {}
+
+    def watched(self) -> list[Any]:
+        return [generator for generator, _ in self._starts[:_WATCHED]]
+
+    def rewind(self) -> None:
+        for generator, start in self._starts:
+            set_generator_state(generator, start)
+
+    def end_item(self, item: int, rewinds: bool) -> tuple[list[Any], bool]:
+        """Returns the generators that the item has used, and whether another item has too."""
+        used = []
+        for at, state in self.changed_states(_WATCHED).items():
+            generator, start = self._starts[at]
+            used.append(generator)
+            if rewinds:
+                set_generator_state(generator, start)
+            else:
+                self._starts[at] = generator, state
+        return used, self.claim(used, item)
+
+    def claim(self, generators: list[Any], item: int) -> bool:
+        """Returns whether another item has drawn from one of them."""
+        return bool({self._owners.setdefault(id(one), item) for one in generators} - {item})
+
+    def changed_states(self, limit: int | None = None) -> dict[int, Any]:
+        """The states of the generators that have been drawn from, by position."""
+        pairs = [(generator_state(one), start) for one, start in self._starts[:limit]]
+        return {at: now for at, (now, start) in enumerate(pairs) if not same_state(now, start)}
+
+    def restore(self, changed_states: dict[int, Any]) -> None:
+        for at, state in changed_states.items():
+            set_generator_state(self._starts[at][0], state)
+
+
+def base_seed(generator: Any, salt: int | None) -> int:
+    """A seed that follows from the generator's state and the salt. Without a salt, it is random."""
+    key = os.urandom(16) if salt is None else Encoder({}).encode((generator_state(generator), salt))
+    return int.from_bytes(hashlib.sha256(key).digest()[:16], "little")
