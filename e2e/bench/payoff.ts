@@ -9,7 +9,7 @@ export async function payoff(site: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'lull-bench-'));
   try {
     for (const script of ['payoff_work.py', 'payoff_model.py']) {
-      const python = spawn('python3', [`e2e/bench/${script}`, folder], {
+      const python = spawn('python3', [`e2e/bench/${script}`], {
         env: { ...process.env, LULL_URL: site, XDG_CONFIG_HOME: folder, PYTHONPATH: 'web/python' },
         stdio: 'inherit',
       });

@@ -1,7 +1,7 @@
 """Times one local process and one donor against one process of multiprocessing.
 
 A shared machine's speed drifts between runs, so ratios are corrected by the CPU time of the calls
-that ran natively in each.
+that ran natively in each. Arguments select rows by their labels.
 """
 
 from __future__ import annotations
@@ -13,13 +13,22 @@ import os
 import pathlib
 import random
 import statistics
+import subprocess
 import sys
 import time
-from typing import Any, Callable
+from typing import Any, Callable, NamedTuple
 
 import lull
 import numpy
 import pandas
+
+POOLS = multiprocessing.Pool, functools.partial(lull.Pool, local=True)
+
+
+class Run(NamedTuple):
+    results: list[Any]
+    seconds: float
+    mebibytes: float
 
 
 def walk(seed: int) -> float:
@@ -41,13 +50,12 @@ def groups(seed: int) -> float:
     return sum(int(sample.groupby(0)[1].sum().max()) for sample in samples)
 
 
-def timed(work: Callable[[int], float], log: str, seed: int) -> float:
+def timed(work: Callable[[int], float], seed: int) -> dict[str, float]:
+    """A log would be a trace. Lull's check stays on, and skips the times of scikit-learn's fits."""
     began = time.process_time()
     value = work(seed)
-    if sys.platform != "emscripten":
-        with open(log, "a") as file:
-            print(time.process_time() - began, file=file)
-    return value
+    seconds = 0 if sys.platform == "emscripten" else time.process_time() - began
+    return {"value": value, "fit_time": seconds, "score_time": 0}
 
 
 def family_mebibytes() -> float:
@@ -61,41 +69,86 @@ def family_mebibytes() -> float:
     return kibibytes / 1024
 
 
-def compare(label: str, function: Any, count: int, log: pathlib.Path) -> None:
-    runs = []
-    for create in (multiprocessing.Pool, functools.partial(lull.Pool, local=True)):
-        log.write_text("")
-        before, began = family_mebibytes(), time.monotonic()
+def run_pools(create: Any, method: str, function: Any, batches: list[range]) -> Run:
+    results, seconds, before, memory = [], 0.0, family_mebibytes(), 0.0
+    for batch in batches:
+        began = time.monotonic()
         with create(1) as pool:
-            values = pool.map(function, range(count))
+            results += getattr(pool, method)(function, batch)
             paused = time.monotonic()
-            memory = family_mebibytes() - before
+            memory = max(memory, family_mebibytes() - before)
             began += time.monotonic() - paused
-        seconds, calls = time.monotonic() - began, log.read_text().split()
-        runs.append((values, seconds, statistics.mean(map(float, calls or ["1"])), memory))
-    (expected, native, native_call, native_memory), (values, seconds, call, memory) = runs
-    assert values == expected, f"{label}: the answers differ"
-    ratio = seconds / native * native_call / call
-    print(
-        f"{label}: {ratio:.2f} of the time ({seconds:.2f} s against {native:.2f} s), "
-        f"and {memory - native_memory:.0f} MiB more",
-        flush=True,
+        seconds += time.monotonic() - began
+    return Run(results, seconds, memory)
+
+
+def describe(ratio: float, native: Run, ours: Run) -> str:
+    return (
+        f"{ratio:.2f} of the time ({ours.seconds:.2f} s against {native.seconds:.2f} s), "
+        f"and {ours.mebibytes - native.mebibytes:.0f} MiB more"
     )
 
 
-def main() -> None:
-    # The gateway then shares the script's core, as on a machine whose cores are all busy.
-    if hasattr(os, "sched_setaffinity"):
-        os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
-    log = pathlib.Path(sys.argv[1], "native-seconds")
-    cases = ("Python", walk, 10), ("NumPy", spectra, 10), ("pandas", groups, 10)
-    for name, work, seconds in (*cases, ("Python", walk, 60)):
-        began = time.process_time()
-        work(0)
-        count = round(seconds / (time.process_time() - began))
-        compare(f"{seconds} s of {name}", functools.partial(timed, work, str(log)), count, log)
-    compare("100 000 trivial items", abs, 100_000, log)
+def computing(work: Callable[[int], float], seconds: int, pools: int = 1) -> str:
+    began = time.process_time()
+    work(0)
+    size = round(seconds / pools / (time.process_time() - began))
+    batches = [range(start, start + size) for start in range(0, pools * size, size)]
+    runs = [run_pools(create, "map", functools.partial(timed, work), batches) for create in POOLS]
+    expected, values = ([result["value"] for result in run.results] for run in runs)
+    assert values == expected, "The answers differ."
+    native_calls, calls = (
+        [one["fit_time"] for one in run.results if one["fit_time"]] for run in runs
+    )
+    native, ours = runs
+    ratio = ours.seconds / native.seconds * statistics.mean(native_calls) / statistics.mean(calls)
+    return f"{describe(ratio, native, ours)}; the donor took {1 - len(calls) / len(values):.0%}"
+
+
+def trivial(method: str, repeats: int) -> str:
+    """Reports the fastest of the runs, which take turns."""
+    turns = [
+        [run_pools(create, method, abs, [range(100_000)]) for create in POOLS]
+        for _ in range(repeats)
+    ]
+    native, ours = (min(runs, key=lambda run: run.seconds) for runs in zip(*turns))
+    assert ours.results == native.results, "The answers differ."
+    return describe(ours.seconds / native.seconds, native, ours)
+
+
+def worker_memory() -> str:
+    script = pathlib.Path(__file__).with_name("payoff_memory.py")
+    native, ours = (
+        float(subprocess.check_output([sys.executable, *flags, script], stderr=subprocess.DEVNULL))
+        for flags in ([], ["-m", "lull"])
+    )
+    return f"{ours / native:.2f} times ({ours:.0f} MiB against {native:.0f} MiB)"
+
+
+ROWS: dict[str, Callable[[], str]] = {
+    "10 s of Python": lambda: computing(walk, 10),
+    "10 s of NumPy": lambda: computing(spectra, 10),
+    "10 s of pandas": lambda: computing(groups, 10),
+    "a minute of Python": lambda: computing(walk, 60),
+    "the same in twenty pools": lambda: computing(walk, 60, pools=20),
+    "100 000 trivial items by map": lambda: trivial("map", repeats=5),
+    "100 000 trivial items by imap": lambda: trivial("imap", repeats=2),
+    "a spawned worker's memory": worker_memory,
+}
+
+
+def main(selection: list[str]) -> None:
+    if len(selection) == 1 and selection[0] in ROWS:
+        # The gateway then shares the script's core, as on a machine whose cores are all busy.
+        if hasattr(os, "sched_setaffinity"):
+            os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
+        print(f"{selection[0]}: {ROWS[selection[0]]()}")
+        return
+    # Work counts across the pools of a script, so each row needs a script of its own.
+    for label in ROWS:
+        if not selection or any(word in label for word in selection):
+            subprocess.run([sys.executable, __file__, label], check=True)
 
 
 if __name__ == "__main__":
-    main()
+    main(sys.argv[1:])
