@@ -7,13 +7,13 @@ import functools
 import inspect
 import io
 import pickle
-import random
 import types
 from typing import Any, Callable
 
 from lull._base.generators import default_generators, generator_state
 from lull._protocol.call_context import lacks_task, with_item_task
 from lull._protocol.report import RAISED, Report
+from lull._random.entropy import task_random
 from lull._random.states import same_state
 from lull._shipping.loader import Loader
 from lull._values.instances import attributes_of, content_of
@@ -53,7 +53,7 @@ class CallTask:
         return self
 
     def random(self) -> float:
-        return random.SystemRandom().random()
+        return task_random()
 
 
 class CallRunner:

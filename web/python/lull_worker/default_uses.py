@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import functools
+import sys
 from typing import Any
 
 from lull._base.generators import default_generators, generator_state
@@ -9,42 +11,51 @@ from lull._protocol.default_states import FROM_ENTROPY, pack_default_state
 from lull._random.states import same_state
 from lull_worker.seedings import Seedings
 
+_STATE_READERS = {"random": "getstate", "numpy.random": "get_state"}
+
 
 class DefaultUse:
-    """One call's use of one generator, which has just been given a fresh state."""
+    """One call's use of one generator, which `begin` finds in a fresh state."""
 
-    def __init__(self, generator: Any) -> None:
-        self._generator, self._mark = generator, Seedings.mark(generator)
-        self._fresh = generator_state(generator)
-        self.has_drawn = False
-        """The call has drawn from the fresh state."""
+    def __init__(self, source: str) -> None:
+        self.source, self._generator = source, default_generators()[source]
+        self.begin()
+        read_state = getattr(module := sys.modules[source], _STATE_READERS[source])
+
+        @functools.wraps(read_state)
+        def observed_read(*args: Any, **kwargs: Any) -> Any:
+            self._has_read |= self._is_explicit is None
+            return read_state(*args, **kwargs)
+
+        setattr(module, _STATE_READERS[source], observed_read)
+
+    def begin(self) -> None:
+        self._fresh, self._mark = generator_state(self._generator), Seedings.mark(self._generator)
+        self._has_drawn = self._has_read = False
         self._is_explicit: bool | None = None
         """How the call has last seeded it. This is None while the fresh stream goes on."""
 
     def before_seeding(self) -> None:
         if self._is_explicit is None and not self._is_fresh():
-            self.has_drawn, self._fresh = True, generator_state(self._generator)
+            self._has_drawn, self._fresh = True, generator_state(self._generator)
 
     def after_seeding(self, is_explicit: bool) -> None:
-        # A call may save the state, seed, and restore it.
-        self._is_explicit = None if self._is_fresh() else is_explicit
-        self._mark = Seedings.mark(self._generator)
+        self._is_explicit, self._mark = is_explicit, Seedings.mark(self._generator)
+        # A call may save the state, seed the generator for a while, and restore it.
+        if self._is_fresh():
+            self._is_explicit, self._has_read = None, False
 
     def lose_track(self) -> None:
-        self.has_drawn = self._is_explicit = True
+        self._has_drawn = self._is_explicit = True
 
-    def end(self) -> bytes | None:
-        """Returns the final state, if the call has seeded the generator."""
+    def end(self) -> tuple[bool, bytes | None]:
+        """Returns whether the call has used the fresh state, and the final one if it has seeded."""
         self.before_seeding()
+        has_used = self._has_drawn or self._has_read
         # NumPy's generator can also be seeded through its own method, which has no hook.
         if self._is_explicit or Seedings.mark(self._generator) is not self._mark:
-            return pack_default_state(generator_state(self._generator))
-        return None if self._is_explicit is None else FROM_ENTROPY
+            return has_used, pack_default_state(generator_state(self._generator))
+        return has_used, None if self._is_explicit is None else FROM_ENTROPY
 
     def _is_fresh(self) -> bool:
         return same_state(generator_state(self._generator), self._fresh)
-
-
-def watch_defaults() -> dict[int, tuple[str, DefaultUse]]:
-    """By a generator's id: its source, and its use from now on."""
-    return {id(one): (source, DefaultUse(one)) for source, one in default_generators().items()}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import types
 from collections.abc import Set
 from typing import Any
@@ -18,8 +19,9 @@ from lull._protocol.default_states import unpack_default_state
 from lull._random.call_streams import REPLACEMENT_NOTICE, CallStreams, seed_from_key
 from lull._random.discovery import find_generators
 from lull._random.entropy import Entropy
+from lull._random.seeding_hooks import hook_numpy_generators, hook_standard_generators
 from lull._shipping.loader import Loader
-from lull_worker.default_uses import DefaultUse, watch_defaults
+from lull_worker.default_uses import DefaultUse
 from lull_worker.diagnostics.kept_generators import KeptGenerators
 from lull_worker.diagnostics.one_time_seeds import OneTimeSeeds
 from lull_worker.index_streams import IndexStreams
@@ -44,7 +46,7 @@ class ItemRandomness:
         self._loader, self._seeded, self._is_repeatable = loader, seeded, seeded or checked
         self.entropy = Entropy()
         self.entropy.replace_urandom()
-        self._seedings = Seedings(self.entropy, self._before_seeding, self._after_seeding)
+        self._seedings = Seedings()
         self._calls = CallStreams(self.entropy, lambda: log_once(f"Lull: {REPLACEMENT_NOTICE}"))
         self.has_streams, self._is_for_local_workers = True, False
         self._has_keys = self._is_in_call = self._previous_failed = False
@@ -52,9 +54,13 @@ class ItemRandomness:
         self._found: list[Any] = []
         self._saved: list[Any] = []
         """The generators whose states a checkpoint has, in an order that all donors share."""
-        self._uses: dict[int, tuple[str, DefaultUse]] = {}
+        self._uses: dict[int, DefaultUse] = {}
+        """By a default generator's id, for local workers without streams."""
         self._seeded_by_user: set[int] = set()
         self._checks: tuple[OneTimeSeeds, KeptGenerators] | None = None
+        hook_standard_generators(self.entropy, self)
+        if "numpy.random" in sys.modules:
+            hook_numpy_generators(sys.modules["numpy.random"], self.entropy, self)
 
     def track_draws(self) -> None:
         self._calls.notes_draws = True
@@ -73,6 +79,8 @@ class ItemRandomness:
         self._calls.announce = None
         self.entropy.only_seeds = not has_seed
         self.entropy.on_system_draw = self._on_system_draw
+        if not (has_streams or self._uses):
+            self._uses = {id(one): DefaultUse(name) for name, one in default_generators().items()}
 
     def discover(self, roots: list[Any], engine: dict[str, Any]) -> None:
         """Called whenever code or variables have been loaded."""
@@ -145,12 +153,12 @@ class ItemRandomness:
         for check in self._checks or ():
             check.end_item()
         drawn = calls.draws.take() if calls.notes_draws else []
-        states = [(source, use.end()) for source, use in self._uses.values()]
-        drawn += [name for name, use in self._uses.values() if use.has_drawn and name not in drawn]
+        uses = [(use.source, *use.end()) for use in self._uses.values()]
+        drawn += [source for source, has_used, _ in uses if has_used and source not in drawn]
         # Only the client can tell that calls on different donors share an indexed generator.
         if self._has_keys and (self._is_for_local_workers or not self._is_repeatable):
             drawn += [generator_digest(one) for one in used]
-        seeded = [(source, state) for source, state in states if state is not None]
+        seeded = [(source, state) for source, _, state in uses if state is not None]
         return {name: value for name, value in (("drawn", drawn), ("seeded", seeded)) if value}
 
     def snapshot(self) -> Any:
@@ -167,8 +175,24 @@ class ItemRandomness:
                 self._checks[0].record(generator, None)
         self._calls.indexed.restore(snapshot[1])
         self._is_in_call, self._seeded_by_user, self.entropy.draws = True, seeded, sum(snapshot[2:])
-        for _, use in self._uses.values():
+        for use in self._uses.values():
             use.lose_track()
+
+    def before_seeding(self, generator: Any, caller: types.FrameType | None) -> None:
+        if self._is_in_call:
+            self._calls.on_seeding(generator)
+            if self._checks:
+                self._checks[0].record(generator, caller)
+            if use := self._uses.get(id(generator)):
+                use.before_seeding()
+
+    def after_seeding(self, generator: Any, is_explicit: bool) -> None:
+        self._seedings.record(generator, is_explicit)
+        if not self.has_streams and generator in default_generators().values():
+            seeded = self._seeded_by_user
+            (seeded.add if is_explicit else seeded.discard)(id(generator))
+        if self._is_in_call and (use := self._uses.get(id(generator))):
+            use.after_seeding(is_explicit)
 
     def _begin_by_index(self, index: int) -> None:
         self._by_index.begin_item(index)
@@ -178,14 +202,13 @@ class ItemRandomness:
             log_once(_STREAMS_NOTICE)
 
     def _begin_streams(self, context: CallContext) -> None:
-        keys = row_keys(context.streams)
-        if keys[0].repetition == UNKNOWN_REPETITION:
+        if context.streams[1] == UNKNOWN_REPETITION:
             raise RuntimeError("Its generators in a list or dictionary have other states here.")
-        self._calls.begin_call(context.generators, keys)
+        self._calls.begin_call(context.generators, context.streams)
         self._saved = [one for *_, one in self._calls.generators]
 
     def _begin_without_streams(self, context: CallContext) -> None:
-        key, self._uses = row_keys(context.streams)[0].entropy, {}
+        key = row_keys(context.streams, 0).entropy
         for source, generator in default_generators().items():
             if self._is_for_local_workers or id(generator) not in self._seeded_by_user:
                 seed_from_key(generator, source, 0, key)
@@ -193,23 +216,8 @@ class ItemRandomness:
         self.entropy.begin(key)
         self._calls.select([])
         self._calls.watch()
-        if self._is_for_local_workers:
-            self._uses = watch_defaults()
-
-    def _before_seeding(self, generator: Any, caller: types.FrameType | None) -> None:
-        if self._is_in_call:
-            self._calls.on_seeding(generator)
-            if self._checks:
-                self._checks[0].record(generator, caller)
-            if watched := self._uses.get(id(generator)):
-                watched[1].before_seeding()
-
-    def _after_seeding(self, generator: Any, is_explicit: bool) -> None:
-        if not self.has_streams and generator in default_generators().values():
-            seeded = self._seeded_by_user
-            (seeded.add if is_explicit else seeded.discard)(id(generator))
-        if self._is_in_call and (watched := self._uses.get(id(generator))):
-            watched[1].after_seeding(is_explicit)
+        for use in self._uses.values():
+            use.begin()
 
     def _on_system_draw(self, frame: types.FrameType) -> None:
         module = frame.f_globals.get("__name__", "")

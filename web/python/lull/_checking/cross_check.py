@@ -8,7 +8,6 @@ from __future__ import annotations
 import copy
 import inspect
 import pathlib
-import random
 import sys
 import time
 import types
@@ -17,6 +16,7 @@ from typing import Any, Callable
 
 from lull._base.errors import warn
 from lull._checking.comparison import THOROUGH, Comparison
+from lull._random.entropy import task_random
 
 
 class LocalTask:
@@ -35,7 +35,7 @@ class LocalTask:
         return time.time() * 1000
 
     def random(self) -> float:
-        return random.SystemRandom().random()
+        return task_random()
 
     def checkpoint(self, state: Any) -> Any:
         return self

@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextlib
 import importlib
 import itertools
-import os
 import sys
 from collections.abc import Iterable, Iterator, Set
 from typing import Any, Callable, NamedTuple
@@ -70,23 +69,21 @@ class LocalStreams:
         announce = (lambda: say(REPLACEMENT_NOTICE)) if has_streams else None
         self._calls = CallStreams(self._entropy, announce)
         self._calls.keys_entropy, self._entropy.only_seeds = False, True
-        self._watch.before_seeding = self._calls.on_seeding
+        self._watch.on_seeding = self._calls.on_seeding
         self._watch.on_numpy_import = self._seed_late_numpy
         self._scope, self._managed = StreamScope([], {}), list[Any]()
         self._older: set[int] | None = None
         self._is_first_call = True
-        self._keys: RowKeys | None = None
-        """Those of the current row, or of the donor's call that is being checked."""
+        self._checked_keys: RowKeys | None = None
         self._row_numbers, self._watched_rows = itertools.count(), 0
         self._shares_indexed = False
         self._drawn: set[str] = set()
-        self._chunk: list[RowKeys] = []
         self._row = 0
 
     @property
     def rows(self) -> int:
         """The number of the current chunk's rows that have keys of their own."""
-        return len(self._chunk)
+        return self._calls.rows
 
     def before_initializer(self, initializer: Any) -> None:
         if self._has_streams:
@@ -128,9 +125,8 @@ class LocalStreams:
             calls.draws.take()
             self._drawn = set()
         if streams is not None:
-            self._chunk = row_keys(streams)
-            self._keys, self._row = self._chunk[0], 0
-            calls.begin_call(self._scope.generators, self._chunk)
+            self._row = 0
+            calls.begin_call(self._scope.generators, streams)
         elif notes_draws:
             calls.select([])
             calls.watch()
@@ -138,7 +134,7 @@ class LocalStreams:
     def begin_row(self, row: int) -> None:
         if row != self._row and row < self.rows:
             self._end_row()
-            self._keys, self._row = self._chunk[row], row
+            self._row = row
             self._calls.begin_row(row)
 
     def drawn(self) -> set[str]:
@@ -149,10 +145,9 @@ class LocalStreams:
         return set(self._drawn)
 
     def end_call(self) -> None:
-        if self._chunk:
+        if self.rows:
             self._end_row()
             self._calls.end_call()
-            self._chunk, self._keys = [], None
             self._entropy.key = None
 
     def managed_ids(self) -> Set[int]:
@@ -162,10 +157,9 @@ class LocalStreams:
 
     def donor_context(self, streams: PackedKeys | None, row: int) -> bytes:
         """The last two fields of a `CallContext`, for one row and a bundle that is made now."""
-        chunk, indexed = row_keys(streams) if streams else [], self._calls.indexed
-        keys = chunk[row] if row < len(chunk) else RowKeys({}, b"", streams[1] if streams else 0)
+        keys, indexed = row_keys(streams or ([], 0), row), self._calls.indexed
         # A donor must not learn the key from which this worker's unseeded rows continue.
-        entropy = keys.entropy if self._scope.has_seed else os.urandom(STREAM_KEY_BYTES)
+        entropy = keys.entropy if self._scope.has_seed else self._entropy.system(STREAM_KEY_BYTES)
         # The bundle has the states of this worker's repetition, from which no other follows.
         is_current = keys.repetition == indexed.repetition or not indexed.origins
         keys = RowKeys(keys.own, entropy, 0 if is_current else UNKNOWN_REPETITION)
@@ -203,65 +197,42 @@ class LocalStreams:
                 set_generator_state(generator, unpack_default_state(source, data))
             else:
                 generator.seed()
-            self._watch.note(source, bool(data))
+            self._watch.after_seeding(generator, bool(data))
 
     @contextlib.contextmanager
     def checking(self, donor_context: bytes) -> Iterator[None]:
         """The call that runs inside starts from the seeds that a donor had for it."""
         _, streams = unpack(b"\x92" + donor_context)
-        own_keys, own_entropy = self._keys, self._entropy.key
-        self._keys = keys = row_keys(streams)[0]
-        try:
-            with self._donors_streams(keys) if self._has_streams else self._donors_defaults(keys):
-                self._entropy.begin(keys.entropy)
-                try:
-                    yield
-                finally:
-                    self.drawn()
-                    self._entropy.key = own_entropy
-        finally:
-            self._keys = own_keys
-            self._calls.watch()
-
-    @contextlib.contextmanager
-    def _donors_streams(self, keys: RowKeys) -> Iterator[None]:
+        self._checked_keys = keys = row_keys(streams, 0)
         self._reseed(keys)
+        self._entropy.begin(keys.entropy)
         try:
             yield
         finally:
+            self._checked_keys = None
             if not self._scope.has_seed:
-                self._reseed(keys._replace(entropy=os.urandom(STREAM_KEY_BYTES)))
+                self._entropy.key = None
+                self._reseed(keys._replace(entropy=self._entropy.system(STREAM_KEY_BYTES)))
 
     def _reseed(self, keys: RowKeys) -> None:
+        """Without streams, this concerns only the default generators that nobody has seeded."""
+        if self._has_streams:
+            return self._calls.seed(keys)
+        self._watch.catch_up()
         self._calls.end_row()
-        self._calls.seed(keys)
+        for source in default_generators():
+            if not self._watch.tests[source]():
+                self._seed_default(source, keys.entropy)
         self._calls.watch()
 
-    @contextlib.contextmanager
-    def _donors_defaults(self, keys: RowKeys) -> Iterator[None]:
-        watch = self._watch
-        watch.catch_up()
-        self._calls.end_row()
-        for source, generator in default_generators().items():
-            if not watch.tests[source]():
-                seed_from_key(generator, source, 0, keys.entropy)
-                watch.note(source, False)
-        self._calls.watch()
-        try:
-            yield
-        finally:
-            watch.catch_up()
-            self._calls.end_row()
-            for source, generator in default_generators().items():
-                if not watch.tests[source]():
-                    generator.seed()
-                    watch.note(source, False)
+    def _seed_default(self, source: str, key: bytes) -> None:
+        seed_from_key(generator := default_generators()[source], source, 0, key)
+        self._watch.after_seeding(generator, is_explicit=False)
 
     def _seed_late_numpy(self) -> None:
         """A call has imported `numpy.random`, which a donor would have had before it began."""
-        if self._keys and (key := self._keys.of("numpy.random")):
-            seed_from_key(default_generators()["numpy.random"], "numpy.random", 0, key)
-            self._watch.note("numpy.random", False)
+        if (keys := self._checked_keys or self._calls.keys) and (key := keys.of("numpy.random")):
+            self._seed_default("numpy.random", key)
         self._calls.add_numpy()
 
     def _end_row(self) -> None:

@@ -46,17 +46,19 @@ class RowKeys(NamedTuple):
         return [keys.get(source, b"") for source in RANDOM_SOURCES], self.repetition
 
 
-def row_keys(packed: PackedKeys) -> list[RowKeys]:
-    """Calls at the end of a chunk that need no keys of their own are left out."""
+def keyed_rows(packed: PackedKeys) -> int:
+    """Unseeded calls of a chunk need no keys of their own, and continue the first's streams."""
+    return max(len(keys) for keys in packed[0]) // STREAM_KEY_BYTES
+
+
+def row_keys(packed: PackedKeys, row: int) -> RowKeys:
     lists, repetition = packed
-    rows = []
-    for start in range(0, max(len(keys) for keys in lists), STREAM_KEY_BYTES):
-        parts = [keys[start : start + STREAM_KEY_BYTES] for keys in lists]
-        own = {source: key for source, key in zip(RANDOM_SOURCES, parts) if key}
-        if len(parts) > len(RANDOM_SOURCES):
-            repetition = int.from_bytes(parts[-1], "little")
-        rows.append(RowKeys(own, own.pop(ENTROPY, b""), repetition))
-    return rows
+    parts = [keys[row * STREAM_KEY_BYTES : (row + 1) * STREAM_KEY_BYTES] for keys in lists]
+    own = {source: key for source, key in zip(RANDOM_SOURCES, parts) if key}
+    if len(parts) > len(RANDOM_SOURCES):
+        repetition = int.from_bytes(parts[-1], "little")
+    entropy = own.pop(ENTROPY, b"")
+    return RowKeys(own, entropy, repetition)
 
 
 class CallContext(NamedTuple):

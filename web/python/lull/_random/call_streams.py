@@ -10,7 +10,15 @@ from collections.abc import Mapping
 from typing import Any, Callable
 
 from lull._base.generators import default_generators, generator_digest, seed_generator
-from lull._protocol.call_context import CAPTURED, ENTROPY, UNNAMED_FOLLOW, RowKeys
+from lull._protocol.call_context import (
+    CAPTURED,
+    ENTROPY,
+    UNNAMED_FOLLOW,
+    PackedKeys,
+    RowKeys,
+    keyed_rows,
+    row_keys,
+)
 from lull._protocol.default_states import DEFAULT_SOURCES
 from lull._random.draws import Draws
 from lull._random.entropy import Entropy
@@ -39,14 +47,13 @@ class CallStreams:
         """By id: a generator, the digest of the state with which it arrived, and its test."""
         self._suspects = Draws(Entropy())
         """Watches the generators that were seeded, until that has been announced."""
-        self._keys: list[RowKeys] = []
+        self._chunk: PackedKeys = [], 0
+        self.rows = 0
+        """The number of the chunk's calls that have keys of their own."""
+        self.keys: RowKeys | None = None
+        """The keys of the call that is running."""
         self.generators: list[tuple[str, int, Any]] = []
         """Each generator after its source and position, which depend only on the call."""
-
-    @property
-    def rows(self) -> int:
-        """Unseeded calls of a chunk need no keys of their own, and continue the first's streams."""
-        return len(self._keys)
 
     def load(self, shared: list[Any], digests: Mapping[int, str]) -> None:
         """Takes the generators before anything seeds them, and the script's digests by id."""
@@ -81,32 +88,34 @@ class CallStreams:
                 digests[position] = generator_digest(generator)
         return [*places[CAPTURED], UNNAMED_FOLLOW, *places[ENTROPY]]
 
-    def begin_call(self, digests: list[str], keys: list[RowKeys]) -> None:
+    def begin_call(self, digests: list[str], chunk: PackedKeys) -> None:
         self.end_call()
         self.select(digests)
-        self._keys = keys
+        self._chunk, self.rows = chunk, keyed_rows(chunk)
         # A call may copy such a generator, or read its state, and never draw from it.
         if self.announce and any(self._was_seeded(*e) for e in self.generators if e[0] == CAPTURED):
             self._announce()
         self.begin_row(0)
 
     def begin_row(self, row: int) -> None:
-        self.end_row()
-        self.indexed.set_repetition(self._keys[row].repetition)
-        self.seed(self._keys[row])
-        self.watch()
+        keys = row_keys(self._chunk, row)
+        self.indexed.set_repetition(keys.repetition)
+        self.seed(keys)
 
     def seed(self, keys: RowKeys) -> None:
+        self.end_row()
+        self.keys = keys
         if keys.entropy:
             self._entropy.begin(keys.entropy if self.keys_entropy else None)
         for source, position, generator in self.generators:
             if key := keys.of(source):
                 seed_from_key(generator, source, position, key)
+        self.watch()
 
     def watch(self) -> None:
         if self.notes_draws:
             self.draws.watch((source, one) for source, _, one in self.generators)
-        if self.announce and self._keys:
+        if self.announce and self.keys:
             entries = enumerate(self.generators)
             self._suspects.watch((str(at), e[2]) for at, e in entries if self._may_be_seeded(*e))
 
@@ -125,7 +134,7 @@ class CallStreams:
 
     def end_call(self) -> None:
         self.end_row()
-        self._keys = []
+        self.rows, self.keys = 0, None
 
     def end_row(self) -> None:
         if self.notes_draws:
@@ -138,13 +147,16 @@ class CallStreams:
 
     def _may_be_seeded(self, source: str, _: int, generator: Any) -> bool:
         if source in DEFAULT_SOURCES:
-            return source in self.seeded_tests or source in self._keys[0].own
+            return source in self.seeded_tests or self._has_script_seed(source)
         return source == ENTROPY
 
     def _was_seeded(self, source: str, _: int, generator: Any) -> bool:
         if source in DEFAULT_SOURCES:
-            return source in self._keys[0].own or self.seeded_tests[source]()
+            return self._has_script_seed(source) or self.seeded_tests[source]()
         return self._loaded[id(generator)][2]()
+
+    def _has_script_seed(self, source: str) -> bool:
+        return self.keys is not None and source in self.keys.own
 
     def _announce(self) -> None:
         announce, self.announce = self.announce, None

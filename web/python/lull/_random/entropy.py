@@ -21,7 +21,7 @@ class Entropy:
         self.only_seeds = False
         """The key serves only to seed generators, and not those that an import creates."""
         self.on_system_draw: Callable[[types.FrameType], None] | None = None
-        self._system = os.urandom
+        self.system = os.urandom
 
     def replace_urandom(self) -> None:
         vars(os)["urandom"] = vars(sys.modules[os.name])["urandom"] = self.urandom
@@ -37,7 +37,7 @@ class Entropy:
             self.system_draws += 1
             if self.on_system_draw:
                 self.on_system_draw(sys._getframe(1))
-        return self._system(size)
+        return self.system(size)
 
     def seed(self) -> bytes | None:
         """The seed of a `random.Random` that was given none."""
@@ -48,14 +48,21 @@ class Entropy:
 
     def random_bits(self, count: int) -> int:
         """Replaces `randbits`, with which NumPy seeds a generator that was given no seed."""
-        draw = self._system if self.only_seeds and _is_importing() else self._draw
+        draw = self.system if self.only_seeds and _is_importing() else self._draw
         return int.from_bytes(draw((count + 7) // 8), "big") >> -count % 8
 
     def _draw(self, size: int) -> bytes:
         self.draws += 1
         if self.key is None or size < 0:
-            return self._system(size)
+            return self.system(size)
         return hashlib.shake_256(b"%s %d" % (self.key, self.draws)).digest(size)
+
+
+def task_random() -> float:
+    """A call's `task.random()`, which follows its key even where `os.urandom` does not."""
+    owner = getattr(os.urandom, "__self__", None)
+    follows_key = isinstance(owner, Entropy) and not owner.only_seeds
+    return (random.SystemRandom() if follows_key else random.Random()).random()
 
 
 def _is_importing() -> bool:

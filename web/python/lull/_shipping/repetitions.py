@@ -6,6 +6,8 @@ depends neither on chunks nor on where they run. Repetition 0 draws what a loop 
 
 from __future__ import annotations
 
+import functools
+
 from lull._base.digests import digest_of
 from lull._base.occurrences import Undo
 from lull._shipping.call_bundle import Invocation
@@ -27,7 +29,7 @@ def repetitions_of(
     counter = seed or captured_seed([generator for generator, _ in firsts])
     rankers = {state: seed or captured_seed([generator]) for generator, state in firsts}
     code = [sent.outline(definition).digest for definition in capture.definitions]
-    function = digest_of(code, sent.fingerprint(call.function).digest)
+    function = digest_of(code, sent.fingerprint(_parts_of(call.function)).digest)
     common = digest_of(function, [value.digest for value in values])
     repetitions = []
     for row in call.args if call.kwargs is None else [call.args]:
@@ -42,3 +44,10 @@ def repetitions_of(
             count = LATER_FUNCTION_MIN + int(digest, 16) % LATER_FUNCTION_MIN
         repetitions.append(count)
     return repetitions
+
+
+def _parts_of(function: object) -> object:
+    """Equal partials have different pickles once somebody has looked at the attributes of one."""
+    if type(function) is functools.partial:
+        return function.func, function.args, function.keywords
+    return function

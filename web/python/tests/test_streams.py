@@ -1,0 +1,264 @@
+"""A pool's calls get streams of their own, or keep the generators of a standard pool."""
+
+import functools
+import math
+import os
+import pathlib
+import random
+import subprocess
+import sys
+import textwrap
+
+import pytest
+
+import lull
+from lull._local.worker_streams import donor_prelude
+from lull._options.front_ends import POOL
+from lull._options.options import Options
+from lull._protocol.default_states import pack_default_state
+from lull._protocol.effects import WITH_EFFECTS, split_effects
+from lull._receiving.receiver import Receiver
+from lull._shipping.call_bundle import CallBundle
+
+pytestmark = pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
+NOTICE = "pass streams=False"
+
+
+@pytest.fixture
+def run(tmp_path):
+    """A worker's hooks stay for good, so each script gets a process of its own."""
+
+    def run(*sources):
+        (tmp_path / "main.py").write_text("".join(map(textwrap.dedent, sources)))
+        env = {**os.environ, "PYTHONPATH": str(pathlib.Path(__file__).parents[1])}
+        command = [sys.executable, "-B", "main.py"]
+        done = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True)
+        assert done.returncode == 0, done.stderr
+        return done
+
+    return run
+
+
+def test_local_streams_have_the_numbers_of_0_5_0(run):
+    done = run("""
+        import functools, os, random, lull, numpy as np
+        def draw(bound, n):
+            return [round(one.random(), 4) for one in (random, np.random, rng, own[n], bound)]
+        def fresh(n):
+            values = random.Random().random(), np.random.default_rng().random(), made.random()
+            return [*(round(value, 4) for value in values), os.urandom(2).hex()]
+        def start():
+            global made
+            made = random.Random(4)
+        random.seed(1), np.random.seed(2)
+        rng, own = np.random.default_rng(3), [random.Random(n) for n in range(2)]
+        if __name__ == "__main__":
+            with lull.Pool(1, local=True) as pool:
+                print(*pool.map(functools.partial(draw, random.Random(9)), range(2)), sep="\\n")
+            with lull.Pool(1, start, local=True, seed=1) as pool:
+                print(*pool.map(fresh, range(2)), sep="\\n")
+    """)
+    assert done.stdout.splitlines() == [
+        "[0.5804, 0.1277, 0.6893, 0.8444, 0.4516]",
+        "[0.2868, 0.47, 0.4105, 0.1344, 0.4968]",
+        "[0.1149, 0.1324, 0.5893, 'ce0b']",
+        "[0.3293, 0.6204, 0.3534, '0d1e']",
+    ]
+
+
+def test_a_second_function_draws_new_numbers_from_each_items_generator(open_gateway, script):
+    source = """
+        import random
+        generators = [random.Random(n) for n in range(40)]
+        def burn_in(n): return generators[n].random()
+        def sample(n): return generators[n].random()
+    """
+
+    def numbers(processes, size, **options):
+        main = script(source)
+        with lull.Pool(processes, seed=1, **options) as pool:
+            maps = [(main.burn_in, 40), (main.sample, 40), (main.sample, 7)]
+            return [one for f, count in maps for one in pool.imap(f, range(count), size)]
+
+    expected = numbers(1, 1)
+    assert expected[:40] == [random.Random(n).random() for n in range(40)]
+    assert len(set(expected)) == 87
+    assert numbers(1, 5) == numbers(1, 3, local=True) == numbers(3, 1, local=True) == expected
+
+
+@pytest.mark.parametrize(
+    ("setup", "expression", "is_said"),
+    [
+        ("random.seed(1)", "random.random()", True),
+        ("random.seed(1)", "random.seed(n) or random.random()", False),
+        ("rng = random.Random(1)", "copy.copy(rng).random()", True),
+        ("rng = random.Random()", "rng.random() + random.random()", False),
+    ],
+)
+def test_a_replaced_seed_is_announced_once(
+    open_gateway, script, capsys, setup, expression, is_said
+):
+    random.seed()
+    work = script(f"import copy, random\n{setup}\ndef work(n): return {expression}").work
+    with lull.Pool() as pool:
+        pool.map(work, range(3))
+    assert capsys.readouterr().err.count(NOTICE) == is_said
+
+
+def test_without_streams_donors_give_a_standard_pools_numbers(open_gateway, script, capsys):
+    main = script("""
+        import random
+        rng = random.Random(2)
+        def noisy(bound, n): return n + bound.random()
+        def draw(_): return rng.random(), random.random()
+    """)
+    noisy = functools.partial(main.noisy, random.Random(1))
+    with lull.Executor(streams=False) as pool:
+        assert [*pool.map(noisy, range(3))] == [n + random.Random(1).random() for n in range(3)]
+        assert len({number for _, number in pool.map(main.draw, range(3))}) == 3
+    with lull.Executor(initializer=random.seed, initargs=[3], streams=False) as pool:
+        drawn = list(pool.map(main.draw, range(3)))
+    random.seed(3)
+    assert drawn == [*map(main.draw, range(3))] and "seed" not in capsys.readouterr().err
+
+
+def test_without_streams_donors_inherit_numpys_seed(scientific_gateway):
+    import numpy
+
+    numpy.random.seed(1)
+    with lull.Executor(streams=False) as pool:
+        drawn = list(pool.map(lambda _: numpy.random.rand(), range(3)))
+    assert drawn == [*numpy.random.rand(3)]
+
+
+def test_the_option_excludes_a_seed_and_counts_only_if_it_is_off():
+    with pytest.raises(lull.LullError, match="omit it or streams=False"):
+        lull.Pool(seed=1, streams=False)
+    default, on, off = (Options(POOL, raw) for raw in ({}, {"streams": True}, {"streams": False}))
+    assert default.semantics == on.semantics != off.semantics
+
+
+@pytest.fixture
+def donated(scientific_gateway, script, monkeypatch):
+    """Returns the effects of a statement on a donor that works for local workers."""
+    effects, prelude, write = [], CallBundle.prelude, Receiver.write
+    lines = '__import__("lull_worker").refuse_differences()\n' + donor_prelude(False, False)
+    monkeypatch.setattr(CallBundle, "prelude", lambda *args: prelude(*args) + lines)
+    monkeypatch.setattr(Receiver, "write", lambda *a: effects.append(a[2].effects) or write(*a))
+    imports = "import os, random, secrets, numpy as np"
+
+    def donated(statement):
+        with lull.Executor() as pool:
+            pool.submit(script(f"{imports}\ndef work(): {statement}").work).result()
+        return effects.pop()
+
+    return donated
+
+
+def test_a_donor_reports_its_use_of_the_default_generators(donated):
+    drawing = donated("random.random(); np.random.rand(); np.random.seed()")
+    assert (drawing.drawn, dict(drawing.seeded)) == (
+        ["random", "numpy.random"],
+        {"numpy.random": b""},
+    )
+    seeding = donated("random.seed(1); random.gauss(0, 1)")
+    (expected := random.Random(1)).gauss(0, 1)
+    assert dict(seeding.seeded) == {"random": pack_default_state(expected.getstate())}
+    restoring = "old = random.getstate(); random.seed(1); random.random(); random.setstate(old)"
+    assert not (seeding.drawn or donated(restoring).drawn or donated(restoring).seeded)
+    assert donated(f"{restoring}; random.random()").drawn == ["random"]
+    assert donated("np.random.get_state()").drawn == ["numpy.random"]
+
+
+def test_a_donor_uses_entropy_only_to_seed_generators(donated):
+    donated("random.Random(), random.seed(), np.random.default_rng(); import multiprocessing")
+    with pytest.raises(lull.ItemError, match="no donor should know"):
+        donated("secrets.token_hex()")
+
+
+@pytest.mark.parametrize(
+    "seeded",
+    [
+        [("os", b"")],
+        [("random", b"")] * 3,
+        [("random", b"short")],
+        [("random", pack_default_state((3, [0] * 625, None)))],
+        [("random", pack_default_state((3, [*range(624), 625], None)))],
+        [("random", pack_default_state((3, range(625), math.nan)))],
+    ],
+)
+def test_a_forged_state_is_refused(seeded):
+    with pytest.raises(ValueError, match="malformed"):
+        split_effects({WITH_EFFECTS: (0, {"seeded": seeded})})
+
+
+WORKER = """
+    import os, random, numpy as np
+    from random import seed
+    from lull._local.worker_streams import LocalStreams
+    from lull._protocol.default_states import pack_default_state
+    from lull._protocol.effects import Effects
+    def start(): return LocalStreams(False, print)
+    def refused(worker):
+        worker.begin_call(None, False)
+        reasons = {one: worker.refusal(Effects(drawn=[one])) for one in ("random", "numpy.random")}
+        return [one for one, reason in reasons.items() if "random generator" in reason]
+"""
+
+
+def test_a_worker_knows_who_has_seeded_its_generators(run):
+    run(
+        WORKER,
+        """
+        worker = start()
+        random.gauss(0, 1), np.random.rand(10_000)
+        assert refused(worker) == []
+        seed(1), np.random.seed(1)
+        assert refused(worker) == ["random", "numpy.random"]
+        assert random.random() == random.Random(1).random()
+        seed(), np.random.seed()
+        assert refused(worker) == []
+        random.setstate(random.Random(1).getstate()), np.random.mtrand._rand.seed(1)
+        assert refused(worker) == ["random", "numpy.random"]
+        worker.adopt(Effects(seeded=[("random", b""), ("numpy.random", b"")]))
+        assert refused(worker) == []
+        state = np.random.RandomState(2).get_state(legacy=False)
+        worker.adopt(Effects(seeded=[("numpy.random", pack_default_state(state))]))
+        assert refused(worker) == ["numpy.random"]
+        assert np.random.rand() == np.random.RandomState(2).rand()
+        assert repr(os.urandom) == "<built-in function urandom>"
+        """,
+    )
+
+
+@pytest.mark.parametrize(
+    ("before", "expected"),
+    [
+        ("np.random.rand(10_000)", []),
+        ("seed(), np.random.seed()", []),
+        ("seed(1), np.random.seed(2**31)", ["random", "numpy.random"]),
+        ("np.random.set_state(np.random.RandomState(1).get_state())", ["numpy.random"]),
+    ],
+)
+def test_a_worker_sees_a_seed_from_before_its_start(run, before, expected):
+    run(WORKER, f"{before}\nassert refused(start()) == {expected}")
+
+
+def test_a_check_starts_from_the_donors_seeds_and_forgets_them(run):
+    run(
+        WORKER,
+        """
+        worker = start()
+        context = worker.donor_context(None, 0)
+        def draw():
+            own = random.Random().random(), np.random.default_rng().random()
+            return random.random(), np.random.rand(), *own
+        def check():
+            worker.begin_call(None, False)
+            with worker.checking(context):
+                inside = draw()
+            return inside, draw()
+        first, second = check(), check()
+        assert first[0] == second[0] and {*first[1]}.isdisjoint(second[1]) and not refused(worker)
+        """,
+    )
