@@ -20,6 +20,7 @@ from lull._base.generators import (
     set_generator_state,
 )
 from lull._protocol.call_context import (
+    ENTROPY,
     RANDOM_SOURCES,
     STREAM_KEY_BYTES,
     UNKNOWN_REPETITION,
@@ -64,11 +65,10 @@ class LocalStreams:
     """One worker's generators. `say` shows a line once in the script."""
 
     def __init__(self, has_streams: bool, say: Callable[[str], None]) -> None:
-        self._has_streams, self._say, self._watch = has_streams, say, seed_watch()
+        self.has_streams, self._say, self._watch = has_streams, say, seed_watch()
         self._entropy = self._watch.entropy
         announce = (lambda: say(REPLACEMENT_NOTICE)) if has_streams else None
         self._calls = CallStreams(self._entropy, announce)
-        self._calls.keys_entropy, self._entropy.only_seeds = False, True
         self._watch.on_seeding = self._calls.on_seeding
         self._watch.on_numpy_import = self._seed_late_numpy
         self._scope, self._managed = StreamScope([], {}), list[Any]()
@@ -82,11 +82,11 @@ class LocalStreams:
 
     @property
     def rows(self) -> int:
-        """The number of the current chunk's rows that have keys of their own."""
+        """The number of the current chunk's rows that have keys. Without streams, it is 0."""
         return self._calls.rows
 
     def before_initializer(self, initializer: Any) -> None:
-        if self._has_streams:
+        if self.has_streams:
             self._older = {id(one) for one in find_generators([initializer], ())[0]}
 
     def enter(self, scope: StreamScope, roots: dict[int, Any], others: Iterable[Any]) -> None:
@@ -94,8 +94,7 @@ class LocalStreams:
         if scope.uses_numpy or "numpy" in sys.modules:
             with contextlib.suppress(ImportError):
                 importlib.import_module("numpy.random")
-        self._scope, self._calls.keys_entropy = scope, scope.has_seed
-        self._entropy.only_seeds = not scope.has_seed
+        self._scope = scope
         if scope.has_seed:
             self._entropy.replace_urandom()
         shared: list[Any] = []
@@ -118,6 +117,8 @@ class LocalStreams:
             self._watch.catch_up()
             self._is_first_call, calls.seeded_tests = False, dict(self._watch.tests)
         calls.notes_draws = notes_draws
+        calls.keys_entropy = streams is not None and self._scope.has_seed
+        self._entropy.only_seeds = not calls.keys_entropy
         if notes_draws:
             # Nothing else shows its use. Without a seed, it still returns the system's bytes.
             self._entropy.replace_urandom()
@@ -152,22 +153,34 @@ class LocalStreams:
 
     def managed_ids(self) -> Set[int]:
         """The ids of the generators whose states are no part of the worker's state."""
-        shared = [*default_generators().values(), *self._managed]
-        return {*(id(one) for one in shared), *self._calls.indexed.origins}
+        defaults = {id(one) for one in default_generators().values()}
+        if not self.rows:
+            return defaults
+        return {*defaults, *(id(one) for one in self._managed), *self._calls.indexed.origins}
 
-    def donor_context(self, streams: PackedKeys | None, row: int) -> bytes:
-        """The last two fields of a `CallContext`, for one row and a bundle that is made now."""
-        keys, indexed = row_keys(streams or ([], 0), row), self._calls.indexed
-        # A donor must not learn the key from which this worker's unseeded rows continue.
-        entropy = keys.entropy if self._scope.has_seed else self._entropy.system(STREAM_KEY_BYTES)
+    def donor_context(
+        self, streams: PackedKeys | None, start: int, end: int | None = None
+    ) -> bytes:
+        """The last two fields of a `CallContext`, for these rows and a bundle that is made now."""
+        end, indexed = end or start + 1, self._calls.indexed
+        lists, part = (
+            streams[0] if streams else [],
+            slice(start * STREAM_KEY_BYTES, end * STREAM_KEY_BYTES),
+        )
+        keys = {source: own[part] for source, own in zip(RANDOM_SOURCES, lists)}
+        if not (streams and self._scope.has_seed):
+            # A donor must not learn the key from which this worker's unseeded rows continue.
+            keys[ENTROPY] = self._entropy.system(STREAM_KEY_BYTES)
         # The bundle has the states of this worker's repetition, from which no other follows.
-        is_current = keys.repetition == indexed.repetition or not indexed.origins
-        keys = RowKeys(keys.own, entropy, 0 if is_current else UNKNOWN_REPETITION)
-        return pack(self._calls.current_digests() if streams else []) + pack(list(keys.packed()))
+        rows = range(start, end) if indexed.origins else ()
+        wanted = {row_keys(streams, row).repetition for row in rows} if streams else set()
+        repetition = 0 if wanted <= {indexed.repetition} else UNKNOWN_REPETITION
+        packed = [[keys.get(source, b"") for source in RANDOM_SOURCES], repetition]
+        return pack(self._calls.current_digests() if streams else []) + pack(packed)
 
     def refusal(self, effects: Effects) -> str:
         """Says why this worker cannot use a donor's answer. It is empty if the worker can."""
-        if self._has_streams:
+        if self.rows:
             digests = set(effects.drawn).difference(RANDOM_SOURCES)
             if digests and (self._shares_indexed or not digests <= self._indexed().keys()):
                 return "Several calls draw from the same generator in a list or dictionary."
@@ -186,7 +199,7 @@ class LocalStreams:
 
     def adopt(self, effects: Effects) -> None:
         """Leaves the generators as the call would have. `refusal` must have accepted the answer."""
-        if self._has_streams:
+        if self.rows:
             if digests := set(effects.drawn).difference(RANDOM_SOURCES):
                 used = [one for digest, one in self._indexed().items() if digest in digests]
                 self._note_sharing(self._calls.indexed.claim(used, next(self._row_numbers)))
@@ -210,13 +223,13 @@ class LocalStreams:
             yield
         finally:
             self._checked_keys = None
-            if not self._scope.has_seed:
+            if not self._calls.keys_entropy:
                 self._entropy.key = None
                 self._reseed(keys._replace(entropy=self._entropy.system(STREAM_KEY_BYTES)))
 
     def _reseed(self, keys: RowKeys) -> None:
         """Without streams, this concerns only the default generators that nobody has seeded."""
-        if self._has_streams:
+        if self.rows:
             return self._calls.seed(keys)
         self._watch.catch_up()
         self._calls.end_row()

@@ -41,10 +41,6 @@ class RowKeys(NamedTuple):
     def of(self, source: str) -> bytes:
         return self.own.get(source, self.entropy)
 
-    def packed(self) -> PackedKeys:
-        keys = {**self.own, ENTROPY: self.entropy}
-        return [keys.get(source, b"") for source in RANDOM_SOURCES], self.repetition
-
 
 def keyed_rows(packed: PackedKeys) -> int:
     """Unseeded calls of a chunk need no keys of their own, and continue the first's streams."""
