@@ -184,7 +184,8 @@ class _ItemPickler(pickle.Pickler):
             return self._reduce(value, job.reduce_captured)
         except Exception as error:
             job.requirements.add_revision(10)
-            step = placeholder_step(self._names.get(id(value), "A value"), value, error)
+            name = self._names.get(id(value), "A value")
+            step = placeholder_step(name, value, error, job.is_passive)
             return job.substitutes.get(id(value), step).then()
 
     def _reduce(self, value: Any, reduce_data: Callable[[Any], Any]) -> Any:

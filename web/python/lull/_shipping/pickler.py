@@ -507,7 +507,7 @@ class JobPickler(pickle.Pickler):
         holder = next((one for one in reversed(trail) if one.module), trail[-1])
         path = self._path_to(value, holder.value)
         name = trail[-1].name + "".join(self._path_to(value, trail[-1].value) or ())
-        step, imports = placeholder_step(name, value, error), []
+        step, imports = placeholder_step(name, value, error, self.is_passive), []
         is_recreatable = not (
             path is None or isinstance(error, LullError) or needs_processes(value)
         )

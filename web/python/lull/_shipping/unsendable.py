@@ -61,7 +61,7 @@ def needs_processes(value: Any) -> bool:
     return is_lull_module(module) or module.partition(".")[0] in ("multiprocessing", "concurrent")
 
 
-def placeholder_step(name: str, value: Any, error: Exception) -> Step:
+def placeholder_step(name: str, value: Any, error: Exception, is_passive: bool) -> Step:
     """Omits the text of foreign errors, which may have secrets, or addresses that vary by run."""
     if isinstance(error, (Warning, RecursionError, MemoryError, StaysLocal)):
         raise error
@@ -72,6 +72,9 @@ def placeholder_step(name: str, value: Any, error: Exception) -> Step:
         reason = f"is {kind} that works only on your machine. Use it outside the function"
     elif isinstance(error, UnsupportedValue):
         reason = error.reason
+    elif is_passive:
+        # Donors run no initializer then.
+        reason = f"is {kind}. Create it in the function, or pass its data"
     else:
         reason = f"is {kind}. Create it in the function or a pool's initializer, or pass its data"
     return Step("placeholder", f"{name} was not sent to donors: it {reason}.", callable(value))
