@@ -53,7 +53,9 @@ def hook_standard_generators(entropy: Entropy, listener: SeedingListener) -> Non
 def hook_numpy_generators(module: Any, entropy: Entropy, listener: SeedingListener) -> None:
     """`module` is `numpy.random`. The listener hears only of its own two functions."""
     default, original_seed, original_set_state = module.mtrand._rand, module.seed, module.set_state
-    module.bit_generator.randbits = entropy.random_bits
+    # A wheel of the user's may have other internals.
+    if hasattr(module, "bit_generator"):
+        module.bit_generator.randbits = entropy.random_bits
 
     @functools.wraps(original_seed)
     def observed_seed(seed: Any = None) -> None:
