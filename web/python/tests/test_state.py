@@ -50,6 +50,8 @@ CHANGES = [
     ("class A: __slots__ = ['x']\na = A()", "a.x = 1", "model.a"),
     ("class A(dict): pass\na = A()", "a[1] = 1", "model.a"),
     ("def f(seen=[]): seen.append(1)", "f()", "model.f()"),
+    ("import colorsys", "colorsys.calls = 1", "colorsys.calls"),
+    ("import colorsys\ncolorsys.count = 0", "colorsys.count += 1", "colorsys.count"),
     ("def f(): pass", "f.calls = 1", "model.f()"),
     ("ids = itertools.count()", "next(ids)", "model.ids"),
     ("ids = (n for n in range(9))", "next(ids)", "model.ids"),
@@ -139,6 +141,13 @@ def test_the_function_and_its_arguments_have_digests_of_their_own(load):
     after = reader.read(function, ([shared],))
     assert before.function != after.function and before.arguments != after.arguments
     assert id(shared) in before.argument_ids and before.definitions == [module.add]
+
+
+def test_arguments_share_only_what_can_change(load):
+    module = load("class Row(dict): pass", "pass")
+    rows = [(module.Row(a=[module.np.float32(n)]), {n}, sum, module.Row, {}) for n in range(2)]
+    first, second = (StateReader().read(None, [row]).argument_ids for row in rows)
+    assert not first & second and {id(rows[0][0]["a"]), id(rows[0][1])} <= first
 
 
 def test_digests_are_kept_until_they_are_forgotten_and_ignored_objects_have_none(load):

@@ -16,7 +16,7 @@ _PLAIN_TYPES = ATOM_TYPES | {tuple, list, dict}
 _MUTABLE_PLAIN_TYPES = (list, dict)
 _PLAIN_DEPTH_MAX = 4
 _PLAIN_LENGTH_MAX = 2**18
-_BLOCK_BYTES = 2**18
+_CHECKSUM_BLOCK_BYTES = 2**18
 # Later versions record which objects are interned or shared, which differs between processes.
 _MARSHAL_VERSION = 2
 
@@ -28,8 +28,11 @@ def short_digest(data: bytes) -> bytes:
 def atom_digest(value: Any) -> bytes:
     if type(value) is bytes:
         return buffer_digest(value)
-    if type(value) is str and len(value) > _BLOCK_BYTES:
-        pieces = (value[at : at + _BLOCK_BYTES] for at in range(0, len(value), _BLOCK_BYTES))
+    if type(value) is str and len(value) > _CHECKSUM_BLOCK_BYTES:
+        pieces = (
+            value[at : at + _CHECKSUM_BLOCK_BYTES]
+            for at in range(0, len(value), _CHECKSUM_BLOCK_BYTES)
+        )
         return _blocks_digest(marshal.dumps(piece, _MARSHAL_VERSION) for piece in pieces)
     return short_digest(marshal.dumps(value, _MARSHAL_VERSION))
 
@@ -54,7 +57,10 @@ def buffer_digest(source: Any) -> bytes:
         if not (view.c_contiguous and view.nbytes):
             return short_digest(view.tobytes())
         data = view.cast("B")
-        blocks = (data[at : at + _BLOCK_BYTES] for at in range(0, len(data), _BLOCK_BYTES))
+        blocks = (
+            data[at : at + _CHECKSUM_BLOCK_BYTES]
+            for at in range(0, len(data), _CHECKSUM_BLOCK_BYTES)
+        )
         return _blocks_digest(blocks)
 
 
@@ -63,7 +69,7 @@ def array_digest(array: Any) -> bytes:
     numpy = sys.modules["numpy"]
     if not array.nbytes:
         return short_digest(b"")
-    length = max(_BLOCK_BYTES // array.itemsize, 1)
+    length = max(_CHECKSUM_BLOCK_BYTES // array.itemsize, 1)
     if array.flags.c_contiguous:
         flat = array.reshape(-1)
         blocks = (flat[at : at + length] for at in range(0, array.size, length))

@@ -19,6 +19,8 @@ class CodeNames(NamedTuple):
     variables: frozenset[str]
     packages: frozenset[str]
     """The top-level names that it imports. The empty name stands for a relative import."""
+    assigned_attributes: frozenset[tuple[str, str]]
+    """The two names in each assignment such as `math.tau = 6`."""
     reaches_any_variable: bool
     reaches_any_module: bool
 
@@ -26,6 +28,7 @@ class CodeNames(NamedTuple):
 @functools.lru_cache(4096)
 def names_in_code(code: types.CodeType) -> CodeNames:
     codes, variables, packages, names = [code], set(), set(), set[str]()
+    assigned = set()
     for one in codes:
         codes += [inner for inner in one.co_consts if type(inner) is types.CodeType]
         names.update(one.co_names)
@@ -36,9 +39,15 @@ def names_in_code(code: types.CodeType) -> CodeNames:
             elif step.opname == "IMPORT_NAME":
                 is_relative = steps[at - 2].argval
                 packages.add("" if is_relative else step.argval.partition(".")[0])
+            elif step.opname == "STORE_ATTR":
+                assigned.add((str(steps[at - 1].argval), step.argval))
+            elif step.opname == "LOAD_ATTR" and steps[at - 1].opname in ("COPY", "DUP_TOP"):
+                # An augmented assignment duplicates the owner, and then loads the attribute.
+                assigned.add((str(steps[at - 2].argval), step.argval))
     return CodeNames(
         frozenset(variables),
         frozenset(packages),
+        frozenset(assigned),
         not _NAMESPACE_ACCESSORS.isdisjoint(names),
         not _MODULE_ACCESSORS.isdisjoint(names),
     )

@@ -138,7 +138,9 @@ def _is_cached_property(member: Any) -> bool:
 
 
 def _is_standard_stream(value: Any) -> bool:
-    return any(value is stream for stream in (sys.__stdout__, sys.__stderr__))
+    return any(
+        value is stream for stream in (sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__)
+    )
 
 
 def _reduced_parts(reduced: Any, cached: Any = ()) -> Sequence[Any]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 import types
 from types import FrameType
@@ -41,12 +42,18 @@ def is_own_namespace(namespace: dict[str, Any]) -> bool:
     if name == "__main__" or is_lull_module(name):
         return name == "__main__"
     if type(file) is str:
-        return file.endswith(".py") and is_own_path(file)
+        # On a donor, only the modules of the engine and of the job have relative paths.
+        is_engine = sys.platform == "emscripten" and not os.path.isabs(file)
+        return file.endswith(".py") and not is_engine and is_own_path(file)
     if namespace is not loaded_namespace(name):
         # A function that was pickled by value has globals of its own.
         return name not in sys.modules or is_own_namespace(loaded_namespace(name))
     folders = getattr(namespace.get("__path__"), "_path", namespace.get("__path__")) or ()
     return any(is_own_path(folder) for folder in folders)
+
+
+def is_own_module_object(module: Any) -> bool:
+    return bool(namespace := module_namespace(module)) and is_own_namespace(namespace)
 
 
 def is_own_class(cls: type) -> bool:

@@ -22,7 +22,7 @@ _OPENMP_VARIABLES = ("KMP_DUPLICATE_LIB_OK", "KMP_INIT_AT_FORK")
 _DECIMAL_SETTINGS = ("prec", "rounding", "Emin", "Emax", "capitals", "clamp")
 
 _LIBRARY_SETTINGS: dict[str, tuple[str, Callable[[Any], Any]]] = {
-    "NumPy's error state": ("numpy", lambda numpy: [numpy.geterr(), numpy.geterrcall()]),
+    "NumPy's error state": ("numpy", lambda numpy: _float_error_actions(numpy.geterr())),
     "NumPy's print options": ("numpy", lambda numpy: numpy.get_printoptions()),
     "pandas' options": ("pandas._config.config", lambda config: config._global_config),
     "scikit-learn's configuration": ("sklearn._config", lambda config: config.get_config()),
@@ -43,7 +43,7 @@ def current_settings() -> dict[str, Any]:
     context = decimal.getcontext()
     settings = {
         "os.environ": sorted(one for one in os.environ.items() if one[0] not in _OPENMP_VARIABLES),
-        "the working folder": _attempt(os.getcwd),
+        "the working folder": _setting_or_none(os.getcwd),
         "sys.path": sys.path,
         "sys.argv": sys.argv if type(sys.argv) is list else None,
         "the recursion limit": sys.getrecursionlimit(),
@@ -60,16 +60,21 @@ def current_settings() -> dict[str, Any]:
     }
     for name, (module, read) in _LIBRARY_SETTINGS.items():
         if module in sys.modules:
-            settings[name] = _attempt(read, sys.modules[module])
+            settings[name] = _setting_or_none(read, sys.modules[module])
     return settings
 
 
-def _attempt(read: Callable[..., Any], *arguments: Any) -> Any:
+def _setting_or_none(read: Callable[..., Any], *arguments: Any) -> Any:
     """The folder may be gone, and another version of a library may have other internals."""
     try:
         return read(*arguments)
     except (AttributeError, OSError):
         return None
+
+
+def _float_error_actions(actions: dict[str, str]) -> dict[str, str]:
+    """Whether NumPy warns makes no difference to donors, where it never does."""
+    return {error: action for error, action in actions.items() if action not in ("ignore", "warn")}
 
 
 def _general_warning_filters() -> list[Any]:

@@ -12,10 +12,10 @@ from typing import Any, NamedTuple
 from lull._base.generators import default_generators
 from lull._traces.buffers import short_digest
 from lull._traces.contents import InstanceLayout, qualified_name
-from lull._traces.ownership import canonical_module_name, module_namespace
+from lull._traces.ownership import canonical_module_name
 from lull._traces.settings import current_settings
-from lull._traces.variables import ALL_NAMES, Variable, namespace_variables, own_modules
-from lull._traces.walk import Reading, ValueWalk
+from lull._traces.variables import ALL_NAMES, StateVariable, module_variable, own_modules
+from lull._traces.walk import MutableIds, Reading, ValueWalk
 
 _unreadable_values = itertools.count()
 
@@ -45,19 +45,17 @@ class StateReader:
 
     def __init__(self, ignored: Container[int] = ()) -> None:
         self._ignored = _IgnoredIds(ignored)
-        self._readings: dict[tuple[str, Hashable], tuple[Reading, Variable]] = {}
+        self._readings: dict[tuple[str, Hashable], tuple[Reading, StateVariable]] = {}
         self._layouts: dict[int, InstanceLayout] = {}
 
     def read(self, function: Any, arguments: Any) -> State:
         self._ignored.refresh()
-        argument_ids: set[int] = set()
+        argument_ids = MutableIds()
         roots = self._walk(function), self._walk(arguments, argument_ids)
         readings = self._read_variables(one for root in roots for one in root.variables)
         settings = {name: _digest_of(self._walk(one)) for name, one in current_settings().items()}
-        # The caller has made this container, and its id may be reused.
-        argument_ids.discard(id(arguments))
         return State(
-            _digests_by_name(readings),
+            _variable_digests(readings),
             settings,
             _digest_of(roots[0]),
             _digest_of(roots[1]),
@@ -69,19 +67,25 @@ class StateReader:
     def read_all(self) -> dict[str, bytes]:
         """Returns the `variables` of all of the user's modules that are loaded."""
         self._ignored.refresh()
-        namespaces = (module_namespace(module) for module in own_modules())
-        variables = (variable for one in namespaces for variable in namespace_variables(one))
-        return _digests_by_name(self._read_variables(variables))
+        return _variable_digests(self._read_variables(map(module_variable, own_modules())))
+
+    def fits(self, state: State, origin: Mapping[str, bytes]) -> bool:
+        """Whether a process has the same state, given its `read_all` and its `settings`."""
+        undefined = _variable_digests([(self._walk(()), StateVariable("", 0, ()))])[""]
+        entries = {**state.variables, **state.settings}.items()
+        return all(origin.get(name, undefined) == one for name, one in entries if " #" not in name)
 
     def forget(self) -> None:
         """Until this is called, each variable keeps the digest of its first reading."""
         self._readings.clear()
         self._layouts.clear()
 
-    def _walk(self, value: Any, mutable_ids: set[int] | None = None) -> Reading:
+    def _walk(self, value: Any, mutable_ids: MutableIds | None = None) -> Reading:
         return ValueWalk(self._ignored, self._layouts, mutable_ids).read([value])
 
-    def _read_variables(self, first: Iterable[Variable]) -> list[tuple[Reading, Variable]]:
+    def _read_variables(
+        self, first: Iterable[StateVariable]
+    ) -> list[tuple[Reading, StateVariable]]:
         """Reads them and all that they lead to, and sorts the result by name."""
         pending, found = list(first), {}
         for variable in pending:
@@ -128,10 +132,13 @@ def _digest_of(reading: Reading) -> bytes:
     return short_digest(b"".join([_digest_or_unique(reading), *reading.generators]))
 
 
-def _digests_by_name(readings: list[tuple[Reading, Variable]]) -> dict[str, bytes]:
+def _variable_digests(readings: list[tuple[Reading, StateVariable]]) -> dict[str, bytes]:
     """Several variables have one name if a class was defined twice, or a function was copied."""
     digests = collections.defaultdict(set)
     for reading, variable in readings:
+        if reading.digest is None:
+            # This comes first, so that `changed_name` returns it.
+            digests[f"{variable.name}, for all that Lull can see"].add(_digest_or_unique(reading))
         digests[variable.name].add(_digest_or_unique(reading))
         if reading.generators:
             digests[f"the random generator in {variable.name}"].add(b"".join(reading.generators))
@@ -139,7 +146,7 @@ def _digests_by_name(readings: list[tuple[Reading, Variable]]) -> dict[str, byte
     return {name: short_digest(b"".join(sorted(found))) for name, found in digests.items()}
 
 
-def _sentinel_sharing(readings: list[tuple[Reading, Variable]]) -> dict[str, set[bytes]]:
+def _sentinel_sharing(readings: list[tuple[Reading, StateVariable]]) -> dict[str, set[bytes]]:
     """All sentinels look alike, so an entry says which variables hold the same one."""
     holders = [
         (variable.name, id(one))

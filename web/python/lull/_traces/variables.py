@@ -14,8 +14,7 @@ from lull._traces.contents import qualified_name
 from lull._traces.ownership import (
     canonical_module_name,
     class_attribute,
-    is_own_namespace,
-    loaded_namespace,
+    is_own_module_object,
     module_namespace,
 )
 
@@ -33,7 +32,7 @@ _BOOKKEEPING_NAMES = {
 }
 
 
-class Variable(NamedTuple):
+class StateVariable(NamedTuple):
     name: str
     place: Hashable
     """It tells apart the variables of two classes or namespaces that have one name."""
@@ -47,47 +46,52 @@ def short_name(qualified: str) -> str:
 
 
 def own_modules() -> list[types.ModuleType]:
-    modules = [module for module in list(sys.modules.values()) if module_namespace(module)]
-    return [module for module in modules if is_own_namespace(module_namespace(module))]
+    return [module for module in list(sys.modules.values()) if is_own_module_object(module)]
 
 
-def namespace_variables(namespace: dict[str, Any]) -> Iterator[Variable]:
+def module_variable(module: Any) -> StateVariable:
+    name = canonical_module_name(module_namespace(module).get("__name__"))
+    return StateVariable(f"the module {name}", id(module), (module,))
+
+
+def namespace_variables(namespace: dict[str, Any]) -> Iterator[StateVariable]:
     module = canonical_module_name(namespace.get("__name__"))
     names = []
     for name, value in list(namespace.items()):
         if module_namespace(value).get("__name__") == f"{module}.{name}":
             # The import of a submodule adds it to its package, which is no change.
-            yield Variable(f"the module {module}.{name}", id(value), (value,))
+            yield module_variable(value)
         elif type(name) is str and name not in _BOOKKEEPING_NAMES:
             names.append(name)
             yield _global_variable(namespace, name)
-    yield Variable(short_name(f"{module}.{ALL_NAMES}"), id(namespace), (sorted(names),))
+    yield StateVariable(short_name(f"{module}.{ALL_NAMES}"), id(namespace), (sorted(names),))
 
 
-def class_variables(cls: type) -> Iterator[Variable]:
+def class_variables(cls: type) -> Iterator[StateVariable]:
     prefix, members = short_name(qualified_name(cls)), class_attribute(cls, "__dict__")
     names = sorted(name for name in members if type(name) is str and name not in _BOOKKEEPING_NAMES)
     for name in names:
-        yield Variable(f"{prefix}.{name}", id(cls), (members[name],))
+        yield StateVariable(f"{prefix}.{name}", id(cls), (members[name],))
     header = names, class_attribute(cls, "__bases__"), type(cls)
-    yield Variable(f"{prefix}.{ALL_NAMES}", id(cls), header)
+    yield StateVariable(f"{prefix}.{ALL_NAMES}", id(cls), header)
 
 
-def variables_named_by(function: types.FunctionType) -> Iterator[Variable]:
+def variables_named_by(function: types.FunctionType) -> Iterator[StateVariable]:
     names, namespace = names_in_code(function.__code__), function.__globals__
     for name in names.variables - _BOOKKEEPING_NAMES:
         yield _global_variable(namespace, name)
     if names.reaches_any_variable:
         yield from namespace_variables(namespace)
-    if names.reaches_any_module:
-        imported = [module_namespace(module) for module in own_modules()]
-    else:
-        own_package = str(namespace.get("__package__") or namespace.get("__name__"))
-        packages = (name or own_package.partition(".")[0] for name in names.packages)
-        imported = [loaded_namespace(name) for name in packages]
-    for one in imported:
-        if one and is_own_namespace(one):
-            yield from namespace_variables(one)
+    own_package = str(namespace.get("__package__") or namespace.get("__name__")).partition(".")[0]
+    imported = {name: sys.modules.get(name or own_package) for name in names.packages}
+    modules = (
+        own_modules()
+        if names.reaches_any_module
+        else filter(is_own_module_object, imported.values())
+    )
+    yield from map(module_variable, modules)
+    for owner, name in names.assigned_attributes:
+        yield from _library_attribute(imported.get(owner, namespace.get(owner)), name)
 
 
 def cache_entries(wrapper: Any) -> Iterator[tuple[Any, Any]]:
@@ -104,7 +108,17 @@ def _is_cache_class(value: Any) -> bool:
     return type(value) is type and qualified_name(value).startswith("functools._lru_")
 
 
-def _global_variable(namespace: dict[str, Any], name: str) -> Variable:
+def _library_attribute(owner: Any, name: str) -> Iterator[StateVariable]:
+    """A library's variables count only where the user's code assigns them."""
+    if module_namespace(owner):
+        yield _global_variable(module_namespace(owner), name)
+    elif issubclass(type(owner), type):
+        members = class_attribute(owner, "__dict__")
+        values = (members[name],) if name in members else ()
+        yield StateVariable(f"{short_name(qualified_name(owner))}.{name}", id(owner), values)
+
+
+def _global_variable(namespace: dict[str, Any], name: str) -> StateVariable:
     module = canonical_module_name(namespace.get("__name__"))
     values = (namespace[name],) if name in namespace else ()
-    return Variable(short_name(f"{module}.{name}"), id(namespace), values)
+    return StateVariable(short_name(f"{module}.{name}"), id(namespace), values)

@@ -6,11 +6,13 @@ by name, since their contents are variables with digests of their own.
 
 from __future__ import annotations
 
+import enum
 import functools
 import types
 from collections.abc import Container, Iterator, Sequence
 from typing import Any
 
+from lull._base.errors import is_lull_module
 from lull._base.generators import is_generator
 from lull._traces.buffers import ATOM_TYPES, atom_digest, plain_digest, short_digest
 from lull._traces.contents import Contents, InstanceLayout, qualified_name
@@ -22,7 +24,7 @@ from lull._traces.ownership import (
 )
 from lull._traces.variables import (
     CACHE_WRAPPER,
-    Variable,
+    StateVariable,
     cache_entries,
     class_variables,
     namespace_variables,
@@ -31,11 +33,18 @@ from lull._traces.variables import (
 )
 
 _PARTS_PER_RUN = 1024
-_IMMUTABLE_TYPES = (tuple, frozenset, range, type, types.CodeType, types.FunctionType)
+_IMMUTABLE_TYPES = (type, types.FunctionType, types.ModuleType, enum.Enum)
 _CODE_ATTRIBUTES = (
     *("co_code", "co_consts", "co_names", "co_varnames", "co_freevars", "co_exceptiontable"),
     *("co_argcount", "co_posonlyargcount", "co_kwonlyargcount", "co_flags"),
 )
+
+
+class MutableIds(set[int]):
+    """It keeps what the walk has visited alive, so that no temporary object's id is reused."""
+
+    def __init__(self) -> None:
+        self.visited: list[Any] = []
 
 
 class Reading:
@@ -45,7 +54,7 @@ class Reading:
         self.digest: bytes | None = None
         self.generators: list[bytes] = []
         """The digests of its random generators, which `digest` leaves out."""
-        self.variables: list[Variable] = []
+        self.variables: list[StateVariable] = []
         self.definitions: list[Any] = []
 
 
@@ -56,7 +65,7 @@ class ValueWalk:
         self,
         ignored: Container[int],
         layouts: dict[int, InstanceLayout],
-        mutable_ids: set[int] | None = None,
+        mutable_ids: MutableIds | None = None,
     ) -> None:
         self._ignored, self._layouts, self._mutable_ids = ignored, layouts, mutable_ids
         self._reading = Reading()
@@ -101,6 +110,9 @@ class ValueWalk:
         kind, digests = type(value), []
         self._depths[id(value)] = len(self._depths)
         parts, cached = self._contents(value)
+        if self._mutable_ids is not None:
+            self._mutable_ids.visited += value, parts
+            self._mutable_ids.update([id(value)] if _may_be_mutable(kind) else ())
         if kind is set or kind is frozenset:
             for part in parts:
                 digests.append((yield part))
@@ -142,8 +154,6 @@ class ValueWalk:
             return Contents([getattr(value, name, None) for name in _CODE_ATTRIBUTES])
         if kind is object:
             self._reading.definitions.append(value)
-        elif self._mutable_ids is not None and kind not in _IMMUTABLE_TYPES:
-            self._mutable_ids.add(id(value))
         if kind is list or kind is tuple:
             return Contents(value)
         if kind is set or kind is frozenset:
@@ -163,14 +173,15 @@ class ValueWalk:
         if not is_own_namespace(function.__globals__):
             # Its closure may hold the user's values, but a library's own may hold its caches.
             is_for_user = "<locals>" in name or is_own_namespace({"__name__": function.__module__})
-            return [name, *cells] if is_for_user else [name]
+            is_hook = is_lull_module(str(function.__globals__.get("__name__")))
+            return [name, *cells] if is_for_user and not is_hook else [name]
         self._add_definition(function, variables_named_by(function))
         attributes = function.__defaults__, function.__kwdefaults__, vars(function)
         parts = (function.__code__, *attributes, *cells)
         if "<" in function.__qualname__:
             return [name, *parts]
         # Its state outlives the call, even if it is one of the arguments.
-        self._reading.variables.append(Variable(f"{short_name(name)}()", id(function), parts))
+        self._reading.variables.append(StateVariable(f"{short_name(name)}()", id(function), parts))
         return [name, *cells]
 
     def _cached_function_parts(self, wrapper: Any) -> Sequence[Any]:
@@ -183,11 +194,18 @@ class ValueWalk:
                     self._add_cache_entry(label, key_digest or b"", wrapper, entry)
         return [function]
 
-    def _add_definition(self, definition: Any, variables: Iterator[Variable]) -> None:
+    def _add_definition(self, definition: Any, variables: Iterator[StateVariable]) -> None:
         self._reading.definitions.append(definition)
         self._reading.variables += variables
 
     def _add_cache_entry(self, label: str, key: bytes, cache: Any, entry: Any) -> None:
         """Its name has its key, so a new entry is a new variable, which is no change."""
         name, place = f"{label} #{key[:6].hex()}", (id(cache), id(entry))
-        self._reading.variables.append(Variable(name, place, (entry,), is_cache_entry=True))
+        self._reading.variables.append(StateVariable(name, place, (entry,), is_cache_entry=True))
+
+
+def _may_be_mutable(kind: type) -> bool:
+    """A library hashes by value only what cannot change, such as a date or a NumPy dtype."""
+    if kind is object or issubclass(kind, _IMMUTABLE_TYPES):
+        return False
+    return is_own_class(kind) or kind.__hash__ in (None, object.__hash__)
