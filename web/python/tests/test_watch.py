@@ -140,12 +140,13 @@ def test_an_append_is_compared_although_another_process_appends_too(outputs):
     [
         (None, None, False, False),
         ([None, threading.Lock()], [None, threading.Lock()], False, False),
+        ([None, None], [None, None], False, False),
         ([], [], False, True),
         (b"a", b"a", False, True),
         ({"k": b"a"}, {"k": b"b"}, True, True),
         ("word " * 999 + "1", "word " * 999 + "2", True, True),
     ],
-    ids=["None", "omitted", "empty", "bytes", "other bytes", "long text"],
+    ids=["None", "omitted", "a chunk of None", "empty", "bytes", "other bytes", "long text"],
 )
 def test_a_check_of_nothing_does_not_pass(outputs, there, here, differs, has_compared):
     verdict = compare_call(there, Effects(), here, Watch(outputs), outputs)

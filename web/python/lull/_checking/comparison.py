@@ -48,13 +48,12 @@ class Comparison:
         values = [remote, local, local if again is ... else again]
         self.omissions: dict[str, str] = {}
         """By reason, the first part that was not compared, such as `result['sums'][2]`."""
-        self._has_compared_part = False
+        self.has_compared = False
+        """It stays False if the result holds nothing but None and omitted parts."""
         if tolerance.is_lenient:
             values = [snapshot(one, omits_blobs=tolerance.omits_blobs) for one in values]
         self.difference = self._walk(values)
         """A sentence about the first one, or None."""
-        self.has_compared = self._has_compared_part or not (local is None or self.omissions)
-        """It is False if the result is None, or if all that it holds was omitted."""
 
     def _walk(self, values: list[Any], path: str = "result") -> str | None:
         if (pair := (id(values[0]), id(values[1]))) in self._seen:
@@ -65,7 +64,7 @@ class Comparison:
         if omission or not _is_alike(local, again):
             self.omissions.setdefault(omission or "it changes from run to run", path)
             return None
-        self._has_compared_part |= local is not None and type(local) not in (dict, list)
+        self.has_compared |= local is not None and not (type(local) in (dict, list) and local)
         if are_arrays:
             difference = self._array_difference(remote, local, path)
         elif type(local) in (dict, list) and _is_alike(remote, local):
