@@ -68,15 +68,17 @@ from lull_worker.placeholders import (
     raise_swallowed_use,
     refuse_use,
 )
+from lull_worker.platform_errors import watch_platform_errors
 from lull_worker.preloading import import_for_reuse, renew_authentication_key
 from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.strftime import portable_strftime
+from lull_worker.trace_guard import TraceGuard
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
 __all__ += ["skip_items", "take_contexts", "take_increments", "track_draws", "track_uses"]
 __all__ += ["job_args_of", "refuse_differences", "watch_time_zone"]
-__all__ += ["keep_generators", "match_local_generators"]
+__all__ += ["keep_generators", "match_local_generators", "refuse_traces"]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
@@ -96,6 +98,7 @@ _changes = ChangedVariables(_loader)
 _output: OutputRecorder | None = None
 _worker: Worker
 _code: LoadedCode | None = None
+_guard: TraceGuard | None = None
 
 
 def load(
@@ -144,6 +147,16 @@ def refuse_differences() -> None:
     global _refuses_differences
     _refuses_differences = True
     watch_missing_features()
+
+
+def refuse_traces() -> None:
+    """Follows `refuse_differences`, in a job whose items are single calls.
+
+    A call then also fails if it leaves anything but its result, its printed text and its outputs.
+    """
+    global _guard
+    _guard = TraceGuard(_call_files, _worker.randomness.managed_ids)
+    watch_platform_errors()
 
 
 def unsent_handler(message: str) -> object:
@@ -204,7 +217,13 @@ def call_runner(
         watches_arguments,
         _worker.randomness,
     )
-    return lambda call, task: runner.run(call, CallTask(task, _worker.resume_generators))
+
+    def run(call: tuple[Any, ...], task: Any) -> Any:
+        if _guard is not None:
+            _guard.begin(call[0], call[1:])
+        return runner.run(call, CallTask(task, _worker.resume_generators))
+
+    return run
 
 
 @functools.cache
@@ -306,24 +325,31 @@ class Worker:
         self._recorder.end_initializer()
         self._module, self._args, self._engine = module, args, sys._getframe(1).f_globals
         sys.meta_path.append(MissingImports(module))
-        self._watch_generators()
+        self._on_load()
 
     def decode_input(self, data: bytes) -> Any:
         if _code is None:
             return self._decode_input(data)
         code, call = split_code(data)
         context = CallContext(*unpack(code)) if _takes_contexts else None
-        if not _code.is_current(code := context.code if context else code):
+        code, changes = (context.code, context.changes) if context else (code, [])
+        if _guard and _guard.damage and not (_code.is_current(code) and _changes.are(changes)):
+            _changes.apply([])
+            _code.discard()
+            _guard.damage = ""
+        if not _code.is_current(code):
             # Code loads on top of the variables as the job has them.
             if _changes.apply([]):
-                self._watch_generators()
-            _code.require(code, self._watch_generators)
+                self._on_load()
+            _code.require(code, self._on_load)
         if context and _changes.apply(context.changes):
-            self._watch_generators()
+            self._on_load()
         self._start(context)
         return self._decode_input(call)
 
-    def _watch_generators(self) -> None:
+    def _on_load(self) -> None:
+        if _guard is not None:
+            _guard.on_load()
         self.randomness.discover(
             [self._module, self._args, *_loader.objects.values()], self._engine
         )
@@ -369,6 +395,8 @@ class Worker:
         if _overflows is not None:
             _overflows.abandon_call()
         self._recorder.abandon_call()
+        if _guard is not None:
+            _guard.abandon()
 
     def end_item(self, index: int, value: Any) -> Any:
         """Returns the item's result."""
@@ -376,12 +404,14 @@ class Worker:
         if _overflows is not None:
             _overflows.end_call()
         self._local_generators.report_draws()
-        draws, result = self.randomness.end_item(index), self._recorder.end_call(value)
+        fields, result = self.randomness.end_item(index), self._recorder.end_call(value)
+        if _guard is not None:
+            fields.update(_guard.end())
         if _refuses_differences:
             raise_difference()
-        if draws:
+        if fields:
             result = result if type(result) is ResultWithEffects else ResultWithEffects(result, {})
-            result.effects.update(draws)
+            result.effects.update(fields)
         return result
 
     def resume_generators(self) -> Any:

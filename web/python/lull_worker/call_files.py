@@ -25,8 +25,10 @@ from lull_worker.notices import log_difference
 
 # In the sandbox. Not all of /tmp, because the user's folders may be mirrored there.
 _SCRATCH = "/tmp/lull-scratch"
+_MATPLOTLIB_FOLDER = "lull-matplotlib"
+_SHARED_MEMORY = "/dev/shm"
 # Libraries look for optional settings here.
-_SYSTEM_FOLDERS = ("/bin", "/dev", "/etc", "/lib", "/proc", "/sbin", "/sys", "/usr")
+UNREPORTED_FOLDERS = ("/bin", "/dev", "/etc", "/lib", "/proc", "/sbin", "/sys", "/usr")
 _EMPTY_FOLDER_NOTICE = "Lull: an empty folder stays on the donor, unless it is in outputs=."
 _EXECUTABLE_NOTICE = "Lull: outputs are never executable. Call os.chmod in your script instead."
 
@@ -37,12 +39,13 @@ class CallFiles:
         self._journal, self._take_entries = journal, journal.take
         name_rules.fold_file_system = journal.foldNames
         self.use_chain: UseChain | None = None
+        self._trace = ""
         self.configure([], reports_reads=False)
         scratch = self._scratch
         os.makedirs(scratch, exist_ok=True)
         os.environ.update(TMPDIR=scratch, XDG_CACHE_HOME=scratch, XDG_CONFIG_HOME=scratch)
         # Matplotlib follows those only on Linux.
-        os.environ["MPLCONFIGDIR"] = scratch
+        os.environ["MPLCONFIGDIR"] = os.path.join(scratch, _MATPLOTLIB_FOLDER)
         tempfile.tempdir, sys.dont_write_bytecode = scratch, True
         self._ignore_own_lookups()
         replace_mmap()
@@ -97,6 +100,7 @@ class CallFiles:
                 left_behind.append(path)
             elif not os.listdir(path) and self._reported([path]):
                 log_difference(_EMPTY_FOLDER_NOTICE)
+        self._trace = self._unreported_use(entries, [path for path, *_ in changes])
         if self.use_chain is not None:
             created = {path for path, *_ in changes}
             absent = [path for path in missing if os.path.realpath(path) not in created]
@@ -117,6 +121,27 @@ class CallFiles:
             left_behind=self._reported(left_behind),
             removed=self._reported(removed),
         )
+
+    def take_trace(self) -> str:
+        """Returns a phrase for a use of files that the last call's `Effects` do not show."""
+        trace, self._trace = self._trace, ""
+        for path in self._journal.filesOpenForWriting():
+            return f"left {os.path.basename(path)} open for writing"
+        return trace
+
+    def _unreported_use(self, entries: dict[str, list[str]], changed: list[str]) -> str:
+        """The submitter's temporary folders may have files, and would keep those of the call."""
+        own = os.path.join(self._scratch, _MATPLOTLIB_FOLDER), os.path.join(self._cwd, ".lull")
+        for path in changed:
+            if not self._reported([path]) and not any(is_within(path, one) for one in own):
+                return f"left {os.path.basename(path)} in a temporary or system folder"
+        temporary = self._scratch, self._as_on_caller(_SCRATCH), _SHARED_MEMORY
+        for path in {*entries["missing"]} - {*entries["transient"]}:
+            is_temporary = os.path.dirname(path) in temporary
+            if is_temporary and os.path.basename(path) != _MATPLOTLIB_FOLDER:
+                return f"looked for {os.path.basename(path)} in a temporary folder"
+        is_listed = any(os.path.normpath(path) in temporary for path in entries["listed"])
+        return "listed a temporary folder" if is_listed else ""
 
     def _uses_in_outputs(self, uses: dict[str, list[str]]) -> Iterator[str]:
         for kind, paths in uses.items():
@@ -145,7 +170,7 @@ class CallFiles:
     def _reported(self, paths: list[str]) -> list[str]:
         """System calls put the working folder before a relative path, and keep its `..`."""
         own = (self._scratch, self._as_on_caller(_SCRATCH), os.path.join(self._cwd, ".lull"))
-        system = (self._as_on_caller(folder) for folder in _SYSTEM_FOLDERS)
+        system = (self._as_on_caller(folder) for folder in UNREPORTED_FOLDERS)
         ignored = [f for f in (*own, *system) if not is_within(self._cwd, f)]
         return sorted(
             os.path.normpath(_relative_to(self._cwd, path)).replace(os.sep, "/")

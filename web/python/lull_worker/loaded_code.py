@@ -22,12 +22,16 @@ class LoadedCode:
     def is_current(self, code: bytes) -> bool:
         return code == self._last_code
 
+    def discard(self) -> None:
+        """Makes the next call load all of its code anew."""
+        self._loader.reset()
+        self._loaded, self._failure, self._last_code = [], None, None
+
     def require(self, code: bytes, on_change: Callable[[], None]) -> None:
         """Earlier calls of a pool also run with the later increments, which only add to theirs."""
         self._last_code, needed = None, increments_in(code)
         if any(one != other for one, other in zip(needed, self._loaded)):
-            self._loader.reset()
-            self._loaded, self._failure = [], None
+            self.discard()
         if self._failure is not None and len(needed) >= len(self._loaded):
             raise CodeLoadError(self._failure)
         for increment in needed[len(self._loaded) :]:

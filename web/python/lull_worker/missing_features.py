@@ -36,7 +36,7 @@ def watch_missing_features() -> None:
     import shutil
     import socket
 
-    for name in ("connect", "connect_ex", "sendto"):
+    for name in ("bind", "connect", "connect_ex", "sendto"):
         setattr(socket.socket, name, _noting(getattr(socket.socket, name), _NO_NETWORK))
     for name in ("getaddrinfo", "gethostbyname"):
         setattr(socket, name, _noting(getattr(socket, name), _NO_NETWORK))

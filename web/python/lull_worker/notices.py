@@ -26,10 +26,10 @@ def note_difference(description: str) -> None:
         _differences.append(description)
 
 
-def raise_difference() -> None:
+def raise_difference(kind: type[Exception] = RuntimeError) -> None:
     """For every later call too, since the code may have cached what it got instead."""
     if _differences:
-        raise RuntimeError(_differences[0])
+        raise kind(_differences[0])
 
 
 def is_called_by_user(through: str = "") -> bool:

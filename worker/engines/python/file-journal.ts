@@ -40,6 +40,8 @@ const newEntries = () => ({
   listed: new Set<string>(),
   read: new Set<string>(),
   removed: new Set<string>(),
+  /** The paths of what the call has both created and removed or renamed. */
+  transient: new Set<string>(),
   created: new Set<FileNode>(),
   /** With the size before the first change if all changes were appends, and otherwise null. */
   changed: new Map<FileNode, number | null>(),
@@ -68,6 +70,13 @@ export class FileJournal {
     return [...this.#entries.changed.keys()]
       .filter(({ mode }) => this.#fs.isFile(mode))
       .map((node) => this.#fs.getPath(node));
+  }
+
+  /** Python may still hold data for these in a buffer. */
+  filesOpenForWriting(): string[] {
+    return this.#fs.streams
+      .filter((stream) => stream && stream.flags & accessMode && this.#fs.isFile(stream.node.mode))
+      .map((stream) => this.#fs.getPath(stream!.node));
   }
 
   /** Stops recording. Returns the entries as JSON, or '' if there are none. See call_files.py. */
@@ -155,12 +164,12 @@ export class FileJournal {
       });
     for (const name of ['unlink', 'rmdir', 'rename'] as const)
       this.#hook(name, (call, ...[path]) => {
-        const { missing, created, removed, changed } = this.#entries;
+        const { missing, created, removed, transient, changed } = this.#entries;
         const node = this.#find(path, true);
         if (node === null || created.has(node)) missing.add(path);
         else this.#markSeen(node);
         call();
-        if (!created.has(node!)) removed.add(path);
+        (created.has(node!) ? transient : removed).add(path);
         changed.set(node!, null);
       });
   }

@@ -18,6 +18,10 @@ WORKSPACE_FILE = ".lull/workspace.json"
 """If a job shares this, its items return their effects. It has the settings of the recorder."""
 
 
+class TraceError(RuntimeError):
+    """Fails a call in a job that refuses traces. Its message is a sentence for the user."""
+
+
 class Effects(NamedTuple):
     """Paths are absolute, or relative to the working folder."""
 
@@ -42,6 +46,8 @@ class Effects(NamedTuple):
     """
     seeded: Sequence[tuple[str, bytes]] = ()
     """For such a worker, each default generator that it seeded, with its final state."""
+    changed_arguments: bool = False
+    """In a job that refuses traces, the call has changed an object among its own arguments."""
 
 
 NO_EFFECTS = Effects()
@@ -70,6 +76,7 @@ def _parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
     """Bounds the work that a donor can cause: through aliases, a small result could be huge."""
     effects = Effects(**{require_type(k, str): v for k, v in require_type(fields, dict).items()})
     stdout, files, *path_lists = effects._replace(seeded=())
+    require_type(path_lists.pop(), bool)
     check_default_states(effects.seeded)
     require_type(stdout, bytes)
     lengths = [len(require_type(p, str)) for paths in path_lists for p in require_sequence(paths)]

@@ -34,9 +34,12 @@ class ChangedVariables:
             if not is_inside and (value is not former or size != former_size):
                 self._initialized[path] = value
 
+    def are(self, changes: list[bytes]) -> bool:
+        return changes == self._changes
+
     def apply(self, changes: list[bytes]) -> bool:
         """They replace those of the last call. Returns whether they differ."""
-        if changes == self._changes:
+        if self.are(changes):
             return False
         self._changes = []
         while self._replaced:

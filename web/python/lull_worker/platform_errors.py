@@ -1,0 +1,195 @@
+"""Notices when a call meets a limit of this platform, even if its code goes on without a word.
+
+Such a limit almost always shows as an exception, which `sys.monitoring` reports before any handler
+runs. Libraries are prepared for this platform, so what they catch themselves does not count.
+"""
+
+from __future__ import annotations
+
+import opcode
+import os
+import re
+import sys
+import warnings
+from types import BuiltinFunctionType, CodeType, FrameType, FunctionType, ModuleType
+from typing import Any, Callable
+
+from lull._base.import_hooks import when_imported
+from lull._base.paths import is_within
+from lull._traces.ownership import is_own_module_object
+from lull_worker.call_files import UNREPORTED_FOLDERS
+from lull_worker.notices import is_user_code, is_user_frame, note_difference
+
+_PLATFORM_TOOL_ID = 3
+# The checks of files ask the submitter whether these would have happened there too.
+_ERRORS_OF_PATHS = (FileNotFoundError, FileExistsError, IsADirectoryError, NotADirectoryError)
+_PATH_MODULES = ("genericpath", "posixpath", "os", "glob", "pathlib", "lull_worker")
+_PLATFORM_WORDS = re.compile(
+    r"unsupported (hash|locale)|not (available|supported on)|unavailable|No time zone|cannot find"
+    r"|too big|Maximum allowed|[Ee]mscripten|[Pp]yodide"
+)
+_FLOAT_OVERFLOW = re.compile(r"range error|out of range|not representable|float")
+# A test with `hasattr` raises nothing unless the module has a `__getattr__`.
+_PLATFORM_MODULES = ("os", "signal", "time", "select", "socket", "threading", "mmap", "hashlib")
+# Lull's own hooks have names such as `missing_attribute`.
+_MODULE_GETATTR = re.compile(r"__getattr__|\w*attribute")
+# These answer otherwise here, without any exception.
+_QUESTIONS = {
+    ("builtins", "hash"): "hash() gives other numbers on donors.",
+    ("importlib.util", "find_spec"): "A call looks for a module, and donors have other ones.",
+    ("ctypes.util", "find_library"): "A call looks for a library, and donors have none.",
+}
+_FLOAT_WARNINGS = [
+    f"{one} encountered in" for one in ("overflow", "divide by zero", "invalid value")
+]
+_FLOAT_ERRORS = "A call wants NumPy's floating-point errors raised, which donors cannot detect."
+
+
+def watch_platform_errors() -> None:
+    """The events stay on, since each switch would discard Python's specialized bytecode."""
+    monitoring = vars(sys)["monitoring"]
+    monitoring.use_tool_id(_PLATFORM_TOOL_ID, "lull")
+    monitoring.register_callback(_PLATFORM_TOOL_ID, monitoring.events.RAISE, _on_raise)
+    monitoring.register_callback(_PLATFORM_TOOL_ID, monitoring.events.CALL, _on_call)
+    monitoring.set_events(_PLATFORM_TOOL_ID, monitoring.events.RAISE | monitoring.events.CALL)
+    for name in _PLATFORM_MODULES:
+        when_imported(name, _raise_for_missing_attributes)
+    when_imported("numpy._core._ufunc_config", _watch_error_state)
+    for name in ("simplefilter", "filterwarnings"):
+        setattr(warnings, name, _checking_float_errors(getattr(warnings, name)))
+
+
+def check_float_errors() -> None:
+    """WebAssembly has no floating-point flags, so NumPy neither raises nor warns."""
+    if "numpy" not in sys.modules:
+        return
+    is_warning_an_error = any(
+        action == "error"
+        and issubclass(RuntimeWarning, category)
+        and any(re.match(message or "", text) for text in _FLOAT_WARNINGS)
+        for action, message, category, *_ in warnings.filters
+    )
+    if is_warning_an_error or _raises_float_errors(sys.modules["numpy"].geterr()):
+        note_difference(_FLOAT_ERRORS)
+
+
+def _on_raise(code: CodeType, _offset: int, error: BaseException) -> None:
+    if type(error) in (KeyError, IndexError, StopIteration, TypeError, GeneratorExit):
+        return
+    frame = sys._getframe(1)
+    if isinstance(error, (MemoryError, RecursionError)):
+        is_platform_error = True
+    elif isinstance(error, AttributeError):
+        is_platform_error = _is_missing_from_library(frame, error)
+    elif isinstance(error, _ERRORS_OF_PATHS):
+        is_platform_error = _is_system_path(error.filename) and _is_for_user(frame)
+    else:
+        is_platform_error = is_user_code(code) and _may_come_from_platform(code, error)
+    if is_platform_error:
+        summary = f"{type(error).__name__}: {_text_of(error):.200}".removesuffix(": ")
+        note_difference(f"A call met an error that only donors may have ({summary}).")
+
+
+def _may_come_from_platform(code: CodeType, error: BaseException) -> bool:
+    origin = error.__traceback__
+    while origin and origin.tb_next:
+        origin = origin.tb_next
+    source = origin.tb_frame.f_code if origin else code
+    if origin and is_user_code(source) and _is_raise_statement(source, origin.tb_lasti):
+        return False
+    if isinstance(error, ImportError):
+        # The client has looked up what an import statement names (`MissingImports`).
+        name = error.name or ""
+        is_named = any(f"{one}.".startswith(f"{name}.") for one in source.co_names)
+        is_standard = name in vars(sys)["stdlib_module_names"]
+        return is_standard or "." in name or not is_named or name in sys.modules
+    if isinstance(error, OverflowError):
+        return not _FLOAT_OVERFLOW.search(_text_of(error))
+    if isinstance(error, (OSError, SystemError)) or _PLATFORM_WORDS.search(_text_of(error)):
+        return True
+    # A library's RuntimeError usually means that a solver has not converged.
+    is_from_library = "site-packages" in source.co_filename or source.co_filename.endswith(".pyx")
+    return type(error) in (RuntimeError, NotImplementedError) and not is_from_library
+
+
+def _is_raise_statement(code: CodeType, offset: int) -> bool:
+    return code.co_code[offset] == opcode.opmap["RAISE_VARARGS"]
+
+
+def _is_missing_from_library(frame: FrameType, error: AttributeError) -> bool:
+    if is_user_frame(frame):
+        owner = getattr(error, "obj", None)
+        return type(owner) is ModuleType and not is_own_module_object(owner)
+    # Unlike that of a class, a module's `__getattr__` has one parameter.
+    code, caller = frame.f_code, frame.f_back
+    if not (_MODULE_GETATTR.fullmatch(code.co_name) and code.co_argcount == 1 and caller):
+        return False
+    return is_user_frame(caller) and not str(frame.f_locals[code.co_varnames[0]]).startswith("_")
+
+
+def _is_system_path(path: Any) -> bool:
+    """The journal of files does not report these, since libraries look for their settings there."""
+    if not isinstance(path, (str, bytes, os.PathLike)):
+        return False
+    path, cwd = os.path.abspath(os.fsdecode(path)), os.getcwd()
+    return any(is_within(path, one) and not is_within(cwd, one) for one in UNREPORTED_FOLDERS)
+
+
+def _is_for_user(frame: FrameType | None) -> bool:
+    """Whether the user's code has asked for a path, perhaps through `os.path` or `pathlib`."""
+    while frame and frame.f_globals.get("__name__") in _PATH_MODULES:
+        frame = frame.f_back
+    return frame is not None and is_user_frame(frame)
+
+
+def _text_of(error: BaseException) -> str:
+    """Unlike `str`, this runs none of the user's code."""
+    path = vars(OSError)["filename"].__get__(error) if isinstance(error, OSError) else None
+    parts = (*vars(BaseException)["args"].__get__(error), path)
+    return ": ".join(one for one in parts if type(one) is str)
+
+
+def _on_call(code: CodeType, _offset: int, function: Any, first_argument: Any) -> Any:
+    """Runs once for each call site. The hash of an object affects only the order of sets."""
+    if is_user_code(code) and code.co_name not in ("__hash__", "__eq__"):
+        for one in (function, first_argument):
+            is_function = type(one) in (BuiltinFunctionType, FunctionType)
+            if is_function and (description := _QUESTIONS.get((one.__module__, one.__name__))):
+                note_difference(description)
+    return vars(sys)["monitoring"].DISABLE
+
+
+def _raise_for_missing_attributes(module: Any) -> None:
+    def missing_attribute(name: str) -> Any:
+        raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
+
+    vars(module).setdefault("__getattr__", missing_attribute)
+
+
+def _watch_error_state(config: Any) -> None:
+    """`np.seterr` and `np.errstate` both go through this function."""
+    make_state = config._make_extobj
+
+    def make_noted_state(**settings: Any) -> Any:
+        if _raises_float_errors(settings) and not _is_library(sys._getframe(2)):
+            note_difference(_FLOAT_ERRORS)
+        return make_state(**settings)
+
+    config._make_extobj = make_noted_state
+
+
+def _checking_float_errors(add_filter: Callable[..., None]) -> Callable[..., None]:
+    def add_checked_filter(*args: Any, **kwargs: Any) -> None:
+        add_filter(*args, **kwargs)
+        if is_user_frame(sys._getframe(1)):
+            check_float_errors()
+
+    return add_checked_filter
+
+
+def _raises_float_errors(settings: dict[str, Any]) -> bool:
+    return any(action in ("raise", "call", "log") for action in settings.values())
+
+
+def _is_library(frame: FrameType) -> bool:
+    return frame.f_code.co_filename.startswith("/lib/")

@@ -1,0 +1,110 @@
+"""Fails a call that leaves something behind which a local worker would have kept."""
+
+from __future__ import annotations
+
+import contextlib
+import importlib
+from collections.abc import Set
+from typing import Any, Callable
+
+from lull._protocol.effects import TraceError
+from lull._traces.ownership import is_own_module_object
+from lull._traces.registrations import (
+    replacing_attribute,
+    watching_log_records,
+    watching_registrations,
+)
+from lull._traces.state import State, StateReader, changed_name
+from lull_worker.call_files import CallFiles
+from lull_worker.notices import note_difference, raise_difference
+from lull_worker.platform_errors import check_float_errors
+
+
+class TraceGuard:
+    """`managed_ids` returns the ids of the generators that Lull seeds for each call.
+
+    A changed variable fails all calls until the code has been loaded anew. A changed setting and
+    a registration cannot be undone, so they fail all later calls of the interpreter.
+    """
+
+    def __init__(self, files: CallFiles | None, managed_ids: Callable[[], Set[int]]) -> None:
+        self._files, self._managed_ids = files, managed_ids
+        self._ignored: set[int] = set()
+        self._reader = StateReader(self._ignored)
+        self._hooks = contextlib.ExitStack()
+        self._call: tuple[Any, Any, State] | None = None
+        self._imported: list[tuple[Any, dict[str, bytes]]] = []
+        self.damage = ""
+        """A sentence about the variable that a call has changed, if any."""
+
+    def on_load(self) -> None:
+        """Must be called when code or variables have been loaded."""
+        self._reader.forget()
+
+    def begin(self, function: Any, arguments: Any) -> None:
+        self._raise_earlier_failure()
+        if (ignored := self._managed_ids()) != self._ignored:
+            self._ignored.clear()
+            self._ignored.update(ignored)
+            self._reader.forget()
+        check_float_errors()
+        self._call = function, arguments, self._reader.read(function, arguments)
+        self._hooks.enter_context(watching_registrations(_note_trace))
+        self._hooks.enter_context(watching_log_records(_note_trace))
+        self._watch_imports()
+
+    def end(self) -> dict[str, Any]:
+        """Returns the fields that the call adds to its `Effects`, or raises for a trace."""
+        has_changed_arguments = self.abandon()
+        self._raise_earlier_failure()
+        return {"changed_arguments": True} if has_changed_arguments else {}
+
+    def abandon(self) -> bool:
+        """Records the call's traces, and returns whether it has changed its arguments."""
+        if self._call is None:
+            return False
+        (function, arguments, before), self._call = self._call, None
+        self._hooks.close()
+        # The next call starts from this reading.
+        self._reader.forget()
+        after = self._reader.read(function, arguments)
+        if name := self._changed_variable(before, after):
+            self.damage = f"A call changed {name}."
+        if name := changed_name(before.settings, after.settings):
+            _note_trace(f"changed {name}")
+        if self._files is not None and (phrase := self._files.take_trace()):
+            _note_trace(phrase)
+        return before.arguments != after.arguments
+
+    def _changed_variable(self, before: State, after: State) -> str:
+        imported, self._imported = self._imported, []
+        pairs = [(first, self._reader.read(module, ()).variables) for module, first in imported]
+        for pair in [(before.variables, after.variables), *pairs]:
+            if name := changed_name(*pair):
+                return name
+        if before.function_generators != after.function_generators:
+            return "the random generator in its function"
+        return "the state of its function" if before.function != after.function else ""
+
+    def _watch_imports(self) -> None:
+        """The user's modules that the call imports count from the state that this leaves."""
+        bootstrap = vars(importlib)["_bootstrap"]
+        load = bootstrap._load_unlocked
+
+        def load_and_read(spec: Any) -> Any:
+            module = load(spec)
+            if is_own_module_object(module):
+                variables = StateReader(self._ignored).read(module, ()).variables
+                self._imported.append((module, variables))
+            return module
+
+        self._hooks.enter_context(replacing_attribute(bootstrap, "_load_unlocked", load_and_read))
+
+    def _raise_earlier_failure(self) -> None:
+        if self.damage:
+            raise TraceError(self.damage)
+        raise_difference(TraceError)
+
+
+def _note_trace(phrase: str) -> None:
+    note_difference(f"A call {phrase}.")
