@@ -73,6 +73,7 @@ CHANGES = [
         "the cached rows",
     ),
     ("import pandas as pd\ndf = pd.DataFrame({'a': [1, 2]})", "df.loc[1, 'a'] = 5", "model.df"),
+    ("import pandas as pd\ndf = pd.DataFrame()", "df.source = 'a'", "model.df"),
     ("", "os.environ['PYTEST_CURRENT_TEST'] = 'other'", "os.environ"),
     ("", "warnings.simplefilter('error', FutureWarning)", "the filters of warnings"),
 ]
@@ -114,8 +115,10 @@ HARMLESS = [
         """
         from sklearn.ensemble import RandomForestClassifier
         forest = RandomForestClassifier(2).fit(np.eye(2), [0, 1])
+        from sklearn.neighbors import KDTree
+        tree = KDTree(np.eye(2))
         """,
-        "forest.predict(np.eye(2))",
+        "forest.predict(np.eye(2)), tree.query(np.eye(2))",
     ),
 ]
 

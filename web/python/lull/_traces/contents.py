@@ -35,6 +35,7 @@ _PICKLING_METHODS = ("__reduce_ex__", "__reduce__", "__getstate__")
 # Enums and a few libraries keep derived values under these names.
 _CACHE_ATTRIBUTE = re.compile(
     r"_\w*cache\w*|_has_(sorted_indices|canonical_format)|_(fill_value|inverted_|mmap|ufunc)"
+    r"|_(transform|vertex_to_simplex|vertex_neighbor_vertices)"
 )
 # What these stand for lives in another process.
 _REMOTE_CLASSES = {
@@ -90,7 +91,8 @@ class InstanceLayout:
         if not self._names.isdisjoint(_REMOTE_CLASSES):
             raise UnreadableError
         if self._read_base in (_frame_parts, _series_parts):
-            return Contents(self._read_base(value))
+            added = [pair for pair in self._attributes(value).items() if pair[0][0] != "_"]
+            return Contents([*self._read_base(value), *added])
         if self._read_base is None and self._has_library_pickling:
             # A library knows best which of its attributes are caches.
             with contextlib.suppress(Exception):
@@ -148,6 +150,8 @@ def _reduced_parts(reduced: Any, cached: Any = ()) -> Sequence[Any]:
         return [reduced]
     function, arguments, state, items, pairs = (*reduced, None, None, None)[:5]
     states = [_without_caches(one, cached) for one in (state if type(state) is tuple else [state])]
+    # A dictionary that has only caches stands for none at all.
+    states = [one for one in states if type(one) is not dict or one]
     return [function, arguments, states, list(items or ()), list(pairs or ())]
 
 
@@ -182,6 +186,12 @@ def _frame_parts(value: Any) -> Sequence[Any]:
 def _series_parts(value: Any) -> Sequence[Any]:
     manager, name, attrs = (object.__getattribute__(value, n) for n in ("_mgr", "_name", "_attrs"))
     return [*manager.axes, name, attrs, manager.internal_values()]
+
+
+def _neighbor_tree_parts(tree: Any) -> Sequence[Any]:
+    """Its integers are the statistics of its last query, or follow from its arrays."""
+    compiled: Any = next(base for base in type(tree).__mro__ if is_compiled_class(base))
+    return [part for part in compiled.__getstate__(tree) if type(part) is not int]
 
 
 def _file_parts(file: Any) -> Sequence[Any]:
@@ -268,6 +278,8 @@ _LIBRARY_READERS: dict[tuple[str, str], Callable[[Any], Sequence[Any]]] = {
     ("pandas", "DataFrame"): _frame_parts,
     ("pandas", "Series"): _series_parts,
     ("_multiprocessing", "SemLock"): _semaphore_parts,
+    ("sklearn.neighbors", "KDTree"): _neighbor_tree_parts,
+    ("sklearn.neighbors", "BallTree"): _neighbor_tree_parts,
     # Newer Pythons cannot pickle it.
     ("itertools", "count"): lambda one: [repr(one)],
 }

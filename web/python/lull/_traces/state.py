@@ -52,15 +52,17 @@ class StateReader:
         self._ignored.refresh()
         argument_ids = MutableIds()
         roots = self._walk(function), self._walk(arguments, argument_ids)
-        readings = self._read_variables(one for root in roots for one in root.variables)
+        first = [variable for root in roots for variable in root.variables]
+        # Another process has other entries in its caches, but must list the same definitions.
+        uncached = [reading for reading, _ in self._read_variables(first, enters_caches=False)]
         settings = {name: _digest_of(self._walk(one)) for name, one in current_settings().items()}
         return State(
-            _variable_digests(readings),
+            _variable_digests(self._read_variables(first)),
             settings,
             _digest_of(roots[0]),
             _digest_of(roots[1]),
             argument_ids,
-            _definitions_in([*(one for one, at in readings if not at.is_cache_entry), *roots]),
+            _definitions_in([*uncached, *roots]),
             b"".join(roots[0].generators),
         )
 
@@ -84,12 +86,13 @@ class StateReader:
         return ValueWalk(self._ignored, self._layouts, mutable_ids).read([value])
 
     def _read_variables(
-        self, first: Iterable[StateVariable]
+        self, first: Iterable[StateVariable], enters_caches: bool = True
     ) -> list[tuple[Reading, StateVariable]]:
         """Reads them and all that they lead to, and sorts the result by name."""
         pending, found = list(first), {}
         for variable in pending:
-            if (key := (variable.name, variable.place)) not in found:
+            key = variable.name, variable.place
+            if key not in found and (enters_caches or not variable.is_cache_entry):
                 if key not in self._readings:
                     self._readings[key] = self._walk(variable.values), variable
                 found[key] = self._readings[key]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import enum
 import functools
+import numbers
 import types
 from collections.abc import Container, Iterator, Sequence
 from typing import Any
@@ -188,7 +189,7 @@ class ValueWalk:
         function = vars(wrapper)["__wrapped__"]
         if type(function) is types.FunctionType and is_own_namespace(function.__globals__):
             for key, entry in list(cache_entries(wrapper)):
-                if type(entry) not in ATOM_TYPES:
+                if not _is_constant(entry):
                     key_digest = ValueWalk(self._ignored, self._layouts).read([key]).digest
                     label = f"a cached result of {function.__qualname__}()"
                     self._add_cache_entry(label, key_digest or b"", wrapper, entry)
@@ -202,6 +203,12 @@ class ValueWalk:
         """Its name has its key, so a new entry is a new variable, which is no change."""
         name, place = f"{label} #{key[:6].hex()}", (id(cache), id(entry))
         self._reading.variables.append(StateVariable(name, place, (entry,), is_cache_entry=True))
+
+
+def _is_constant(value: Any) -> bool:
+    """A memoized recursion may have millions of such results, which need no digests."""
+    parts = value if type(value) in (tuple, frozenset) else [value]
+    return all(kind in ATOM_TYPES or issubclass(kind, numbers.Number) for kind in map(type, parts))
 
 
 def _may_be_mutable(kind: type) -> bool:
