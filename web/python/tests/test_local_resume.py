@@ -159,11 +159,10 @@ def test_what_cannot_be_identified_is_refused(script):
         run(script(source).f)
 
 
-def test_a_folder_serves_one_mode(main):
-    run(main.cached)
-    with pytest.raises(lull.LullError, match="a run with local=True"):
-        lull.Pool(resume="saved")
-    # A donor could have written all of the rest as outputs.
-    pathlib.Path("saved/lull-journal/.local").rmdir()
-    with pytest.raises(lull.LullError, match="a run without local=True"):
-        run(main.cached)
+def test_a_journal_among_a_donors_outputs_is_not_trusted(main):
+    first = run(main.draw, [0])
+    # A donor can create no hidden folder, so it would have to put the records beside that.
+    [file] = pathlib.Path("saved").rglob("*.calls")
+    file.rename(file.parent.with_name(file.name))
+    second = run(main.draw, [0])
+    assert second != first and run(main.draw, [0]) == second

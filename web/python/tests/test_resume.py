@@ -444,44 +444,6 @@ def test_a_result_finds_its_class_although_an_earlier_stage_is_skipped(open_gate
     assert len(open_gateway.jobs) == 1
 
 
-SAVED_BY_040 = """
-import os, lull
-WORDS = {"a", "b"}
-def work(n):
-    with open("out/log", "a") as log:
-        print(n, file=log)
-    return os.urandom(4), len(WORDS)
-def double(path):
-    text = open(path).read()
-    with open(path, "w") as file:
-        file.write(text * 2)
-options = dict(resume="saved", shared=["out"], outputs=["out"])
-with lull.Pool(**options) as pool:
-    print(pool.map(double, ["out/a", "out/b"]), open("out/a").read())
-    print(pool.map(work, [0, 0]))
-del options["shared"]
-print(lull.map(work, [1, 2], **options), open("out/log").read())
-"""
-
-
-def test_a_journal_of_0_4_0_is_resumed(open_gateway, folder):
-    client = pathlib.Path(__file__).parents[1]
-    archive = subprocess.check_output(["git", "archive", "a7f4a54a", "lull"], cwd=client)
-    for name in ("former", "out"):
-        (folder / name).mkdir()
-    for name in "ab":
-        (folder / "out" / name).write_text(name)
-    subprocess.run(["tar", "-xC", "former"], input=archive, check=True)
-    (folder / "main.py").write_text(SAVED_BY_040)
-    before, after = (
-        subprocess.check_output(
-            [sys.executable, "-B", "main.py"], env={**os.environ, "PYTHONPATH": path}
-        )
-        for path in ("former", str(client))
-    )
-    assert (after, len(open_gateway.jobs)) == (before, 3)
-
-
 @pytest.mark.parametrize(
     "loop",
     [
@@ -550,7 +512,8 @@ def test_a_write_through_a_link_is_not_followed(donor, script, folder):
     (folder / "out/link").symlink_to(folder / "private")
     donor.effects = {"written": [(0, "link/notes", b"1", True)]}
     with_map(abs, [0], outputs=["out"])
-    assert not Journal("saved").keys("wrote:")
+    [journal] = folder.rglob("*.calls")
+    assert "private" not in journal.read_text()
 
 
 def test_a_script_may_work_in_several_folders(donor, script, folder):

@@ -11,7 +11,7 @@ import os
 from collections.abc import Iterator, Sequence
 
 from lull._base.errors import LullError, printable, warn
-from lull._base.paths import JOURNAL_FOLDER, is_safe_to_look_up
+from lull._base.paths import JOURNAL_FOLDER, is_safe_to_look_up, is_within
 from lull._files.hidden_files import CREDENTIAL_PATH
 from lull._files.output_writer import BeginAppend, OutputWriter
 from lull._files.workspace import Workspace
@@ -116,6 +116,18 @@ def is_outdated(effects: Effects, workspace: Workspace) -> bool:
         difference is _Difference.OUTDATED
         for difference, _ in _file_differences(effects, workspace)
     )
+
+
+def real_paths_of(paths: Sequence[str], workspace: Workspace) -> dict[str, str]:
+    return dict(_resolved([path for path in paths if "\0" not in path], workspace))
+
+
+def writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, bytes | None, bool]]:
+    """Donors name them, so only those inside their output may be looked at."""
+    for index, below, data, is_appended in effects.written:
+        path = os.path.normpath(os.path.join(top := workspace.outputs[index], below))
+        if "\0" not in path and is_within(path, top) and is_within(os.path.realpath(path), top):
+            yield path, data, is_appended
 
 
 def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[_Difference, str]]:

@@ -16,17 +16,14 @@ from collections.abc import Iterator
 from typing import BinaryIO
 
 from lull._base.errors import warn
-from lull._base.paths import is_within
 
 # Longer than any job's results are retained.
 _JOURNAL_SECONDS = 92 * 24 * 3600
 
 
 class OutputJournal:
-    """With a `project` folder, its paths are relative to that, which may then move."""
-
-    def __init__(self, file: pathlib.Path, project: str = "") -> None:
-        self._file, self._project = file, project
+    def __init__(self, file: pathlib.Path) -> None:
+        self._file = file
         self.items: set[int | str] = set()
         """Those that have a record."""
         # For each file, where each write of an item starts, in ascending order.
@@ -52,13 +49,14 @@ class OutputJournal:
                 self._file.parent.mkdir(parents=True, exist_ok=True)
                 file = stack.enter_context(self._file.open("a+b"))
                 _lock(file)
-                file.seek(self._bytes_read)
-                for line in file:
-                    # A crash may have cut a line short.
-                    with contextlib.suppress(TypeError, ValueError):
-                        self._replay(*json.loads(line))
-                self._bytes_read = file.tell()
+                self._catch_up(file)
             yield
+
+    def read(self) -> dict[str, dict[tuple[int | str, int], int]]:
+        """Returns where each write of an item starts, by file. It changes nothing."""
+        with contextlib.suppress(OSError), self._file.open("rb") as file:
+            self._catch_up(file)
+        return self._offsets
 
     def begin_append(self, item: int | str, write: int, path: str, data: bytes) -> bytes:
         """Returns the part of `data` that the file still lacks."""
@@ -73,17 +71,23 @@ class OutputJournal:
 
     def record(self, item: int | str, write: int = 0, path: str = "", offset: int = 0) -> None:
         self._replay(item, write, path, offset)
-        if self._project and is_within(path, self._project):
-            path = os.path.relpath(path, self._project)
         try:
             with self._file.open("a") as file:
                 file.write(f"\n{json.dumps([item, write, path, offset])}")
         except OSError as error:
             warn(f"{self._file}: {error.strerror}. Collecting this job again would repeat appends.")
 
+    def _catch_up(self, file: BinaryIO) -> None:
+        file.seek(self._bytes_read)
+        for line in file:
+            # A crash may have cut a line short.
+            with contextlib.suppress(TypeError, ValueError):
+                self._replay(*json.loads(line))
+        self._bytes_read = file.tell()
+
     def _replay(self, item: int | str, write: int, path: str, offset: int) -> None:
         self.items.add(item)
-        offsets = self._offsets.setdefault(os.path.join(self._project, path), {})
+        offsets = self._offsets.setdefault(path, {})
         offsets.pop((item, write), None)
         # The file ended here, so what was recorded beyond is gone.
         while offsets and next(reversed(offsets.values())) >= offset:

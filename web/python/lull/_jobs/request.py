@@ -30,8 +30,8 @@ from lull._receiving.outcomes import OutcomeDecoder
 from lull._resume.identity import (
     CallIdentity,
     CodeVersion,
-    arguments_digest,
     code_version,
+    describe_arguments,
     enclosing_loops,
 )
 from lull._shipping.call_bundle import CallBundle, Invocation, Moment
@@ -145,8 +145,12 @@ class Request:
             return None
         bundle, capture, keys = prepared.bundle, prepared.capture, streams.seeded
         session, former = self._receiver.session, None
+        is_local = session.options.is_local
         found = StableFingerprint(
-            tuple(call), bundle.variables.scratch, sends_file=session.may_send_file
+            tuple(call),
+            bundle.variables.scratch,
+            sends_file=session.may_send_file,
+            reads_iterators=is_local,
         )
         if saved.former:
             is_seeded = not keys.keys().isdisjoint((ENTROPY, *prepared.version.generators))
@@ -157,11 +161,15 @@ class Request:
             keys = {
                 s: keys[ENTROPY] for s in RANDOM_SOURCES if s != CAPTURED or prepared.generators
             }
-        arguments = arguments_digest(found, capture)
+        code, arguments = prepared.version, describe_arguments(found, capture, is_local)
         if (repetition := streams.for_context[1]) >= LATER_FUNCTION_MIN:
-            arguments = digest_of(arguments, repetition)
+            digest = digest_of(arguments.digest, repetition)
+            arguments = arguments._replace(digest=digest, was_ambiguous=True)
         identity = CallIdentity(
-            call.name, prepared.version, arguments, keys, self._loops, streams.undo, former
+            *(call.name, code, arguments.digest, keys, self._loops, streams.undo, former),
+            obstacle=arguments.obstacle or code.obstacle,
+            libraries=arguments.libraries,
+            was_ambiguous=arguments.was_ambiguous,
         )
         self.calls.identities.append(saved.number(identity))
         return identity
@@ -190,7 +198,9 @@ class Request:
                 states[:_GENERATORS_NAMED_MAX],
                 self._dispatcher.splitter.cut(pack(capture.changes), _SHARED_BYTES_MIN),
                 OutcomeDecoder(bundle, session.received_paths, session.trusts_donors),
-                code_version(bundle, capture, {}) if self._receiver.saved else None,
+                code_version(bundle, capture, {}, session.options.is_local)
+                if self._receiver.saved
+                else None,
             )
         return self._prepared[capture]
 

@@ -16,9 +16,9 @@ from lull._jobs.request import Prepared, StreamKeys
 from lull._local.payoff import Pace
 from lull._local.processes import LocalProcess
 from lull._local.routes import Route
-from lull._local.saved_call import SavedCall
 from lull._local.spool import SpooledPickle
 from lull._receiving.result_decoder import Outcome
+from lull._receiving.saved_call import SavedCall
 from lull._shipping.call_bundle import Invocation
 
 

@@ -30,13 +30,13 @@ from lull._local.payoff import Payoff, shared_payoff
 from lull._local.pickles import load_local
 from lull._local.request import LocalParts, LocalRequest
 from lull._local.routes import Router
-from lull._local.saved_call import SavedCall
 from lull._local.spool import SPOOL_MEMORY_BYTES, Spool
 from lull._local.tally import Tally
 from lull._local.verification import Verifier
 from lull._options.options import Options
 from lull._progress.display import Display
 from lull._receiving.result_decoder import Outcome
+from lull._receiving.saved_call import SavedCall
 from lull._shipping.inheritance import Inheritance
 from lull._shipping.local_limits import LocalLimits
 
@@ -119,7 +119,7 @@ class LocalDispatcher(BaseDispatcher):
     def _wait_for_undoing(self) -> None:
         """Of what cancelled calls wrote, before the script exits or tries again."""
         if self.receiver.saved and not isinstance(threading.current_thread(), CallThread):
-            self.receiver.saved.local_files()[0].wait_for_cancelled()
+            self.receiver.saved.ledger.wait_for_cancelled()
 
     def close(self) -> None:
         super().close()
@@ -276,7 +276,8 @@ class LocalDispatcher(BaseDispatcher):
         self._print_donated(outcome)
         self._files.effects.write(outcome.effects, call.offer.workspace)
         if call.saved:
-            call.saved.save_donated(outcome.job, outcome.line)
+            call.saved.printed.append(("stdout", outcome.effects.stdout))
+            call.saved.save_local(outcome.value, None)
 
     def _print_donated(self, outcome: Outcome) -> None:
         display = self._tally.display

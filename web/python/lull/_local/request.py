@@ -17,12 +17,12 @@ from lull._local.messages import Scope
 from lull._local.payoff import Payoff
 from lull._local.pickles import CallPickler
 from lull._local.routes import Route, Router
-from lull._local.saved_call import SavedCall
 from lull._local.spool import Spool, SpooledPickle
 from lull._local.tally import Tally
 from lull._protocol.call_context import CAPTURED, ENTROPY
 from lull._random.discovery import find_generators
 from lull._receiving.receiver import Expected
+from lull._receiving.saved_call import SavedCall
 from lull._shipping.call_bundle import Invocation
 from lull._shipping.call_seeds import Seed, captured_seed
 
@@ -74,7 +74,7 @@ class LocalRequest(Request):
         """If `resume=` may refuse one of its calls, none starts before all are looked up."""
         saved, held = self._receiver.saved, list[LocalCall]()
         # An input of unknown length may wait for the effects of earlier calls.
-        if saved and self._is_sized and saved.local_files()[0].has_lasting_changes:
+        if saved and self._is_sized and saved.ledger.has_lasting_changes:
             self._held = held
         self._is_ordered = True
         with super().mapping():

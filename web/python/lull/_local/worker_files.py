@@ -1,58 +1,148 @@
-"""For `resume=`, reports the files that a call uses, before it does."""
+"""For `resume=`, reports what a call uses besides its arguments: files, code and the environment.
+
+Files are reported before they are used. Environment variables and tests such as `os.path.exists`
+may be in a tight loop and change nothing, so they are collected until the call ends.
+"""
 
 from __future__ import annotations
 
+import contextlib
+import importlib.util
 import os
 import re
 import sys
+import threading
+import types
+import urllib.parse
 from collections.abc import Iterator
 from typing import Any, Callable, NamedTuple
+
+from lull._base.errors import is_lull_module
+from lull._base.modules import is_own_module, is_standard_path
 
 _FILE_EVENTS = {
     *("open", "os.listdir", "os.mkdir", "os.remove", "os.rename", "os.scandir", "os.truncate"),
 }
+_PROGRAM_EVENTS = {"os.posix_spawn", "os.system", "subprocess.Popen"}
+_WATCHED_EVENTS = {*_FILE_EVENTS, *_PROGRAM_EVENTS, "ctypes.dlopen", "import", "sqlite3.connect"}
 _NOT_DATA = re.compile(r"^/(dev/(?!shm/)|proc/|sys/)|[/\\](__pycache__|(site|dist)-packages)\b")
-_UNSEEN_EVENTS = {
-    "sqlite3.connect": "SQLite",
-    **dict.fromkeys(("os.posix_spawn", "os.system", "subprocess.Popen"), "other programs"),
-}
+_LIBRARY_FILE = re.compile(r".*[/\\](?:site|dist)-packages[/\\](\w+)")
 _UNSEEN_READERS = (
     *("cv2", "duckdb", "fiona", "h5py", "netCDF4", "osgeo", "polars", "pyarrow.parquet", "pyogrio"),
     *("pysam", "rasterio", "soundfile", "tables"),
 )
-_CODE_READERS = ("importlib", "_frozen_importlib", "zipimport", "tokenize")
+_CODE_LOADERS = ("importlib._bootstrap", "_frozen_importlib", "zipimport")
+# Tracebacks and warnings show source lines, and packages look up their versions.
+_SOURCE_VIEWERS = ("importlib.metadata", "tokenize")
+_PATH_MODULES = ("genericpath", "ntpath", "os", "pathlib", "posixpath")
+_MAPPING_MODULES = ("_collections_abc", "collections.abc", "os")
+_DETAILED_TESTS = ("getmtime", "getsize", "stat")
 
 
 class FileUse(NamedTuple):
     """The process waits for the answer, which is empty or says why it is refused."""
 
     kind: str
-    """One of "read", "write" and "append", or "unseen"."""
+    """For a path, "read", "write", "append", "import", "database", "presence" or "status".
+
+    For a name, "variable", "environment" (the set of all variables), "library" or "unseen".
+    """
     path: str
     """For "unseen", the name of what opens files without Python's knowledge."""
 
 
+_collected_uses: set[FileUse] = set()
+_observing = threading.local()
+
+
 def watch_files(report: Callable[[FileUse], None]) -> None:
-    """For the rest of this process's life."""
+    """Lasts for the rest of this process's life."""
 
     def hook(event: str, arguments: tuple[Any, ...]) -> None:
-        if event in _UNSEEN_EVENTS:
-            report(FileUse("unseen", _UNSEEN_EVENTS[event]))
-        if event not in _FILE_EVENTS or isinstance(arguments[0], int):
-            return
-        caller = sys._getframe().f_back
-        if caller and str(caller.f_globals.get("__name__")).startswith(_CODE_READERS):
-            return
-        for kind, name in _file_uses(event, *arguments):
-            if not _NOT_DATA.search(path := os.path.abspath(os.fsdecode(name or "."))):
-                report(FileUse("read", f"{path}/") if kind == "list" else FileUse(kind, path))
+        if event in _WATCHED_EVENTS and not getattr(_observing, "is_busy", False):
+            with _unobserved():
+                for use in _audited_uses(event, arguments, sys._getframe().f_back):
+                    report(use)
 
     sys.addaudithook(hook)
+    _watch_environment()
+    vars(os)["stat"] = _WatchedStat()
 
 
 def unseen_readers() -> list[FileUse]:
-    """Compiled libraries raise no audit events, so having loaded one counts as using it."""
-    return [FileUse("unseen", name) for name in _UNSEEN_READERS if name in sys.modules]
+    """Returns the uses that were collected, for the call that has just ended.
+
+    Compiled libraries raise no audit events, so having loaded one counts as using it.
+    """
+    collected = [_collected_uses.pop() for _ in range(len(_collected_uses))]
+    return collected + [FileUse("unseen", name) for name in _UNSEEN_READERS if name in sys.modules]
+
+
+@contextlib.contextmanager
+def _unobserved() -> Iterator[None]:
+    was_busy, _observing.is_busy = getattr(_observing, "is_busy", False), True
+    try:
+        yield
+    finally:
+        _observing.is_busy = was_busy
+
+
+def _module_of_frame(frame: types.FrameType | None) -> str:
+    return str(frame.f_globals.get("__name__")) if frame else ""
+
+
+def _audited_uses(
+    event: str, arguments: tuple[Any, ...], caller: types.FrameType | None
+) -> Iterator[FileUse]:
+    first, module = arguments[0], _module_of_frame(caller)
+    if event in _PROGRAM_EVENTS:
+        yield FileUse("unseen", "other programs")
+    elif event == "sqlite3.connect":
+        yield from _database_uses(os.fsdecode(first))
+    elif event in ("import", "ctypes.dlopen"):
+        # Only compiled code has its path here.
+        path = arguments[1] if event == "import" else first
+        if isinstance(path, (str, os.PathLike)) and os.path.dirname(path):
+            yield from _code_uses(os.path.abspath(path), "import" if event == "import" else "read")
+    elif isinstance(first, int) or module.startswith(_SOURCE_VIEWERS):
+        return
+    elif module.startswith(_CODE_LOADERS):
+        if event == "open" and not arguments[2] & (os.O_WRONLY | os.O_RDWR):
+            yield from _code_uses(os.path.abspath(first), "import" if _imports(caller) else "read")
+    else:
+        for kind, name in _file_uses(event, *arguments):
+            if not _NOT_DATA.search(path := os.path.abspath(os.fsdecode(name or "."))):
+                yield FileUse("read", f"{path}/") if kind == "list" else FileUse(kind, path)
+
+
+def _imports(frame: types.FrameType | None) -> bool:
+    """Whether a loader works for an import, and not for code that has named a path."""
+    while frame and _module_of_frame(frame).startswith(_CODE_LOADERS):
+        if frame.f_code.co_name == "_find_and_load":
+            return True
+        frame = frame.f_back
+    return False
+
+
+def _code_uses(path: str, kind: str) -> Iterator[FileUse]:
+    # With valid bytecode in the cache, Python does not open the source.
+    with contextlib.suppress(ValueError):
+        path = importlib.util.source_from_cache(path) if path.endswith(".pyc") else path
+    if library := _LIBRARY_FILE.match(path):
+        _collected_uses.add(FileUse("library", library[1]))
+    elif not is_standard_path(path):
+        yield FileUse(kind, path)
+
+
+def _database_uses(name: str) -> Iterator[FileUse]:
+    if name.startswith("file:"):
+        # Imported late, because it is slow to load.
+        from urllib.request import url2pathname
+
+        uri = urllib.parse.urlsplit(name)
+        name = "" if "mode=memory" in uri.query else url2pathname(uri.path)
+    if name not in ("", ":memory:") and not _LIBRARY_FILE.match(path := os.path.abspath(name)):
+        yield FileUse("database", path)
 
 
 def _file_uses(event: str, path: Any, *details: Any) -> Iterator[tuple[str, Any]]:
@@ -71,3 +161,62 @@ def _file_uses(event: str, path: Any, *details: Any) -> Iterator[tuple[str, Any]
         yield "write", path
         if event == "os.rename":
             yield "write", details[0]
+
+
+def _watch_environment() -> None:
+    """Patches the class, which `os.environ`, `os.environb` and `os.getenv` all go through."""
+    kind: Any = type(os.environ)
+    get_item, iterate = kind.__getitem__, kind.__iter__
+
+    def note(use: FileUse) -> None:
+        frame = sys._getframe(1).f_back
+        while frame and _module_of_frame(frame) in _MAPPING_MODULES:
+            frame = frame.f_back
+        if not is_lull_module(_module_of_frame(frame)):
+            _collected_uses.add(use)
+
+    def watched_get_item(environment: Any, name: Any) -> Any:
+        if isinstance(name, (str, bytes)):
+            # Windows ignores the case of names.
+            text = os.fsdecode(name)
+            note(FileUse("variable", text.upper() if os.name == "nt" else text))
+        return get_item(environment, name)
+
+    def watched_iterate(environment: Any) -> Any:
+        note(FileUse("environment", ""))
+        return iterate(environment)
+
+    kind.__getitem__, kind.__iter__ = watched_get_item, watched_iterate
+
+
+class _WatchedStat:
+    """Replaces `os.stat`, which raises no audit event. Like it, it does not bind as a method."""
+
+    __module__, __name__ = "os", "stat"
+
+    def __init__(self) -> None:
+        self.__wrapped__ = os.stat
+        for functions in (os.supports_dir_fd, os.supports_fd, os.supports_follow_symlinks):
+            if os.stat in functions:
+                functions.add(self)
+
+    def __call__(self, path: Any, **options: Any) -> os.stat_result:
+        is_named = isinstance(path, (str, bytes, os.PathLike)) and options.get("dir_fd") is None
+        if is_named and not getattr(_observing, "is_busy", False):
+            with _unobserved():
+                _note_test(path, sys._getframe().f_back)
+        return self.__wrapped__(path, **options)
+
+    def __reduce__(self) -> str:
+        return "stat"
+
+
+def _note_test(path: Any, frame: types.FrameType | None) -> None:
+    """Only the user's own tests count. Libraries probe many paths that do not matter."""
+    function = "stat"
+    while frame and _module_of_frame(frame).partition(".")[0] in _PATH_MODULES:
+        function, frame = frame.f_code.co_name, frame.f_back
+    if is_own_module(_module_of_frame(frame)) and "\0" not in (name := os.fsdecode(path)):
+        kind = "status" if function in _DETAILED_TESTS else "presence"
+        if not _NOT_DATA.search(name := os.path.abspath(name)):
+            _collected_uses.add(FileUse(kind, name))

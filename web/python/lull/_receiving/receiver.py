@@ -13,10 +13,9 @@ from lull._files.job_outputs import JobOutputs
 from lull._files.workspace import Workspace
 from lull._options.options import Options
 from lull._progress.resume_suggestion import resume_suggestion
-from lull._protocol.effects import Effects
 from lull._receiving.result_decoder import Outcome, ResultDecoder
+from lull._receiving.saved_call import SavedCall
 from lull._resume.identity import CallIdentity
-from lull._resume.records import ResultKey, ResultRecord
 from lull._resume.reuse import ReusedResults
 from lull._resume.saved_results import SavedResults
 from lull._shipping.session import Session
@@ -30,15 +29,15 @@ class Expected:
     decoder: ResultDecoder
     chunk_size: int | None = None
     identity: CallIdentity | None = None
-    key: ResultKey | None = None
-    is_saved: bool = False
+    saved: SavedCall | None = None
     compare: Callable[[Any], Exception | None] | None = None
     """Set if this machine computes it too."""
     workspace: Workspace = dataclasses.field(init=False)
     """The files that it was sent with."""
 
-    def effects_of(self, record: ResultRecord) -> Effects:
-        return self.decoder.outcome(record.job, record.line, self.name, self.chunk_size).effects
+    @property
+    def is_saved(self) -> bool:
+        return bool(self.saved and self.saved.is_saved)
 
     def compared(self, outcome: Outcome) -> Outcome:
         """Of a chunk, only the last call is recomputed."""
@@ -71,32 +70,19 @@ class Receiver:
         for call in calls:
             call.workspace = workspace
             if self.saved and call.identity:
-                call.key = self.saved.key_for(call.identity, workspace)
-                if call.identity.former and workspace.names_in_outputs:
-                    self.saved.adopt_former(call.key, call.effects_of)
-        for call in calls:
-            if self.saved and call.key:
-                call.is_saved = self.saved.find(call.key)
+                call.saved = SavedCall(self.saved, call, workspace=workspace)
+                call.saved.look_up()
 
     def receive(self, call: Expected, job: str, line: dict[str, Any]) -> Outcome:
-        outcome = call.decoder.outcome(job, line, call.name, call.chunk_size)
-        outcome, effects = call.compared(outcome), outcome.effects
-        if self.saved and call.key:
-            self.saved.observe(call.key, effects)
-            is_valid = self.session.files.effects.accepts(effects, call.workspace)
-            if outcome.error is not None:
-                self.saved.note_failure(
-                    call.key.call, outcome.error, is_valid and not effects.written
-                )
-            is_good = is_valid and outcome.error is None
-            call.is_saved = is_good and self.saved.save(call.key, job, line, effects)
+        outcome = call.compared(call.decoder.outcome(job, line, call.name, call.chunk_size))
+        if call.saved:
+            is_valid = self.session.files.effects.accepts(outcome.effects, call.workspace)
+            call.saved.receive(outcome, line, is_valid)
         return outcome
 
     def replay_order(self, call: Expected) -> tuple[Any, ...]:
         """That of their arrival, since each may have updated the file of the one before."""
-        if self.saved and call.key and call.is_saved:
-            return 0, self.saved.journal.position(call.key.text)
-        return (1,)
+        return (0, call.saved.position) if call.saved and call.is_saved else (1,)
 
     def replay(self, call: Expected) -> Outcome | None:
         """None if the call must be computed."""
@@ -111,16 +97,21 @@ class Receiver:
         return None
 
     def reload(self, call: Expected) -> Outcome:
-        assert self.saved and call.key
-        (job, line, *_), objects = self.saved.load(call.key)
-        outcome = call.decoder.renumbered(objects).outcome(job, line, call.name, call.chunk_size)
-        return outcome._replace(effects=self.saved.for_replay(call.key, outcome.effects))
+        assert call.saved
+        outcome = call.saved.load()
+        streams = {"stdout": b"", "stderr": b""}
+        for stream, data in call.saved.printed:
+            streams[stream] += data
+        # A local process has printed these, whereas a donor's are in its line.
+        logs = {"index": 0, "logs": streams["stderr"].decode(errors="replace").splitlines()}
+        effects = outcome.effects._replace(stdout=streams["stdout"])
+        return outcome._replace(line={**logs, **outcome.line}, effects=effects)
 
     def write(self, call: Expected, outcome: Outcome) -> None:
         """If another process may get this result too, a journal keeps it from appending again."""
         subject = f"{call.name}()" if call.name else "The code"
-        if self.saved and call.key:
-            self.saved.apply(call.key, outcome.effects, subject)
+        if call.saved:
+            call.saved.write(outcome.effects, subject)
         elif self.outputs:
             self.outputs.apply(outcome.job, outcome.line["index"], outcome.effects)
         else:

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import os
 import pathlib
 import shutil
+from collections.abc import Iterable, Iterator
 
 from lull._base.digests import content_digest, digest_of
 from lull._resume.file_state import FOLDER_ENTRY, shared_digest
 
 ABSENT = ""
 _SMALL_FILE_BYTES = 2**16
+_BLOCK_READ_BYTES = 2**20
 
 
 def path_state(path: str) -> str:
@@ -26,11 +29,25 @@ def path_state(path: str) -> str:
     return FOLDER_ENTRY if os.path.isdir(path) else ABSENT
 
 
-def range_digest(path: str, start: int, end: int) -> str:
+def size_or_zero(path: str) -> int:
+    return os.path.getsize(path) if os.path.isfile(path) else 0
+
+
+def read_range(path: str, start: int, end: int) -> bytes:
     with contextlib.suppress(OSError), open(path, "rb") as file:
         file.seek(start)
-        return digest_of(file.read(end - start))
-    return ABSENT
+        return file.read(end - start)
+    return b""
+
+
+def prefix_states(path: str, sizes: Iterable[int]) -> Iterator[str]:
+    """Yields the state that a file had at each size, if it has only been appended to since."""
+    digest = hashlib.sha256()
+    with contextlib.suppress(OSError), open(path, "rb") as file:
+        for size in sorted(sizes):
+            while block := file.read(min(size - file.tell(), _BLOCK_READ_BYTES)):
+                digest.update(block)
+            yield digest.hexdigest()
 
 
 class FileCopies:

@@ -1,4 +1,4 @@
-"""A write-ahead log for `local=True`, whose calls use the user's files directly.
+"""A write-ahead log of the changes that calls make to the user's files.
 
 A change is "ahead" if this run has not reached its call yet. A saved result may look past such
 changes, whereas a call that runs would see or repeat them, and is refused.
@@ -9,37 +9,31 @@ from __future__ import annotations
 import collections
 import contextlib
 import dataclasses
+import functools
 import os
+import posixpath
 import time
+from collections.abc import Collection
 from typing import Callable, NamedTuple
 
+from lull._base.digests import content_digest, digest_of
 from lull._base.errors import LullError, printable
 from lull._base.interruptible import InterruptSafeCondition
 from lull._base.paths import is_within, relative_path
 from lull._files.output_writer import remove_partial_files
-from lull._resume.file_copies import ABSENT, FileCopies, path_state, range_digest
+from lull._resume.file_copies import (
+    ABSENT,
+    FileCopies,
+    path_state,
+    prefix_states,
+    read_range,
+    size_or_zero,
+)
 from lull._resume.file_state import FOLDER_ENTRY
-from lull._resume.file_uses import size_or_zero
 from lull._resume.identity import CallIdentity
 from lull._resume.journal import Journal
 
 _CHANGE_PREFIX = "change:"
-# Donors cannot create a hidden folder, so a journal that has it was not planted among outputs.
-_LOCAL_FOLDER = ".local"
-_PREFIXES_OF_NO_CALL = ("command:", "finished:", "limited:")
-
-
-def claim_for_mode(journal: Journal, is_local: bool) -> None:
-    """Neither mode knows what the other has done to files, and only this one trusts its records."""
-    if (mark := journal.folder / _LOCAL_FOLDER).exists() == is_local:
-        return
-    if not is_local or not all(key.startswith(_PREFIXES_OF_NO_CALL) for key in journal.keys("")):
-        raise LullError(
-            f"resume= cannot continue: {journal.folder.parent} is from a run "
-            f"{'without' if is_local else 'with'} local=True. Use another folder.",
-            "refused",
-        )
-    mark.mkdir(exist_ok=True)
 
 
 class FileChange(NamedTuple):
@@ -60,19 +54,32 @@ class FileChange(NamedTuple):
     """The state of the file, or the digest of that range. None until the call ends."""
     commit: str = ""
     """The key of the record whose arrival completes it, so that a call's changes count together."""
+    turn: str | None = None
+    """That of its call. 0.5.0 did not note it."""
+    code: str = ""
+    is_planned: bool = False
+    """Lull makes it from a donor's result. It counts at once, since a replay can complete it."""
 
 
 @dataclasses.dataclass(eq=False)
 class CallTrace:
     call: CallIdentity
-    context: str
+    contexts: tuple[str, ...]
+    """As in its `Setting`."""
     place: str
     """Tells it from the other calls of its context, whatever the seeds are."""
     is_cancelled: Callable[[], bool]
+    is_local: bool
+    keys: Collection[str] = ()
+    """Those under which its record may be."""
     reads: dict[str, str] = dataclasses.field(default_factory=dict)
     changes: dict[str, FileChange] = dataclasses.field(default_factory=dict)
     contended: set[str] = dataclasses.field(default_factory=set)
     """The files that another call wrote at the same time."""
+
+    @property
+    def context(self) -> str:
+        return self.contexts[0]
 
 
 class FileLedger:
@@ -80,13 +87,13 @@ class FileLedger:
 
     def __init__(self, journal: Journal, command: str) -> None:
         self._journal, self._command, self._root = journal, command, os.path.realpath(".")
-        self._copies = FileCopies(journal.folder / _LOCAL_FOLDER)
+        self._copies = FileCopies(journal.copies_folder)
         self.lock, self.running = InterruptSafeCondition(), set[CallTrace]()
         self._by_file: dict[str, dict[str, FileChange]] = collections.defaultdict(dict)
         self._lasting: dict[tuple[str, str], dict[str, list[FileChange]]] = {}
         """By function and context, then by place. Some may have been forgotten."""
         self._half_done: list[FileChange] = []
-        self._opened_at = time.time()
+        self._tidy_once = functools.cache(functools.partial(remove_partial_files, time.time()))
         self._reached: dict[str, CallIdentity] = {}
         self._log_sizes: dict[str, int] = collections.defaultdict(int)
         for fields in filter(None, (journal.get(key) for key in journal.keys(_CHANGE_PREFIX))):
@@ -102,8 +109,11 @@ class FileLedger:
         name = relative_path(real, self._root) if is_within(real, self._root) else real
         return name + "/" * path.endswith("/")
 
+    def path_of(self, file: str) -> str:
+        return os.path.join(self._root, file)
+
     def state_of(self, file: str) -> str:
-        return path_state(self._path(file))
+        return path_state(self.path_of(file))
 
     def begin(self, trace: CallTrace) -> None:
         """A retry waits for the call that it repeats, which an error may have left running."""
@@ -120,7 +130,7 @@ class FileLedger:
     def recover(self) -> None:
         """From a kill. Anyone may have written since, so it undoes only what is safe to."""
         for change in self._half_done:
-            remove_partial_files(self._opened_at, os.path.dirname(self._path(change.file)))
+            self._tidy_once(os.path.dirname(self.path_of(change.file)))
         left = [change for change in self._half_done if not self._is_undone(change)]
         if unsafe := [change for change in left if not self._can_undo(change)]:
             # The earliest change of each file has its original state.
@@ -131,46 +141,92 @@ class FileLedger:
         while self._half_done:
             self._forget(self._half_done.pop())
 
-    def could_read(self, file: str, state: str, context: str = "") -> bool:
-        """Whether the file has that state, but for the changes that are ahead or of `context`."""
-        due, earlier = [self.state_of(file)], collections.defaultdict(list)
-        for change in self._by_file[file].values():
-            if self._is_ahead(change) or change.context == context:
+    def has_changes(self, file: str) -> bool:
+        return bool(self._by_file.get(file))
+
+    def is_log(self, file: str) -> bool:
+        return self._log_sizes.get(file, 0) > 0
+
+    def is_output(self, file: str, contexts: Collection[str]) -> bool:
+        return bool(self._excused_changes(file, contexts))
+
+    def has_lasting_change(self, trace: CallTrace) -> bool:
+        return any(one.id in self._by_file[one.file] for one in self._lasting_changes_of(trace))
+
+    def could_read(self, file: str, state: str, contexts: Collection[str]) -> bool:
+        """Whether the file has that state, but for the changes that are ahead or of `contexts`."""
+        if (present := self.state_of(file)) == state:
+            return True
+        if file.endswith("/"):
+            return self.listing_without_outputs(file, contexts) == state
+        changes = self._excused_changes(file, contexts)
+        due, earlier = [present], collections.defaultdict(list)
+        due += prefix_states(self.path_of(file), {one.start for one in changes if one.start})
+        for change in changes:
+            if change.start is None:
                 earlier[change.after].append(change.before)
-            if change.context == context:
+            elif change.start == 0:
+                due.append(change.before)
+            if change.context in contexts:
                 earlier[change.before].append(str(change.after))
         while due and state not in due:
             due += earlier.pop(due.pop(), ())
         return bool(due)
 
-    def could_cache(self, file: str, state: str, context: str) -> bool:
-        """Neither a log nor what its fellow calls write, in any order, is a call's hidden input."""
-        return self._log_sizes[file] > 0 or self.could_read(file, state, context)
+    def listing_without_outputs(self, folder: str, contexts: Collection[str]) -> str:
+        """Returns its state without the files that changes ahead or of `contexts` have created."""
+
+        def is_input(name: str) -> bool:
+            changes = self._excused_changes(posixpath.normpath(folder + name), contexts)
+            return all(change.before != ABSENT or change.start for change in changes)
+
+        with contextlib.suppress(OSError):
+            return digest_of(sorted(filter(is_input, os.listdir(self.path_of(folder)))))
+        return ABSENT
 
     def can_redo(self, file: str, id: str) -> bool:
         self._forget_lost_appends(file)
         if (change := self._by_file[file].get(id)) is None:
             return False
         if change.start is None:
-            return self._copies.can_restore(self._path(file), str(change.after))
-        return range_digest(self._path(file), change.start, change.end) == change.after
+            return self._copies.can_restore(self.path_of(file), str(change.after))
+        return digest_of(read_range(self.path_of(file), change.start, change.end)) == change.after
 
     def redo(self, file: str, id: str, call: CallIdentity) -> None:
         self._reached[id] = call
         if (change := self._by_file[file][id]).start is None:
-            self._copies.restore(self._path(file), str(change.after))
+            self._copies.restore(self.path_of(file), str(change.after))
 
-    def refuse_repetition(self, trace: CallTrace, is_new_context: bool) -> None:
-        """By a call that is about to run. Its context may be an edit of another."""
-        name = trace.call.name
-        suspects = [*self._lasting.get((name, trace.context), {}).get(trace.place, ())]
-        for (function, context), places in self._lasting.items() if is_new_context else ():
-            if function == name and context != trace.context:
-                changes = (change for place in places.values() for change in place)
+    def refuse_repetition(
+        self, trace: CallTrace, reason: str, is_new_context: bool = False, is_redrawn: bool = False
+    ) -> None:
+        """Raises if a call that is about to run would repeat a change.
+
+        A new context may be an edit of another. A call `is_redrawn` for another command line.
+        """
+        call, suspects = trace.call, self._lasting_changes_of(trace)
+        for (function, context), places in (
+            self._lasting.items() if is_new_context or call.was_ambiguous else ()
+        ):
+            changes = (one for place in places.values() for one in place if function == call.name)
+            if context in trace.contexts:
+                suspects += (one for one in changes if call.was_ambiguous and one.turn is None)
+            elif is_new_context:
                 suspects += filter(self._is_of_unfinished_run, changes)
         for change in suspects:
-            if change.command == self._command or self._is_of_unfinished_run(change):
-                self._refuse_if_in_effect(change, name)
+            if self._would_repeat(trace, change, is_redrawn):
+                self._refuse_if_in_effect(change, call.name, reason)
+
+    def repetition(self, name: str, author: str, file: str, reason: str) -> LullError:
+        because = f", because {reason}" if reason else ""
+        return LullError(
+            printable(
+                f"resume= cannot continue{because}: a call of {name}() has to run, but {author} "
+                f"has changed {file} already. Undo what makes it run. Or else restore your files, "
+                f"such as the already changed {file}, and delete {self._journal.folder}."
+            ),
+            "refused",
+        )
 
     def note_read(self, trace: CallTrace, file: str) -> None:
         if file not in trace.reads and file not in trace.changes:
@@ -180,7 +236,7 @@ class FileLedger:
             causes = causes if all(self._is_ahead(one) for one in causes) else []
             for change in (*causes, *(one for one in changes if one.start is not None)):
                 if change.is_lasting and self._is_of_unfinished_run(change):
-                    self._refuse_if_in_effect(change, trace.call.name)
+                    self._refuse_if_in_effect(change, trace.call.name, "")
             trace.reads[file] = state
 
     def note_write(self, trace: CallTrace, file: str, is_append: bool) -> None:
@@ -192,36 +248,64 @@ class FileLedger:
             if file in other.changes:
                 other.contended.add(file)
                 trace.contended.add(file)
-        start = size_or_zero(self._path(file)) if is_append and file not in trace.reads else None
-        trace.changes[file] = change = FileChange(
-            _CHANGE_PREFIX + os.urandom(16).hex(),
-            file,
-            self._journal.writer,
-            self._command,
-            trace.call.name,
-            trace.context,
-            trace.place,
+        start = size_or_zero(self.path_of(file)) if is_append and file not in trace.reads else None
+        trace.changes[file] = change = self._new_change(trace, os.urandom(16).hex(), file)._replace(
             is_lasting=is_append or trace.reads.get(file, ABSENT) not in (ABSENT, FOLDER_ENTRY),
-            before=ABSENT if start else self._copies.keep(self._path(file)),
+            before=ABSENT if start else self._copies.keep(self.path_of(file)),
             start=start,
         )
         if not self._journal.put(change.id, change) and change.is_lasting:
             raise LullError(f"resume= cannot note that {file} is about to change.", "storage")
 
+    def plan(
+        self, trace: CallTrace, key: str, author: str, path: str, position: int | None = None
+    ) -> FileChange:
+        """Describes a write in a donor's result. It has the same id in each replay."""
+        self._forget_lost_appends(file := self.name_of(path))
+        change = self._new_change(trace, digest_of(author, file, position), file)
+        self._reached[change.id] = trace.call
+        return change._replace(commit=key, is_planned=True)
+
+    def log_replacement(self, change: FileChange, data: bytes | None, is_update: bool) -> None:
+        """Precedes a planned write. Without `data`, that creates a folder."""
+        self._tidy_once(os.path.dirname(self.path_of(change.file)))
+        after = FOLDER_ENTRY if data is None else content_digest(data)
+        known = self._by_file[change.file].get(change.id)
+        if known and known.after == after:
+            return
+        if (before := self.state_of(change.file)) != FOLDER_ENTRY:
+            self._log(change._replace(is_lasting=is_update, before=before, after=after))
+
+    def log_append(self, change: FileChange, data: bytes, former_start: int | None) -> bytes:
+        """Precedes a planned append. Returns the part of `data` that the file still lacks."""
+        path, known = self.path_of(change.file), self._by_file[change.file].get(change.id)
+        start = known.start if known else None if change.id in self._journal else former_start
+        present = b"" if start is None else read_range(path, start, start + len(data))
+        if not (present and start is not None and data.startswith(present)):
+            start, present = size_or_zero(path), b""
+        if not (known and present == data):
+            before = ABSENT if start or present else self.state_of(change.file)
+            change = change._replace(is_lasting=True, before=before, after=digest_of(data))
+            self._log(change._replace(start=start, end=start + len(data)))
+        return data[len(present) :]
+
     def commit(self, trace: CallTrace, key: str) -> list[FileChange]:
         """Returns the changes that have left a mark. They count once `key` is written."""
         done = []
         for file, change in trace.changes.items():
-            path = self._path(file)
+            path = self.path_of(file)
             if (change.is_lasting or change.before == ABSENT) and self._is_undone(change):
                 self._forget(change)
                 continue
             start, end = change.start, size_or_zero(path)
-            after = self._copies.keep(path) if start is None else range_digest(path, start, end)
+            after = (
+                self._copies.keep(path)
+                if start is None
+                else digest_of(read_range(path, start, end))
+            )
             done.append(change := change._replace(end=end, after=after, commit=key))
-            self._journal.put(change.id, change)
             self._reached[change.id] = trace.call
-            self._index(change)
+            self._log(change)
         trace.changes.clear()
         return done
 
@@ -235,8 +319,40 @@ class FileLedger:
                     self._undo(change)
             self._forget(change) if self._is_undone(change) else self._half_done.append(change)
 
-    def _path(self, file: str) -> str:
-        return os.path.join(self._root, file)
+    def _new_change(self, trace: CallTrace, id: str, file: str) -> FileChange:
+        call, run = trace.call, (self._journal.writer, self._command)
+        origin = *run, call.name, trace.context, trace.place
+        change = FileChange(_CHANGE_PREFIX + id, file, *origin, False, ABSENT, None)
+        return change._replace(turn=call.turn, code=call.code.digest)
+
+    def _log(self, change: FileChange) -> None:
+        self._journal.put(change.id, change)
+        self._index(change)
+
+    def _excused_changes(self, file: str, contexts: Collection[str]) -> list[FileChange]:
+        changes = self._by_file.get(file, {}).values()
+        return [one for one in changes if one.context in contexts or self._is_ahead(one)]
+
+    def _lasting_changes_of(self, trace: CallTrace) -> list[FileChange]:
+        places = (self._lasting.get((trace.call.name, one), {}) for one in trace.contexts)
+        return [change for one in places for change in one.get(trace.place, ())]
+
+    def _would_repeat(self, trace: CallTrace, change: FileChange, is_redrawn: bool) -> bool:
+        is_same_command = change.command == self._command
+        if trace.is_local or not change.is_planned:
+            return is_same_command or self._is_of_unfinished_run(change)
+        is_same_call = change.context in trace.contexts
+        if change.start is None and is_same_call:
+            return True
+        # `log_append` recognises the same text. And a script that handles an error may go on with
+        # other values, and log those calls too.
+        is_own_run = change.run == self._journal.writer
+        if change.start is not None and (change.commit in trace.keys or is_own_run):
+            return False
+        # Otherwise it may be the next round or replicate of a script that tracks its progress.
+        is_edit = is_redrawn if is_same_call else change.code == trace.call.code.digest
+        is_restart = change.turn == trace.call.turn and (is_same_command or is_edit)
+        return is_restart and self._is_of_unfinished_run(change)
 
     def _index(self, change: FileChange) -> None:
         self._by_file[change.file][change.id] = change
@@ -252,7 +368,7 @@ class FileLedger:
 
     def _forget_lost_appends(self, file: str) -> None:
         """Before the file grows again, when the lines of other calls could pass for them."""
-        if (size := size_or_zero(self._path(file))) < self._log_sizes[file]:
+        if (size := size_or_zero(self.path_of(file))) < self._log_sizes[file]:
             self._log_sizes[file] = size
             for change in list(self._by_file[file].values()):
                 if change.start is not None and size <= change.start:
@@ -260,18 +376,19 @@ class FileLedger:
 
     def _undo(self, change: FileChange) -> None:
         if change.start:
-            path = self._path(change.file)
+            path = self.path_of(change.file)
             os.truncate(path, min(change.start, size_or_zero(path)))
         else:
-            self._copies.restore(self._path(change.file), change.before)
+            self._copies.restore(self.path_of(change.file), change.before)
 
     def _is_committed(self, change: FileChange) -> bool:
-        position = self._journal.position
-        return change.commit in self._journal and position(change.commit) > position(change.id)
+        journal, position = self._journal, self._journal.position
+        is_followed = change.commit in journal and position(change.commit) > position(change.id)
+        return change.is_planned or is_followed
 
     def _is_undone(self, change: FileChange) -> bool:
         if change.start:
-            return size_or_zero(self._path(change.file)) <= change.start
+            return size_or_zero(self.path_of(change.file)) <= change.start
         return self.state_of(change.file) == change.before
 
     def _is_ahead(self, change: FileChange) -> bool:
@@ -282,16 +399,15 @@ class FileLedger:
         finished, journal = f"finished:{change.command}", self._journal
         return finished not in journal or journal.position(finished)[0] < change.run
 
-    def _refuse_if_in_effect(self, change: FileChange, name: str) -> None:
+    def _refuse_if_in_effect(self, change: FileChange, name: str, reason: str) -> None:
         self._forget_lost_appends(file := change.file)
         if not self._is_ahead(change) or change.id not in self._by_file[file]:
             return
         # Content that no call has written is new input.
         written = (other.after for other in self._by_file[file].values())
         is_ours = change.start is not None or self.state_of(file) in written
-        if is_ours and not self._is_undone(change):
-            reason = f"a call of {name}() has to run, but {change.function}() has changed {file}"
-            raise self._refusal(f"{reason} already. Undo that change")
+        if is_ours and (change.before == change.after or not self._is_undone(change)):
+            raise self.repetition(name, f"{change.function}()", file, reason)
 
     def _can_undo(self, change: FileChange) -> bool:
         is_safe = not change.is_lasting or change.after == self.state_of(change.file)

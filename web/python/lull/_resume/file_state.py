@@ -1,7 +1,7 @@
 """The files that a saved result was computed with.
 
 Shared files outside the outputs are part of every key. Those inside cannot be, or a run would
-invalidate its own results by writing them. They are compared with what the code has used instead.
+invalidate its own results by writing them. They are inputs of the calls instead.
 """
 
 from __future__ import annotations
@@ -26,6 +26,9 @@ def _digest_of_version(path: str, _version: object) -> str:
 def shared_digest(source: Any) -> str:
     if isinstance(source, bytes):
         return content_digest(source)
+    # There, ctime is the time of creation, so an edit can leave all of a version unchanged.
+    if os.name == "nt":
+        return content_digest(source)
     # A pool scans again for each stage. Unlike the modification time, ctime cannot be set back.
     found = os.stat(source)
     version = found.st_size, found.st_mtime_ns, found.st_ctime_ns, found.st_ino
@@ -34,28 +37,25 @@ def shared_digest(source: Any) -> str:
 
 class FileState:
     def __init__(self, workspace: Workspace) -> None:
-        self.workspace = workspace
-        in_outputs: dict[str, str] = {}
+        self.workspace, self.id = workspace, os.urandom(16).hex()
         self.is_exact = True
         """False once donors may have got other contents."""
-        fixed = {}
+        self.in_outputs: dict[str, str] = {}
+        """The states of what donors see in the outputs, by real path."""
+        self.fixed = fixed = dict[str, str]()
+        """The states of all else that they see, by name."""
         for name, source in workspace.files.items():
-            # The donors of a checked job do not report what their interpreters have cached.
-            if name in workspace.names_in_outputs and not workspace.rules.is_checked:
-                path = workspace.real_paths[name]
-                other_names = in_outputs.get(path)
-                in_outputs[path] = digest_of(other_names, name, shared_digest(source))
+            if self.is_in_outputs(name):
+                self.in_outputs[workspace.real_paths[name]] = shared_digest(source)
             else:
                 fixed[name] = shared_digest(source)
         for path in workspace.folders if workspace.layout else ():
             if workspace.is_output(path):
-                in_outputs[path] = FOLDER_ENTRY
+                self.in_outputs[path] = FOLDER_ENTRY
             elif not any(is_within(output, path) for output in workspace.outputs):
                 fixed[relative_path(path, workspace.cwd)] = FOLDER_ENTRY
-        layout = {k: v for k, v in workspace.layout.items() if k in ("outputs", "cwd", "moves")}
-        self.former_digest = digest_of(sorted(fixed.items()), layout, workspace.rules.is_strict)
         outputs = [relative_path(path, workspace.cwd) for path in workspace.outputs]
-        pairs = *layout.get("moves", ()), *workspace.layout.get("aliases", ())
+        pairs = *workspace.layout.get("moves", ()), *workspace.layout.get("aliases", ())
         moves = [[relative_path(path, workspace.cwd) for path in pair] for pair in pairs]
         rules = outputs, moves, workspace.rules.mirrors, workspace.rules.is_strict
         self.ingredients = {"an option for files": digest_of(rules)}
@@ -63,6 +63,7 @@ class FileState:
             label = f"the shared {name}" if len(fixed) <= _FILES_NAMED_MAX else "a shared file"
             self.ingredients[label] = digest_of(self.ingredients.get(label), name, digest)
         self.digest = digest_of(self.ingredients)
-        self.listing = {relative_path(path, workspace.cwd): one for path, one in in_outputs.items()}
-        """The digests of what donors see in the outputs."""
-        self.listing_key = digest_of(sorted(self.listing.items()))
+
+    def is_in_outputs(self, name: str) -> bool:
+        # The donors of a checked job do not report what their interpreters have cached.
+        return name in self.workspace.names_in_outputs and not self.workspace.rules.is_checked

@@ -11,13 +11,14 @@ import linecache
 import sys
 import traceback
 import types
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any, NamedTuple
 
 from lull._base.digests import digest_of
-from lull._base.modules import is_own_module
+from lull._base.errors import is_lull_module
+from lull._base.modules import is_own_module, is_standard_module
 from lull._base.occurrences import Undo
-from lull._resume.former_keys import FormerIdentity
+from lull._resume.former.pickle_keys import FormerIdentity
 from lull._shipping.bundle import Bundle
 from lull._shipping.call_seeds import plain_outline
 from lull._shipping.captures import Capture
@@ -36,6 +37,10 @@ class CodeVersion(NamedTuple):
     """Theirs in this run's job."""
     generators: frozenset[str]
     """The default generators that it names."""
+    variables: frozenset[str]
+    """The environment variables that are set, and that the script mentions."""
+    obstacle: str
+    """Describes a variable whose value has no fingerprint."""
 
 
 @dataclasses.dataclass(eq=False)
@@ -49,6 +54,12 @@ class CallIdentity:
     """From `enclosing_loops`."""
     seed_undo: Undo
     former: FormerIdentity | None
+    obstacle: str = ""
+    """Describes a value that has no fingerprint, so that no result of the call may be reused."""
+    libraries: Collection[str] = ()
+    """The top-level modules whose functions and classes are in its arguments."""
+    was_ambiguous: bool = False
+    """Whether 0.5.0 gave it another key, which it shared with calls that differ."""
     occurrences: dict[str, object] = dataclasses.field(default_factory=dict)
     """What tells it from equal calls: under "" if it draws nothing, and otherwise by source."""
     undo: Undo = dataclasses.field(default_factory=list)
@@ -60,13 +71,22 @@ class CallIdentity:
         return self.code.digest + self.arguments
 
 
-def code_version(bundle: Bundle, capture: Capture, extras: dict[str, str]) -> CodeVersion:
+class Arguments(NamedTuple):
+    digest: str
+    obstacle: str
+    libraries: list[str]
+    was_ambiguous: bool
+
+
+def code_version(
+    bundle: Bundle, capture: Capture, extras: dict[str, str], is_local: bool = False
+) -> CodeVersion:
     job, positions = bundle.job, dict(capture.positions)
     ingredients = {"a setting of Python or a library": bundle.settings_digest(), **extras}
     outlines = (
         bundle.variables.outline(one) for one in filter(job.has_copy_of, capture.definitions)
     )
-    links = []
+    links, obstacle = [], ""
     for name, found in (
         *((f"the code of {one.references[0].__name__}", one) for one in outlines),
         *((f"the variable {one.slot.name}", one.seen) for one in capture.variables),
@@ -74,6 +94,8 @@ def code_version(bundle: Bundle, capture: Capture, extras: dict[str, str]) -> Co
         # A lone generator only seeds the call's stream.
         states = [state for _, state in found.generators] if found.generators[1:] else None
         ingredients[name] = digest_of(ingredients.get(name), found.digest, states)
+        if lacking := found.obstacle(is_local):
+            obstacle = f"{lacking} in {name}"
         shared = (*found.references, *found.instances)
         links += [positions.setdefault(id(one), len(positions)) for one in shared]
     wrappers = [bundle.variables.outline(one).digest for one in capture.definitions]
@@ -84,14 +106,36 @@ def code_version(bundle: Bundle, capture: Capture, extras: dict[str, str]) -> Co
         capture.definitions,
         [job.numbers.get(id(one)) for one in capture.definitions],
         frozenset(job.namespaces.default_generators),
+        frozenset(job.requirements.variables - {"_"}),
+        obstacle,
     )
 
 
-def arguments_digest(found: StableFingerprint, capture: Capture) -> str:
+def describe_arguments(found: StableFingerprint, capture: Capture, is_local: bool) -> Arguments:
     positions = [capture.positions.get(id(one)) for one in found.references]
     # Those that travel as values, such as `float`, have no position.
     names = [getattr(one, "__qualname__", "") for one in found.references]
-    return digest_of(found.digest, positions, names, [state for _, state in found.generators])
+    digest = digest_of(found.digest, positions, names, [state for _, state in found.generators])
+    passed = [
+        (str(one.__module__), name, one)
+        for one, position, name in zip(found.references, positions, names)
+        if position is None and name and id(one) not in found.constructors
+    ]
+    modules = [module for module, name, _ in passed if module != "builtins" and name[0] != "_"]
+    obstacle = found.obstacle(is_local)
+    for module, name, one in passed if is_local else ():
+        if type(one) is types.FunctionType and is_own_module(module):
+            obstacle = f"the function {name}, whose code is unknown,"
+    # A failed fingerprint is random, but a second append by the same call must be recognised.
+    digest = "" if found.failure else digest_of(digest, modules) if modules else digest
+    tops = {name.partition(".")[0] for name in found.modules if not is_own_module(name)}
+    is_new = bool(modules or found.failure or found.has_iterators)
+    obstacle = obstacle and f"{obstacle} in an argument"
+    return Arguments(digest, obstacle, sorted(filter(_is_package, tops)), is_new)
+
+
+def _is_package(module: str) -> bool:
+    return not (is_standard_module(module) or is_lull_module(module))
 
 
 def enclosing_loops() -> str:

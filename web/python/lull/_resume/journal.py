@@ -2,6 +2,9 @@
 
 A record is one line: a checksum, a key and typed JSON. A torn or damaged line costs only itself,
 and a donor's bytes cannot pass for another record, because JSON has no line breaks.
+
+The files lie in a hidden folder, which no donor can create among its outputs. Only therefore may
+Lull load the pickles in them, and restore or delete the files that they name.
 """
 
 from __future__ import annotations
@@ -21,6 +24,9 @@ from lull._base.paths import JOURNAL_MARKER
 from lull._transport.typed_json import load_typed, to_typed
 
 _MARKER_TEXT = "Lull saves results here for resume=. Delete this folder to start over.\n"
+_PRIVATE_FOLDER = ".private"
+# 0.5.0 kept its files beside this folder, whose existence vouches for them.
+_LOCAL_FOLDER = ".local"
 
 
 def _checksum(body: bytes) -> bytes:
@@ -33,31 +39,15 @@ def _parse_record(line: bytes) -> tuple[str, bytes] | None:
     return (key.decode(), value) if line[:9] == _checksum(body) else None
 
 
-class Journal:
-    """Has the records that existed when it was opened, and its own. The last for a key counts."""
+class RecordIndex:
+    """Finds the records that some files had when it was created. The last for a key counts."""
 
-    def __init__(self, folder: str) -> None:
-        self._marker = pathlib.Path(folder, JOURNAL_MARKER)
-        self.folder = self._marker.parent
-        self.writer = f"{time.time_ns():020}-{os.urandom(4).hex()}"
-        self._file = self.folder / f"{self.writer}.calls"
+    def __init__(self, files: list[pathlib.Path]) -> None:
         self._places: dict[str, tuple[pathlib.Path, int]] = {}
-        self._lock = threading.Lock()
-        self._has_failed = False
-        try:
-            self.folder.mkdir(parents=True, exist_ok=True)
-            if not self._marker.exists():
-                self._marker.write_text(_MARKER_TEXT)
-            damaged = sum(self._index(file) for file in sorted(self.folder.glob("*.calls")))
-        except OSError as error:
-            raise LullError(f"resume= cannot use {folder}: {error.strerror}.", "storage") from None
-        if damaged:
-            notify(f"warning: damaged records in {self.folder} are ignored: {damaged:,}")
+        if damaged := sum(self._index(file) for file in sorted(files, key=lambda one: one.name)):
+            notify(f"warning: damaged records in {files[0].parent} are ignored: {damaged:,}")
 
-    def exists(self) -> bool:
-        return self._marker.exists()
-
-    def keys(self, prefix: str) -> list[str]:
+    def keys(self, prefix: str | tuple[str, ...]) -> list[str]:
         return [key for key in list(self._places) if key.startswith(prefix)]
 
     def __contains__(self, key: object) -> bool:
@@ -78,6 +68,43 @@ class Journal:
             if record is not None and record[0] == key:
                 return load_typed(record[1])
         return None
+
+    def _index(self, path: pathlib.Path) -> int:
+        """Counts the damaged lines. An incomplete last one is normal after a crash."""
+        offset = damaged = 0
+        with path.open("rb") as file:
+            for line in file:
+                if record := _parse_record(line):
+                    self._places[record[0]] = path, offset
+                elif line.endswith(b"\n") and line != b"\n":
+                    damaged += 1
+                offset += len(line)
+        return damaged
+
+
+class Journal(RecordIndex):
+    def __init__(self, folder: str) -> None:
+        self._marker = pathlib.Path(folder, JOURNAL_MARKER)
+        self.folder = self._marker.parent
+        self.writer = f"{time.time_ns():020}-{os.urandom(4).hex()}"
+        private, local = self.folder / _PRIVATE_FOLDER, self.folder / _LOCAL_FOLDER
+        self._file = private / f"{self.writer}.calls"
+        self._lock = threading.Lock()
+        self._has_failed = False
+        try:
+            private.mkdir(parents=True, exist_ok=True)
+            if not self._marker.exists():
+                self._marker.write_text(_MARKER_TEXT)
+            earlier, is_vouched = list(self.folder.glob("*.calls")), local.exists()
+            super().__init__([*private.glob("*.calls"), *(earlier if is_vouched else ())])
+            self.untrusted = RecordIndex([] if is_vouched else earlier)
+            """The records that earlier releases have saved without `local=True`."""
+        except OSError as error:
+            raise LullError(f"resume= cannot use {folder}: {error.strerror}.", "storage") from None
+        self.copies_folder = local if is_vouched else private
+
+    def exists(self) -> bool:
+        return self._marker.exists()
 
     def intern(self, prefix: str, value: Any) -> str:
         """Stores a value once, and returns its key."""
@@ -105,15 +132,3 @@ class Journal:
                 return False
             self._places[key] = self._file, offset
             return True
-
-    def _index(self, path: pathlib.Path) -> int:
-        """Counts the damaged lines. An incomplete last one is normal after a crash."""
-        offset = damaged = 0
-        with path.open("rb") as file:
-            for line in file:
-                if record := _parse_record(line):
-                    self._places[record[0]] = path, offset
-                elif line.endswith(b"\n") and line != b"\n":
-                    damaged += 1
-                offset += len(line)
-        return damaged

@@ -7,7 +7,13 @@ import functools
 from lull._base.digests import content_digest, digest_of
 from lull._base.function_names import function_name
 from lull._options.inputs import Inputs
-from lull._resume.identity import CallIdentity, arguments_digest, code_version, enclosing_loops
+from lull._resume.identity import (
+    Arguments,
+    CallIdentity,
+    code_version,
+    describe_arguments,
+    enclosing_loops,
+)
 from lull._resume.saved_results import SavedResults
 from lull._shipping.bundle import Bundle
 from lull._shipping.fingerprint import StableFingerprint
@@ -28,7 +34,8 @@ class MapIdentities:
         entry = self._fingerprint((function, bundle.local_args))
         numbered = [one for one in bundle.objects.values() if not is_nan(one)]
         self._capture = bundle.variables.capture([*entry.references, *numbered], {})
-        extras = {"the function or args=": arguments_digest(entry, self._capture)}
+        self._entry = describe_arguments(entry, self._capture, is_local=False)
+        extras = {"the function or args=": self._entry.digest}
         # Only the job's pickles tell which of several equal objects such an item is.
         self._has_objects = not all(isinstance(one, DEFINITION_TYPES) for one in numbered)
         if self._has_objects:
@@ -41,19 +48,20 @@ class MapIdentities:
         self._former = saved.former and saved.former.of_map(bundle, inputs, files)
         # Only the gateway can read a table, so the journal keeps its length.
         self.count_key = f"rows:{extras.get('the table')}"
-        keys = self.count_key, self._former(0).context(files) if self._former else ""
-        self.known_count = (
-            max(saved.journal.get(key) or 0 for key in keys) if table else len(self._items)
-        )
+        count = saved.journal.get(self.count_key) if table else len(self._items)
+        if count is None and self._former:
+            count = saved.journal.untrusted.get(self._former(0).context(files))
+        self.known_count = count or 0
 
     def of(self, index: int) -> CallIdentity:
-        bundle = self._bundle
+        bundle, own = self._bundle, Arguments("", "", [], False)
         if not bundle.items:
             item = index if self._items is None else self._items[index]
         elif self._has_objects:
             item = bundle.items[index]
         else:
-            item = arguments_digest(self._fingerprint(self._items[index]), self._capture)
+            own = describe_arguments(self._fingerprint(self._items[index]), self._capture, False)
+            item = own.digest
         return self._saved.number(
             CallIdentity(
                 function_name(bundle.local_function, "run").strip("<>"),
@@ -63,5 +71,7 @@ class MapIdentities:
                 self._loops,
                 bundle.seeds.undo,
                 self._former(index) if self._former else None,
+                own.obstacle or self._entry.obstacle or self._code.obstacle,
+                was_ambiguous=own.was_ambiguous,
             )
         )

@@ -4,52 +4,44 @@ from __future__ import annotations
 
 import collections
 from collections.abc import Iterable
+from typing import Callable
 
-from lull._resume.file_ledger import CallTrace, FileLedger
 from lull._resume.identity import CallIdentity
 from lull._resume.journal import Journal
 
 
 class ReadLogs:
-    """Hold the ledger's lock."""
+    """Callers hold the ledger's lock. A record of a log has inputs and their states in turn."""
 
-    def __init__(self, journal: Journal, ledger: FileLedger) -> None:
-        self._journal, self._ledger = journal, ledger
+    def __init__(self, journal: Journal) -> None:
+        self._journal = journal
         self._entries: dict[str, set[tuple[str, str]]] = collections.defaultdict(set)
+        self.lengths: collections.Counter[str] = collections.Counter()
         self._confirmed: dict[str, list[CallIdentity]] = collections.defaultdict(list)
-        """For the first entries of each log, the call of this run for which it held."""
-        self._assumed: set[str] = set()
+        """For the first records of each log, the call of this run for which it held."""
 
-    def extend(self, reader: str, reads: Iterable[tuple[str, str]], call: CallIdentity) -> None:
-        """By files with their states."""
-        entries = self._entries[reader]
-        for entry in reads:
-            if entry not in entries:
-                self._journal.put(f"read:{reader}:{len(entries)}", entry)
-                if len(self._confirmed[reader]) == len(entries):
-                    self._confirmed[reader].append(call)
-                entries.add(entry)
+    def extend(self, log: str, reads: Iterable[tuple[str, str]], call: CallIdentity) -> None:
+        entries, length = self._entries[log], self.lengths[log]
+        if new := [entry for entry in reads if entry not in entries]:
+            self._journal.put(f"read:{log}:{length}", [part for entry in new for part in entry])
+            if len(self._confirmed[log]) == length:
+                self._confirmed[log].append(call)
+            entries.update(new)
+            self.lengths[log] += 1
 
-    def assume(self, reader: str, paths: Iterable[str], call: CallIdentity) -> None:
-        """For a reader whose reads cannot be seen. Only its first assumption counts."""
-        if reader not in self._assumed:
-            self._assumed.add(reader)
-            files = (self._ledger.name_of(path) for path in paths)
-            self.extend(reader, ((file, self._ledger.state_of(file)) for file in files), call)
-
-    def length(self, reader: str) -> int:
-        return len(self._entries[reader])
-
-    def changed_file(self, reader: str, length: int, trace: CallTrace) -> str:
-        """Checks an entry only until it holds, since the script may go on to change the file."""
-        confirmed = self._confirmed[reader]
-        # Before a retry, the user may have edited the files of the rewound calls.
+    def changed_input(
+        self, log: str, length: int, call: CallIdentity, holds: Callable[[str, str], bool]
+    ) -> str:
+        """Checks a record only until it holds, since the script may go on to change the input."""
+        confirmed = self._confirmed[log]
+        # Before a retry, the user may have edited the inputs of the rewound calls.
         while confirmed and not confirmed[-1].undo:
             confirmed.pop()
         while (at := len(confirmed)) < length:
-            if not (entry := self._journal.get(f"read:{reader}:{at}")):
+            if not (parts := self._journal.get(f"read:{log}:{at}")):
                 return str(self._journal.folder)
-            if not self._ledger.could_cache(entry[0], entry[1], trace.context):
-                return str(entry[0])
-            confirmed.append(trace.call)
+            for name, state in zip(parts[::2], parts[1::2]):
+                if not holds(name, state):
+                    return str(name)
+            confirmed.append(call)
         return ""

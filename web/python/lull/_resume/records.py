@@ -2,68 +2,52 @@
 
 from __future__ import annotations
 
-import dataclasses
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from lull._base.digests import digest_of
 from lull._protocol.call_context import CAPTURED
-from lull._resume.file_state import FileState
 from lull._resume.identity import CallIdentity
 
-RESULT_KEY = re.compile(r"[0-9a-f]{64}")
-"""How the key of a result begins, also in 0.4.0."""
+RESULT_KEY = re.compile(r"(local:)?[0-9a-f]{64}")
+"""How the key of a result begins, in every release."""
 
 
 def call_key(call: CallIdentity, context: str, drawn: Collection[str]) -> str:
+    """Only a result shows which random sources a call draws from, and so which seeds count."""
     numbers = call.occurrences
     sources = [name for name in numbers if name in drawn or name == CAPTURED] or [""]
     return context + digest_of(call.arguments, [(s, numbers[s]) for s in sources])
 
 
-@dataclasses.dataclass
-class ResultKey:
-    call: CallIdentity
-    context: str
-    """A digest of the code, variables, packages, options and `files`."""
-    files: FileState
-    listing: str
-    """The key of the outputs' state when it was computed."""
-    text: str = ""
-    """That of its record. Only a result shows which seeds belong in it."""
-    epoch: str = ""
-    """With new input a call appends anew, even the same text."""
-    is_unseeded: bool = False
-    """Whether it has drawn from a source without a seed."""
-
-    def set_drawn(self, drawn: Collection[str]) -> None:
-        self.is_unseeded = bool(set(drawn) - {CAPTURED, *self.call.seeds})
-        self.text = call_key(self.call, self.context, drawn)
-
-    @property
-    def command_key(self) -> str:
-        """That of the last command for which the call drew unseeded numbers."""
-        return f"unseeded:{digest_of(self.context, self.call.arguments, self.call.turn)}"
-
-    @property
-    def update_key(self) -> str:
-        return f"updated:{digest_of(self.context, self.call.arguments, self.call.occurrences[''])}"
-
-
 class ResultRecord(NamedTuple):
-    """The defaults are for the records of 0.4.0."""
+    """A result has either `pickled` or `line`. A donor's bytes never get into `pickled`."""
 
-    job: str
-    line: dict[str, Any]
-    listing: str
-    epoch: str = ""
-    chain: str = "lost"
-    """The head of its interpreter's `UseChain`."""
-    numbers: str | None = None
+    reads: Mapping[str, str] = {}
+    """The states of the call's inputs, by the names that `CallInputs` gives them."""
+    read_logs: Sequence[tuple[str, int]] = ()
+    """The logs of what its process may have cached, each with its length at that time."""
+    changes: dict[str, str] | None = None
+    """The id in the ledger of each file's change. None if `line` has the files to write."""
+    pickled: bytes | None = None
+    printed: Sequence[tuple[str, bytes]] = ()
+    job: str = ""
+    line: dict[str, Any] | None = None
+    """The line of that job's results. It is decoded and validated again whenever it is used."""
+    numbers: str = ""
     """The key of `CodeVersion.numbers` in that job."""
+    author: str = ""
+    """Identifies the writes in `line`. A call with new input appends anew, even the same text."""
     turn: str | None = None
     drawn_in: str | None = None
-    """The loops around it, if it has drawn random numbers."""
+    """The loops around the call, if it has drawn random numbers."""
+    is_unseeded: bool = False
     folder: str | None = None
-    """The working folder, if its value names that."""
+    """The working folder, if the value names it."""
+    position: tuple[str, int] | None = None
+    """Its place among the records of an earlier release, if it was copied from there."""
+    objection: str = ""
+    """Why a record of an earlier release cannot be used."""
+    variables: list[str] | None = None
+    """If a donor took part, `CodeVersion.variables`, since donors have no environment to read."""

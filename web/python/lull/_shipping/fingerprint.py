@@ -5,11 +5,13 @@ from __future__ import annotations
 import enum
 import functools
 import hashlib
+import inspect
 import os
 import pathlib
 import pickle
 import sys
 import types
+from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._base.digests import content_digest, without_working_folder
@@ -19,9 +21,12 @@ from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
 from lull._shipping.sorted_sets import SortedSets
 from lull._shipping.steps import Step
+from lull._shipping.unsendable import default_reduction
 from lull._values.msgpack import FloatBuffer
+from lull._values.registry import UnsupportedValue, with_article
 
 _ARRAY_TYPES = ("ndarray", "DataFrame", "Series")
+_ITERATOR_MODULES = ("builtins", "itertools")
 _LARGE_ARRAY_ELEMENTS = 2048
 _BLOCK_BYTES = 2**16
 
@@ -49,15 +54,27 @@ class Fingerprint(pickle.Pickler):
         """Each with the digest of its state."""
         self.arrays: dict[int, Fingerprint] = {}
         """The large ones, by id."""
+        self.placeholders: list[type] = []
+        """The types of the parts that cannot be sent. The digest has only their type."""
+        self.failure = ""
+        """Set if the value could not be read at all. The digest then equals no other."""
         try:
             self.dump(value)
-        except Exception:
+        except Exception as error:
             # It is nested too deeply, or another thread is changing it.
+            self.failure = type(error).__name__
             update(os.urandom(16))
         scratch.trial.clear_memo()
         self.digest = digest.hexdigest()
         self.size: int = sum(sizes) + sum(array.size for array in self.arrays.values())
         """Roughly its bytes in a pickle."""
+
+    def obstacle(self, is_local: bool) -> str:
+        """Describes what the digest misses. A donor gets a placeholder, but a local process not."""
+        if self.failure:
+            return f"a value that cannot be read ({self.failure})"
+        kinds = self.placeholders if is_local else []
+        return with_article(kinds[0].__name__) if kinds else ""
 
     def has_data_of(self, other: Fingerprint) -> bool:
         return self.digest == other.digest and all(
@@ -96,7 +113,7 @@ class Fingerprint(pickle.Pickler):
             else:
                 return self._reduce_data(value)
         except Exception:
-            pass  # Donors have a placeholder.
+            self.placeholders.append(kind)
         return ascii, (kind,)
 
     @staticmethod
@@ -111,6 +128,8 @@ class Fingerprint(pickle.Pickler):
             self.references += inner.references
             self.instances += inner.instances
             self.generators += inner.generators
+            self.placeholders += inner.placeholders
+            self.failure = self.failure or inner.failure
             inner.clear_memo()
             return ascii, (inner.digest,)
         # NumPy's own pickle copies nothing, but includes the padding of records.
@@ -133,7 +152,14 @@ class StableFingerprint(Fingerprint):
         scratch: JobPickler,
         is_array: bool = False,
         sends_file: Callable[[pathlib.Path], bool] = lambda _: False,
+        reads_iterators: bool = False,
     ) -> None:
+        """If it `reads_iterators`, they count by the items that they have left, as in a pickle."""
+        self._reads_iterators, self.has_iterators = reads_iterators, False
+        self.constructors: set[int] = set()
+        """The ids of those `references` that only serve to rebuild some data."""
+        self.modules: set[str] = set()
+        """The modules that define its functions, classes and objects."""
         self._sets, self._folder, self._sends_file = SortedSets(), os.getcwd(), sends_file
         super().__init__(value, scratch, is_array)
 
@@ -141,13 +167,34 @@ class StableFingerprint(Fingerprint):
     def _condense(data: memoryview) -> Any:
         return data
 
+    def reducer_override(self, value: Any) -> Any:
+        reduced = super().reducer_override(value)
+        is_code = issubclass(type(value), DEFINITION_TYPES) or inspect.isroutine(value)
+        self.modules.add(str(getattr(value if is_code else type(value), "__module__", "builtins")))
+        if not is_code:
+            self.constructors.update(map(id, type(value).__mro__))
+            self.constructors.update(map(id, reduced[:1] if type(reduced) is tuple else ()))
+        return reduced
+
     def _reduce_data(self, value: Any) -> Any:
-        reduced = super()._reduce_data(value)
+        is_iterator = type(value).__module__ in _ITERATOR_MODULES and isinstance(value, Iterator)
+        try:
+            reduced = super()._reduce_data(value)
+        except UnsupportedValue:
+            if not (is_iterator and self._reads_iterators):
+                raise
+            reduced, self.has_iterators = default_reduction(value), True
         if len(reduced) > 2 and type(state := reduced[2]) is dict:
             # An object may note the address of an attribute, as scikit-learn's vectorizers do.
             addresses = {id(part) for part in state.values()}
             if noted := [k for k, part in state.items() if type(part) is int and part in addresses]:
                 return *reduced[:2], {**state, **dict.fromkeys(noted)}, *reduced[3:]
+        return reduced
+
+    def _reduce_array(self, value: Any) -> Any:
+        reduced = super()._reduce_array(value)
+        if isinstance(inner := self.arrays.get(id(value)), StableFingerprint):
+            self.constructors |= inner.constructors
         return reduced
 
     def persistent_id(self, value: Any) -> object:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import re
 import sys
 import types
@@ -25,6 +26,13 @@ class FormerIdentity(NamedTuple):
     """The pools of 0.4.0 ignored seeds and changed variables."""
 
 
+@functools.lru_cache(1)
+def _shared_files_digest(files: FileState) -> str:
+    workspace = files.workspace
+    layout = {k: v for k, v in workspace.layout.items() if k in ("outputs", "cwd", "moves")}
+    return digest_of(sorted(files.fixed.items()), layout, workspace.rules.is_strict)
+
+
 class FormerKeys:
     def __init__(self, session: Session) -> None:
         self._session, self._options = session, digest_of(session.options.semantics)
@@ -45,7 +53,11 @@ class FormerKeys:
             wheels = files_digest(session.wheels_for(tuple(job.requirements.libraries)))
 
             def context(files: FileState) -> str:
-                common = self._options, files.former_digest, session.gateway.python_versions()
+                common = (
+                    self._options,
+                    _shared_files_digest(files),
+                    session.gateway.python_versions(),
+                )
                 return digest_of(code, wheels, digest_of(*common))
 
             self._versions[key] = code, context
@@ -61,7 +73,7 @@ class FormerKeys:
         context = digest_of(
             *(bundle.initial_digest, text, bundle.args, session.options.unpickles),
             files_digest(session.wheels_for(tuple(bundle.libraries))),
-            *(session.gateway.python_versions(), self._options, files.former_digest),
+            *(session.gateway.python_versions(), self._options, _shared_files_digest(files)),
             table and (sorted(table.items()), content_digest(table["table"])),
         )
         items = bundle.items or inputs.items or range(sys.maxsize)

@@ -1,0 +1,303 @@
+"""`resume=` for one call, wherever it runs: look it up, then replay it, or observe and save it.
+
+A local process writes the user's files itself, so each write is permitted and logged before it
+happens, and is undone if the call does not end. Without `local=True`, a donor's result brings its
+files along. It is saved first, so that a replay can complete whatever a kill has interrupted.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import os
+from collections.abc import Collection, Iterator
+from typing import Any, Callable, Protocol
+
+from lull._base.errors import LullError
+from lull._files.file_effects import real_paths_of, writes_of
+from lull._files.output_writer import BeginAppend
+from lull._files.workspace import Workspace
+from lull._protocol.call_context import CAPTURED, ENTROPY, RANDOM_SOURCES
+from lull._protocol.effects import NO_EFFECTS, Effects
+from lull._protocol.row_failure import RowFailure
+from lull._receiving.result_decoder import Outcome, ResultDecoder
+from lull._resume.file_ledger import FileChange
+from lull._resume.former.adoption import adopt_former_result, refuse_former_repetition
+from lull._resume.history import COMMAND_LINE, as_clause
+from lull._resume.identity import CallIdentity
+from lull._resume.journal_entry import JournalEntry
+from lull._resume.records import ResultRecord
+from lull._resume.saved_results import SavedResults
+from lull._resume.value_pickles import dump_value, load_value
+
+
+class ResumableCall(Protocol):
+    name: str
+    decoder: ResultDecoder
+    chunk_size: int | None
+    identity: CallIdentity | None
+
+
+class SavedCall:
+    """`workspace` has the files that donors get. With `local=True` it is None."""
+
+    def __init__(
+        self,
+        saved: SavedResults,
+        expected: ResumableCall,
+        is_cancelled: Callable[[], bool] = lambda: False,
+        workspace: Workspace | None = None,
+    ) -> None:
+        assert expected.identity
+        self._saved, self._folder, self._ledger = saved, saved.folder, saved.ledger
+        self._decoder, self._name, self._rows = expected.decoder, expected.name, expected.chunk_size
+        self._call = expected.identity
+        self._files = saved.file_state(workspace) if workspace else None
+        self._entry = entry = JournalEntry(saved, self._call, self._files, is_cancelled)
+        self._trace, self._inputs = entry.trace, entry.inputs
+        self._author = self._refusal = ""
+        self._changes: dict[str, str] | None = None
+        """Those of the record that was loaded, as in `ResultRecord`."""
+        self.printed: list[Any] = []
+        """Pairs of a stream's name and its data."""
+        self.drawn: Collection[str] = ()
+        self.is_saved = False
+        self.position: tuple[Any, ...] = ()
+        """Sorts saved results by their age."""
+
+    def look_up(self) -> None:
+        """Sets `is_saved`. Raises if the call can be neither replayed nor run."""
+        call, entry, folder, reason = self._call, self._entry, self._folder, ""
+        with folder.lock:
+            self._ledger.recover()
+            if folder.former:
+                reason = adopt_former_result(
+                    folder.former, entry, lambda *saved: self._decode(*saved).effects
+                )
+            self._found_at, record = entry.find(), entry.record()
+            if record:
+                reason = entry.objection(record) or self._damage_of(record)
+            self.is_saved = bool(record and not reason)
+            if record and self.is_saved:
+                self.position = tuple(record.position or self._found_at or ())
+                folder.history.announce_replay(call, entry.context, record)
+            else:
+                reason = self._prepare_to_run(record, reason)
+            ingredients = entry.setting.ingredients
+            folder.history.begin_stage(call, self._trace.context, ingredients, bool(record), reason)
+
+    def load(self) -> Outcome:
+        """Returns the saved result, and sets `printed`. `write` then restores its files."""
+        journal = self._folder.journal
+        if (record := self._entry.record()) is None:
+            message = f"A result has vanished from {journal.folder}. Run the script again."
+            raise LullError(message, "storage")
+        self.printed, self._changes, self._author = [*record.printed], record.changes, record.author
+        if record.line is None:
+            return Outcome("", {}, load_value(record.pickled or b"", self._call.code.objects))
+        outcome = self._decode(record, journal.get(record.numbers))
+        self.printed.append(("stdout", outcome.effects.stdout))
+        is_written = record.changes is not None
+        return outcome._replace(
+            effects=NO_EFFECTS if is_written else self._for_replay(outcome.effects)
+        )
+
+    def write(self, effects: Effects, subject: str) -> None:
+        """Writes the files of a result that has arrived or was loaded, and no append twice."""
+        files, workspace = self._saved.session.files.effects, self._workspace
+        with self._folder.lock:
+            if self._changes is not None:
+                for file, change in self._changes.items():
+                    self._ledger.redo(file, change, self._call)
+                return
+            try:
+                is_written = effects.written and files.accepts(effects, workspace)
+                files.apply(
+                    effects, workspace, subject, self._plan(effects) if is_written else None
+                )
+            except Exception as error:
+                # A refused result must not fail every later run. A full disk is not its fault.
+                if self.is_saved and getattr(error, "code", "") != "storage":
+                    self._entry.discard()
+                raise
+
+    def receive(self, outcome: Outcome, line: dict[str, Any], is_valid: bool) -> None:
+        """Takes each result that arrives, since a failed call may have filled a cache too."""
+        assert self._files
+        call, entry, effects, files = self._call, self._entry, outcome.effects, self._files
+        is_checked = files.workspace.rules.is_checked
+        with self._folder.lock:
+            entry.choose_key({ENTROPY, *call.code.generators} if is_checked else effects.drawn)
+            self._author, self._changes, self.is_saved = self._author or entry.key, None, False
+            self._inputs.note_snapshot(outcome.job, effects, files)
+            if outcome.error is not None:
+                self._saved.note_failure(call, outcome.error, is_valid and not effects.written)
+            elif is_valid and files.is_exact and line.get("checked") != "pending":
+                record = ResultRecord(
+                    job=outcome.job,
+                    line={name: line[name] for name in ("index", "value", "logs") if name in line},
+                    numbers=self._folder.journal.intern("numbers:", call.code.numbers),
+                    author=self._author,
+                )
+                self.is_saved = entry.save(record, bool(effects.drawn))
+
+    @contextlib.contextmanager
+    def running(self) -> Iterator[None]:
+        """Undoes a local call's writes, unless it gets as far as returning or raising."""
+        try:
+            with self._folder.lock:
+                self._ledger.begin(self._trace)
+                if self._entry.find() != self._found_at:
+                    self.is_saved = self._entry.record() is not None
+                if not self.is_saved:
+                    self._ledger.refuse_repetition(self._trace, "")
+            yield
+        except Exception as error:
+            if not self._trace.is_cancelled():
+                self._saved.note_failure(self._call, error, is_traceless=True)
+            raise
+        finally:
+            with self._folder.lock:
+                self._ledger.end(self._trace)
+
+    def replay(self) -> Outcome:
+        """With `local=True`, restores the result, its files and `printed`."""
+        self.write((outcome := self.load()).effects, f"{self._name}()")
+        return outcome._replace(effects=NO_EFFECTS)
+
+    def begin_in(self, process: str) -> None:
+        with self._folder.lock:
+            self._inputs.begin_in(process)
+
+    def permit(self, use: tuple[str, str]) -> str:
+        """Takes a `FileUse`. Returns why not, if it is refused."""
+        kind, name = use
+        try:
+            with self._folder.lock:
+                if kind == "unseen":
+                    self._folder.history.note_unseen(self._call.name, name)
+                    self._inputs.assume_shared_inputs(self._workspace)
+                elif kind in ("write", "append"):
+                    self._note_write(name, kind == "append")
+                else:
+                    self._inputs.note(kind, name)
+        except LullError as error:
+            self._refusal = str(error)
+        return self._refusal
+
+    def note_donated(self, job: str, effects: Effects, workspace: Workspace) -> None:
+        """With `local=True`, precedes writing a donor's files."""
+        drawn = RANDOM_SOURCES if workspace.rules.is_checked else effects.drawn
+        self.drawn = {*self.drawn, *drawn}
+        with self._folder.lock:
+            self._inputs.note_donated(job, effects, workspace)
+            for path, _, is_appended in writes_of(effects, workspace):
+                self._note_write(path, is_appended)
+
+    def save_local(self, value: Any, error: BaseException | None) -> bool:
+        """Returns whether the call has succeeded."""
+        # The call may have caught it.
+        if self._refusal:
+            raise LullError(self._refusal, "refused")
+        rows = value if self._rows and error is None else ()
+        if error is not None or any(type(row) is RowFailure for row in rows):
+            changes = self._commit(None)
+            self._saved.note_failure(self._call, error or Exception(), not changes)
+            return False
+        try:
+            pickled = dump_value(value, self._call.code.objects)
+        except Exception:
+            pickled = None
+            self._folder.history.note_unsaved(self._call.name, "return what cannot be pickled")
+        self._commit(pickled)
+        return True
+
+    @property
+    def _workspace(self) -> Workspace:
+        return self._files.workspace if self._files else self._saved.workspace
+
+    def _prepare_to_run(self, stale: ResultRecord | None, reason: str) -> str:
+        """Raises if that would repeat a change. Returns why the call runs, if that is known."""
+        call, entry, folder, changes = self._call, self._entry, self._folder, list[str]()
+        if call.obstacle:
+            reason = f"it uses {call.obstacle}"
+        elif not (stale or reason):
+            drawn = {CAPTURED}.union(*folder.drawn_sets)
+            changes = folder.history.changes(call, *entry.setting, drawn)
+            reason = as_clause(changes) if changes else ""
+        if stale:
+            if file := self._inputs.written_database(stale.reads):
+                raise self._ledger.repetition(call.name, f"{call.name}()", file, reason)
+            is_new_call = stale.author and entry.has_new_input(stale)
+            self._author = os.urandom(16).hex() if is_new_call else stale.author
+        elif folder.former:
+            refuse_former_repetition(folder.former, entry, changes)
+        is_new_context = not any(context in folder.journal for context in self._trace.contexts)
+        self._ledger.refuse_repetition(self._trace, reason, is_new_context, COMMAND_LINE in changes)
+        return reason
+
+    def _decode(self, record: ResultRecord, numbers: list[int | None]) -> Outcome:
+        known = {n: one for n, one in zip(numbers, self._call.code.objects) if n is not None}
+        decoder = self._decoder.renumbered(known)
+        return decoder.outcome(record.job, record.line or {}, self._name, self._rows)
+
+    def _damage_of(self, record: ResultRecord) -> str:
+        """A local call must know now whether a donor's result is valid. Others learn it later."""
+        is_valid = record.line is None or record.numbers in self._folder.journal
+        if is_valid and record.line and not self._files:
+            outcome, files = self.load(), self._saved.session.files.effects
+            is_valid = outcome.error is None and files.accepts(outcome.effects, self._workspace)
+            self.printed = []
+        return "" if is_valid else "a saved result is no longer valid"
+
+    def _for_replay(self, effects: Effects) -> Effects:
+        """What a call found missing or listed may hold its own and later outputs by now."""
+        ledger, former, workspace = self._ledger, self._folder.former, self._workspace
+
+        def is_written(path: str) -> bool:
+            return ledger.has_changes(ledger.name_of(path)) or bool(former and former.wrote(path))
+
+        missing = real_paths_of(effects.missing, workspace).items()
+        listed = real_paths_of(effects.listed, workspace).items()
+        return effects._replace(
+            # Conflicts are found against the snapshot, with which a local call was not compared.
+            read=effects.read if self._files else (),
+            missing=[path for path, real in missing if not is_written(real)],
+            listed=[path for path, real in listed if not workspace.is_output(real)],
+        )
+
+    def _note_write(self, path: str, is_append: bool) -> None:
+        self._ledger.note_write(self._trace, self._ledger.name_of(path), is_append)
+
+    def _plan(self, effects: Effects) -> BeginAppend:
+        """Logs the files that a donor's result replaces. Each append is logged as it begins."""
+        workspace, former = self._workspace, self._folder.former
+        plan = functools.partial(self._ledger.plan, self._trace, self._entry.key, self._author)
+        read = set(real_paths_of(effects.read, workspace).values())
+        for path, data, is_appended in writes_of(effects, workspace):
+            if not is_appended:
+                self._ledger.log_replacement(plan(path), data, is_update=path in read)
+
+        def begin_append(position: int, path: str, data: bytes) -> bytes:
+            start = former.append_start(self._author, position, path) if former else None
+            return self._ledger.log_append(plan(path, position), data, start)
+
+        return begin_append
+
+    def _commit(self, pickled: bytes | None) -> list[FileChange]:
+        """Without `pickled`, only the changes of the local call are saved."""
+        entry, history, name = self._entry, self._folder.history, self._call.name
+        with self._folder.lock:
+            entry.choose_key(self.drawn)
+            if file := self._inputs.note_database_writes():
+                history.note_database(name, file)
+            changes = self._ledger.commit(self._trace, entry.key)
+            updates = (one.file for one in changes if one.is_lasting and one.start is None)
+            if not self._trace.contended.isdisjoint(updates):
+                history.note_unsaved(name, "update one file at the same time")
+                pickled = None
+            ids = {change.file: change.id for change in changes}
+            record = ResultRecord(changes=ids, pickled=pickled, printed=self.printed)
+            if pickled is None or not entry.save(record, bool(self.drawn)):
+                entry.discard()
+        return changes

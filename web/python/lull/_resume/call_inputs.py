@@ -1,0 +1,245 @@
+"""What a call uses besides its code and its arguments, as observed while it runs.
+
+An input has a name and a state. A file's name is the ledger's. Other names begin with their kind.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import os
+import re
+import sys
+from collections.abc import Iterable, Mapping, Sequence
+
+from lull._base.digests import digest_of
+from lull._files.file_effects import real_paths_of
+from lull._files.workspace import Workspace
+from lull._protocol.effects import Effects
+from lull._protocol.use_chain import CHAIN_START, link_digest
+from lull._resume.file_copies import ABSENT
+from lull._resume.file_ledger import CallTrace
+from lull._resume.file_state import FOLDER_ENTRY, FileState
+from lull._resume.records import ResultRecord
+from lull._resume.resume_folder import ResumeFolder
+
+_INPUT_LABELS = {
+    "": "the file {}",
+    "database": "the database {}",
+    "environment": "the environment",
+    "library": "the package of {}",
+    "presence": "the existence of {}",
+    "status": "the size or date of {}",
+    "variable": "the environment variable {}",
+}
+_FILE_TESTS = ("presence", "status")
+_TESTS_LOG_SUFFIX = "-tests"
+# These differ in each terminal or batch job. They count only if the script mentions them.
+_SESSION_VARIABLE = re.compile(
+    r"_|(OLD)?PWD|SHLVL|COLUMNS|LINES|DISPLAY|HOSTNAME|STY|TE?MP(DIR)?|WINDOWID|INVOCATION_ID"
+    r"|JOURNAL_STREAM|(TERM|TMUX|SLURM)\w*|(DBUS|JPY|LSB|LULL|PBS|PYTEST|SSH|VSCODE|WT|XDG)_\w+"
+)
+
+
+class CallInputs:
+    """Callers hold the ledger's lock. `files` is the snapshot for donors, unless the call is local.
+
+    A process has the script's environment of the moment at which it started. That is either when
+    its pool was created or when a call was made, so `environments` has both.
+    """
+
+    def __init__(
+        self,
+        folder: ResumeFolder,
+        trace: CallTrace,
+        environments: Sequence[Mapping[str, str]],
+        files: FileState | None,
+    ) -> None:
+        self._folder, self._ledger, self._trace = folder, folder.ledger, trace
+        self._environments, self._files = environments, files
+        self._process, self._logs = "", set[str]()
+        self.is_donated = False
+
+    def begin_in(self, process: str) -> None:
+        self._process = process
+        self._logs |= {process, process + _TESTS_LOG_SUFFIX}
+        for file in self._folder.databases.opened_in[process]:
+            self._add("database", file)
+        for module in self._trace.call.libraries:
+            self._add("library", module)
+
+    def note(self, kind: str, name: str) -> None:
+        """Takes a use that a local process reports, other than a write."""
+        if kind in ("read", "import"):
+            # The key has all that calls can reach of a module that the script has imported.
+            if kind == "read" or not _is_imported(name):
+                self._note_read(self._process, name)
+        elif kind in ("database", *_FILE_TESTS):
+            if (file := self._ledger.name_of(name)) not in self._trace.changes:
+                self._add(kind, file)
+            if kind == "database":
+                self._folder.databases.opened_in[self._process].add(file)
+        elif kind != "variable" or self._counts(name):
+            self._add(kind, name)
+
+    def assume_shared_inputs(self, workspace: Workspace) -> None:
+        """The process reads files in a way that cannot be observed."""
+        paths = (path for path in workspace.versions if not workspace.is_output(path))
+        self._assume(self._process, self._file_states(paths))
+
+    def note_donated(self, job: str, effects: Effects, workspace: Workspace) -> None:
+        """With `local=True`, the files are now as the donor has seen them."""
+        reader, self.is_donated = self._folder.reader_of(job), True
+        # We do not see every call of a donor, so it may have cached any shared file.
+        self._assume(reader, self._file_states(workspace.versions))
+        for paths, suffix in ((effects.read, ""), (effects.missing, ""), (effects.listed, "/")):
+            for path in real_paths_of(paths, workspace).values():
+                # A donor must not have us read other files.
+                if path in workspace.versions or not os.path.isfile(path):
+                    self._note_read(reader, path + suffix)
+
+    def note_snapshot(self, job: str, effects: Effects, files: FileState) -> None:
+        """Without `local=True`, the key has the shared files, except for those in the outputs."""
+        reader, self.is_donated = self._folder.reader_of(job), True
+        workspace, name_of = files.workspace, self._ledger.name_of
+        states = files.in_outputs.items()
+        self._assume(reader, ((name_of(path), one) for path, one in states if one != FOLDER_ENTRY))
+        uses = {"read": [*effects.read], "missing": [*effects.missing], "listed": [*effects.listed]}
+        for kind, _, path in (use.partition(":") for use in effects.uses[1:]):
+            uses.get(kind, []).append(path)
+        links = self._folder.links[reader]
+        if effects.uses and effects.uses[0] != CHAIN_START and effects.uses[0] not in links:
+            # A result is lost. Its call may have cached that some file does not exist.
+            folders = (f"{name_of(path)}/" for path, one in states if one == FOLDER_ENTRY)
+            self._log(reader, [(one, self._cached_state(one)) for one in folders])
+        links.add(link_digest(effects.uses))
+        for kind, paths in uses.items():
+            for path in filter(workspace.is_output, real_paths_of(paths, workspace).values()):
+                name = name_of(path) + "/" * (kind == "listed")
+                state = self._state_of(name) if kind == "listed" else files.in_outputs.get(path)
+                self._trace.reads[name] = state or ABSENT
+                self._log(reader, [(name, self._cached_state(name))])
+
+    def read_logs(self) -> list[tuple[str, int]]:
+        lengths = self._folder.logs.lengths
+        return [(log, lengths[log]) for log in sorted(self._logs) if lengths[log]]
+
+    def note_database_writes(self) -> str:
+        """Follows a local call. Returns a database that calls write to."""
+        databases, reads = self._folder.databases, self._trace.reads
+        for kind, file in map(_split_input, reads):
+            if kind == "database":
+                databases.note_writes(file, reads[f"{kind}\0{file}"])
+        return self.written_database(reads)
+
+    def written_database(self, reads: Iterable[str]) -> str:
+        files = (name for kind, name in map(_split_input, reads) if kind == "database")
+        return next(filter(self._folder.databases.has_outputs, files), "")
+
+    def change_since(self, record: ResultRecord, is_exact: bool, of_tests: bool = False) -> str:
+        """Describes a changed input, either among tests such as `os.path.exists` or the others.
+
+        Unless it `is_exact`, it looks past the changes that this run has yet to reach.
+        """
+        call = self._trace.call
+        snapshot = self._files if record.changes is None else None
+        holds = functools.partial(self._holds, snapshot, is_exact)
+        reads = (one for one in record.reads if (_split_input(one)[0] in _FILE_TESTS) == of_tests)
+        changed = next((one for one in reads if not holds(False, one, record.reads[one])), "")
+        for log, length in record.read_logs:
+            if not changed and log.endswith(_TESTS_LOG_SUFFIX) == of_tests:
+                changed = self._folder.logs.changed_input(
+                    log, length, call, functools.partial(holds, True)
+                )
+        kind, name = _split_input(changed)
+        return changed and _INPUT_LABELS[kind].format(name)
+
+    def has_new_content(self, record: ResultRecord, is_exact: bool) -> bool:
+        """Whether a file that the call has read makes it another call than the saved one."""
+        return any(
+            not self._holds(self._files, is_exact, True, name, state)
+            for name, state in record.reads.items()
+            if (state != ABSENT or is_exact) and not name.endswith("/")
+        )
+
+    def _holds(
+        self, snapshot: FileState | None, is_exact: bool, is_cached: bool, entry: str, state: str
+    ) -> bool:
+        (kind, name), ledger, contexts = _split_input(entry), self._ledger, self._trace.contexts
+        if kind == "database":
+            return not self._folder.databases.changed_tables(name, state)
+        if kind:
+            is_output = kind in _FILE_TESTS and not is_exact and ledger.is_output(name, contexts)
+            return is_output or self._state_of(entry) == state
+        if snapshot and snapshot.in_outputs.get(ledger.path_of(name), ABSENT) == state:
+            return True
+        if is_cached and ledger.is_log(name):
+            return True
+        if is_exact and not (is_cached and name.endswith("/")):
+            return ledger.state_of(name) == state
+        # What a call's fellows write, in any order, is not its hidden input.
+        return ledger.could_read(name, state, contexts if is_cached else ())
+
+    def _state_of(self, entry: str) -> str:
+        kind, name = _split_input(entry)
+        if kind == "variable":
+            return digest_of(*(one.get(name) for one in self._environments))
+        if kind == "environment":
+            return digest_of(*(sorted(filter(self._counts, one)) for one in self._environments))
+        if kind == "library":
+            return self._folder.library_version(name)
+        if kind == "database":
+            return self._folder.databases.state_of(name)
+        if kind in _FILE_TESTS:
+            return _file_status(self._ledger.path_of(name), has_details=kind == "status")
+        return self._ledger.state_of(name)
+
+    def _file_states(self, paths: Iterable[str]) -> Iterable[tuple[str, str]]:
+        return ((file, self._ledger.state_of(file)) for file in map(self._ledger.name_of, paths))
+
+    def _cached_state(self, file: str) -> str:
+        if file.endswith("/"):
+            return self._ledger.listing_without_outputs(file, self._trace.contexts)
+        return self._trace.reads[file]
+
+    def _counts(self, variable: str) -> bool:
+        is_mentioned = variable in self._trace.call.code.variables
+        return is_mentioned or not _SESSION_VARIABLE.fullmatch(variable)
+
+    def _note_read(self, log: str, path: str) -> None:
+        self._ledger.note_read(self._trace, file := self._ledger.name_of(path))
+        if file in self._trace.reads:
+            self._log(log, [(file, self._cached_state(file))])
+
+    def _add(self, kind: str, name: str) -> None:
+        if (entry := f"{kind}\0{name}") not in self._trace.reads:
+            state = self._trace.reads[entry] = self._state_of(entry)
+            self._log(self._process + _TESTS_LOG_SUFFIX * (kind in _FILE_TESTS), [(entry, state)])
+
+    def _assume(self, log: str, reads: Iterable[tuple[str, str]]) -> None:
+        """Only the first assumption for a log counts."""
+        self._log(log, () if log in self._folder.assumed else reads)
+        self._folder.assumed.add(log)
+
+    def _log(self, log: str, reads: Iterable[tuple[str, str]]) -> None:
+        self._logs.add(log)
+        self._folder.logs.extend(log, reads, self._trace.call)
+
+
+def _split_input(entry: str) -> tuple[str, str]:
+    kind, _, name = entry.rpartition("\0")
+    return kind, name
+
+
+def _is_imported(path: str) -> bool:
+    modules = (one for one in sys.modules.copy().values() if type(one) is type(sys))
+    return any(vars(module).get("__file__") == path for module in modules)
+
+
+def _file_status(path: str, has_details: bool) -> str:
+    if os.path.isdir(path):
+        return FOLDER_ENTRY
+    with contextlib.suppress(OSError, ValueError):
+        found = os.stat(path)
+        return digest_of(has_details and (found.st_size, found.st_mtime_ns))
+    return ABSENT

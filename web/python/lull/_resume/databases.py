@@ -1,0 +1,108 @@
+"""The states of SQLite databases, table by table, since one may have both inputs and results.
+
+Only SQLite itself may open them. Its files change without their content, as at a checkpoint of the
+write-ahead log, and closing one would drop the locks of the script's own connections.
+"""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import hashlib
+import json
+import os
+import pathlib
+from typing import Any
+
+from lull._base.digests import digest_of
+from lull._resume.file_ledger import FileLedger
+from lull._resume.journal import Journal
+
+_GENERATION = ""
+_UNREADABLE = "sqlite_master"
+_ROWS_PER_FETCH = 1000
+_LOCK_SECONDS_MAX = 30
+
+
+class Databases:
+    """Callers hold the ledger's lock. A table that changes while a call runs counts as output."""
+
+    def __init__(self, journal: Journal, ledger: FileLedger) -> None:
+        self._journal, self._ledger = journal, ledger
+        self._digests: dict[str, tuple[object, dict[str, str]]] = {}
+        self.opened_in: dict[str, set[str]] = collections.defaultdict(set)
+        """The databases of each process, whose connections may stay open between calls."""
+
+    def state_of(self, file: str) -> str:
+        return json.dumps(self._tables(file), sort_keys=True)
+
+    def changed_tables(self, file: str, state: str) -> set[str]:
+        differences = json.loads(state).items() ^ self._tables(file).items()
+        return {table for table, _ in differences}.difference(self._outputs(file)[1])
+
+    def has_outputs(self, file: str) -> bool:
+        return bool(self._outputs(file)[1])
+
+    def note_writes(self, file: str, state: str) -> None:
+        """`state` is the one in which a call that has now ended found the database."""
+        if changed := self.changed_tables(file, state) - {_GENERATION, _UNREADABLE}:
+            generation, tables = self._outputs(file)
+            self._journal.put(_outputs_key(file), [generation, sorted({*tables, *changed})])
+
+    def _outputs(self, file: str) -> tuple[int, list[str]]:
+        """Deleting the file begins a new generation, so that the calls write their rows again."""
+        generation, tables = self._journal.get(_outputs_key(file)) or (0, [])
+        if tables and not os.path.exists(self._ledger.path_of(file)):
+            generation, tables = generation + 1, []
+            self._journal.put(_outputs_key(file), [generation, tables])
+        return generation, tables
+
+    def _tables(self, file: str) -> dict[str, str]:
+        path, (generation, outputs) = self._ledger.path_of(file), self._outputs(file)
+        version = _file_version(path), _file_version(f"{path}-wal")
+        known = self._digests.get(file)
+        if known is None or known[0] != version or _UNREADABLE in known[1]:
+            known = self._digests[file] = version, _table_digests(path, outputs)
+        return {_GENERATION: str(generation), **known[1]}
+
+
+def _outputs_key(file: str) -> str:
+    return f"tables:{digest_of(file)}"
+
+
+def _file_version(path: str) -> object:
+    with contextlib.suppress(FileNotFoundError, NotADirectoryError):
+        found = os.stat(path)
+        return found.st_size, found.st_mtime_ns, found.st_ctime_ns, found.st_ino
+    return None
+
+
+def _table_digests(path: str, skipped: list[str]) -> dict[str, str]:
+    # Some builds of Python lack this module, but then no call has opened a database.
+    import sqlite3
+
+    if not os.path.exists(path):
+        return {}
+    try:
+        # A read-only connection could not roll back the transaction of a killed process.
+        uri = f"{pathlib.Path(path).as_uri()}?mode=rw"
+        with contextlib.closing(sqlite3.connect(uri, _LOCK_SECONDS_MAX, uri=True)) as connection:
+            query = "SELECT name, sql, rootpage FROM sqlite_master WHERE type IN ('table', 'view')"
+            tables = connection.execute(query).fetchall()
+            connection.text_factory = bytearray
+            return {
+                name: digest_of(sql, has_rows and _rows_digest(connection, name))
+                for name, sql, has_rows in tables
+                if name not in skipped
+            }
+    except sqlite3.Error:
+        # No later state equals this one, so the calls that have used the database run again.
+        return {_UNREADABLE: os.urandom(16).hex()}
+
+
+def _rows_digest(connection: Any, table: str) -> str:
+    digest, quoted = hashlib.sha256(), table.replace('"', '""')
+    cursor = connection.execute(f'SELECT * FROM "{quoted}"')
+    while rows := cursor.fetchmany(_ROWS_PER_FETCH):
+        digest.update(ascii(rows).encode())
+    return digest.hexdigest()

@@ -1,0 +1,41 @@
+"""Reads the records that 0.5.0 saved with `local=True`. Its ledger and read logs are today's."""
+
+from __future__ import annotations
+
+import os
+import types
+from collections.abc import Iterator
+from typing import Any
+
+from lull._resume.identity import CodeVersion
+from lull._resume.records import ResultRecord
+
+# That release did not observe what code reads through these, so only their names can tell.
+_UNOBSERVED_NAMES = {
+    *("environ", "environb", "expandvars", "getenv", "getenvb"),
+    *("__import__", "exec_module", "import_module", "load_module", "load_source"),
+    *("create_engine", "sqlite3"),
+}
+
+
+def local_record(fields: list[Any], code: CodeVersion) -> ResultRecord:
+    pickled, donated, printed, reads, read_log, changes, folder = fields
+    job, line, numbers = donated or ("", None, "")
+    record = ResultRecord(reads, [read_log], changes, pickled, printed, job, line, numbers)
+    return record._replace(folder=folder, objection=_unobserved_use(code))
+
+
+def _unobserved_use(code: CodeVersion) -> str:
+    names = _UNOBSERVED_NAMES.intersection(
+        name for one in code.objects for name in _used_names(one)
+    )
+    return f"Lull 0.5.0 did not note what they read through {min(names)}" if names else ""
+
+
+def _used_names(definition: Any) -> Iterator[str]:
+    yield from (str(getattr(definition, name, "")) for name in ("__name__", "__module__"))
+    codes = [definition.__code__] if type(definition) is types.FunctionType else []
+    for code in codes:
+        codes += [one for one in code.co_consts if type(one) is types.CodeType]
+        for name in code.co_names:
+            yield "environ" if definition.__globals__.get(name) is os.environ else name

@@ -1,0 +1,61 @@
+"""The state of one `resume=` folder in this process."""
+
+from __future__ import annotations
+
+import collections
+import functools
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from lull._base.digests import digest_of
+from lull._protocol.call_context import RANDOM_SOURCES
+from lull._resume.command_line import command_label
+from lull._resume.databases import Databases
+from lull._resume.file_ledger import FileLedger
+from lull._resume.former.donor_journal import DonorJournal
+from lull._resume.history import RunHistory
+from lull._resume.journal import Journal
+from lull._resume.numbering import CallNumbers
+from lull._resume.read_logs import ReadLogs
+from lull._shipping.local_packages import packages_providing
+
+_DRAWN_PREFIX = "drawn:"
+
+
+class ResumeFolder:
+    """All pools and maps share it, because their equal calls must stay distinct too."""
+
+    def __init__(self, path: str, limits: Mapping[str, Any]) -> None:
+        self.journal = journal = Journal(path)
+        self.former = DonorJournal.open(journal)
+        self.command = command_label(journal, limits)
+        self.ledger = FileLedger(journal, self.command)
+        self.lock = self.ledger.lock
+        """Guards everything here."""
+        self.logs, self.databases = ReadLogs(journal), Databases(journal, self.ledger)
+        self.assumed: set[str] = set()
+        """The logs that have the files which their reader may have read unseen."""
+        self.links: dict[str, set[str]] = collections.defaultdict(set)
+        """The links of use chains that have arrived, by the log of their job."""
+        self.history = RunHistory(journal, self.command)
+        self.numbers = CallNumbers(journal, self.command)
+        saved = (journal.get(key) or () for key in journal.keys(_DRAWN_PREFIX))
+        self.drawn_sets: set[tuple[str, ...]] = {(), *map(tuple, saved)}
+        """The sets of random sources that saved calls have drawn from."""
+        self.library_version = functools.cache(_library_version)
+        self.last_failed: Any = None
+        """The `SavedResults` in which a call has failed last."""
+
+    def reader_of(self, job: str) -> str:
+        """Names the log of what the donors of a job have read."""
+        return digest_of(self.journal.writer, job)
+
+    def note_drawn(self, reported: Collection[str]) -> list[str]:
+        drawn = [source for source in RANDOM_SOURCES if source in reported]
+        self.journal.intern(_DRAWN_PREFIX, drawn)
+        self.drawn_sets.add(tuple(drawn))
+        return drawn
+
+
+def _library_version(module: str) -> str:
+    return digest_of([(package.name, package.version) for package in packages_providing(module)])

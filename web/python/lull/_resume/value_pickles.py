@@ -1,0 +1,48 @@
+"""Pickles the values that local processes return. They refer to the user's code by position."""
+
+from __future__ import annotations
+
+import inspect
+import io
+import pickle
+from collections.abc import Sequence
+from typing import Any
+
+from lull._values.instances import new_instance
+
+
+def _saved_definition(position: int) -> Any:
+    """Pickles refer to this name, and `load_value` substitutes its own lookup."""
+
+
+# 0.5.0 used the second name. The module depends on whether Lull is a package or a single file.
+_LOOKUP_NAMES = (_saved_definition.__name__, "_numbered_object")
+
+
+def dump_value(value: Any, definitions: Sequence[Any]) -> bytes:
+    positions = {id(definition): at for at, definition in enumerate(definitions)}
+
+    class ValuePickler(pickle.Pickler):
+        def reducer_override(self, part: Any) -> Any:
+            kind: Any = type(part)
+            if id(part) in positions:
+                return _saved_definition, (positions[id(part)],)
+            if kind.__reduce__ is BaseException.__reduce__ and inspect.isfunction(kind.__init__):
+                # Pickle would call the constructor with `args`, which it may not accept.
+                return new_instance, (kind, part.args), vars(part)
+            return NotImplemented
+
+    ValuePickler(output := io.BytesIO()).dump(value)
+    return output.getvalue()
+
+
+def load_value(data: bytes, definitions: Sequence[Any]) -> Any:
+    """Runs whatever `data` says, so it is never for what a donor has sent."""
+
+    class ValueUnpickler(pickle.Unpickler):
+        def find_class(self, module: str, name: str) -> Any:
+            if name in _LOOKUP_NAMES:
+                return definitions.__getitem__
+            return super().find_class(module, name)
+
+    return ValueUnpickler(io.BytesIO(data)).load()
