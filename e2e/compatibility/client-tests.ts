@@ -4,6 +4,12 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { availableParallelism } from 'node:os';
 import { dirname, join, posix } from 'node:path';
 import { adapted } from './adaptations.ts';
+import {
+  changedPythonTests,
+  pythonDefinitions,
+  withOnlyChangedTests,
+  type Definition,
+} from './changed-tests.ts';
 import type { Outcome } from './exceptions.ts';
 import { currentFiles, root, type PastTree } from './history.ts';
 import { outcomesIn } from './junit.ts';
@@ -11,7 +17,9 @@ import { withMovedModules, withMovedPythonModules } from './moved-imports.ts';
 
 /** Tables of cases, which lie among the harness. */
 const cases = /^web\/.*-cases\.(json|ts)$/;
-const pythonFiles = /^web\/python\/tests\/(?!conftest|open_gateway|stub_gateway|step_records)/;
+/** Today's harness stays, and so does the check of the source's layout. */
+const pythonFiles =
+  /^web\/python\/tests\/(?!conftest|open_gateway|stub_gateway|step_records|test_layers)/;
 /** The tests of what a program passes and gets: options, flags, routes, settings and output. */
 const typeScriptTests = new RegExp(
   `^(${[
@@ -24,40 +32,91 @@ const typeScriptTests = new RegExp(
   ].join('|')})\\.test\\.ts$`,
 );
 
-export function runPythonTests(past: PastTree, folder: string): Outcome[] {
+export interface Selection {
+  readonly files: RegExp;
+  /** Leaves out the tests that today's suites run as they were. */
+  readonly onlyChanged: boolean;
+}
+
+const isPythonTest = (file: string): boolean => /\/test_\w+\.py$/.test(file);
+
+export function runPythonTests(past: PastTree, folder: string, selection: Selection): Outcome[] {
   const files = past.files(pythonFiles);
-  overlay(past, files, folder);
-  const tests = files.filter((file) => /\/test_\w+\.py$/.test(file));
+  const selected = files.filter((file) => isPythonTest(file) && selection.files.test(file));
+  const tests = selection.onlyChanged ? changedPythonTestsIn(past, selected) : selected;
+  // Without a filter, pytest would run today's tests too.
+  if (tests.length === 0) return [];
+  overlay(past, new Map(files.map((file) => [file, forToday(past, file)])), folder);
   return run(join(folder, 'web/python'), (report) => [
     ...'python3 -B -m pytest -q --tb=short --numprocesses auto'.split(' '),
     ...['-m', 'not soak_only', '--continue-on-collection-errors'],
     // A test that waits for a private call may now wait for ever.
     ...['-o', 'faulthandler_timeout=180', '-o', 'faulthandler_exit_on_timeout=true'],
     ...['-o', 'junit_family=xunit1', `--junitxml=${report}`],
-    ...tests.map((file) => posix.relative('web/python', file)),
+    ...tests.map((test) => posix.relative('web/python', test)),
   ]);
 }
 
-export function runTypeScriptTests(past: PastTree, folder: string): Outcome[] {
-  const tests = past.files(typeScriptTests);
+/** Returns pytest's ids. */
+function changedPythonTestsIn(past: PastTree, files: readonly string[]): string[] {
+  const others = [...past.files(pythonFiles), ...past.files(cases)].filter(
+    (file) => !isPythonTest(file),
+  );
+  const sharedIn = (read: (file: string) => string): Definition[] =>
+    others.flatMap((file) =>
+      /\/tests\/\w+\.py$/.test(file)
+        ? pythonDefinitions(read(file))
+        : { names: [posix.basename(file)], text: read(file) },
+    );
+  const readPast = (file: string) => String(past.read(file));
+  const readToday = (file: string) => past.currentText(file);
+  const [pastShared, currentShared] = [sharedIn(readPast), sharedIn(readToday)];
+  return files.flatMap((file) =>
+    changedPythonTests(
+      { source: readPast(file), shared: pastShared },
+      { source: readToday(file), shared: currentShared },
+    ).map((name) => `${file}::${name}`),
+  );
+}
+
+export function runTypeScriptTests(
+  past: PastTree,
+  folder: string,
+  selection: Selection,
+): Outcome[] {
+  const tests = new Map<string, string>();
+  for (const file of past.files(typeScriptTests).filter((one) => selection.files.test(one))) {
+    const whole = String(forToday(past, file));
+    const source = selection.onlyChanged
+      ? withOnlyChangedTests(whole, past.currentText(file))
+      : whole;
+    if (source !== undefined) tests.set(file, source);
+  }
   // Without a filter, Vitest would run today's tests.
-  if (tests.length === 0) return [];
+  if (tests.size === 0) return [];
   overlay(past, tests, folder);
   return run(folder, (report) => [
     ...`npx --no-install vitest run --maxWorkers ${availableParallelism()}`.split(' '),
+    // A `describe` may have lost all its tests.
+    '--passWithNoTests',
     ...['--reporter=dot', '--reporter=junit', `--outputFile.junit=${report}`],
-    ...tests,
+    ...tests.keys(),
   ]);
 }
 
-function overlay(past: PastTree, files: readonly string[], folder: string): void {
+function overlay(
+  past: PastTree,
+  sources: ReadonlyMap<string, string | Buffer>,
+  folder: string,
+): void {
   // Some tests take an even older client from the history.
   execFileSync('git', ['clone', '--quiet', '--shared', '--no-checkout', root, folder]);
   for (const file of currentFiles()) cpSync(join(root, file), join(folder, file));
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  for (const file of [...files, ...past.files(cases)]) {
+  const tables = past.files(cases).map((file) => [file, forToday(past, file)] as const);
+  for (const [file, source] of [...sources, ...tables]) {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
-    writeFileSync(join(folder, file), forToday(past, file));
+    writeFileSync(join(folder, file), source);
   }
 }
 

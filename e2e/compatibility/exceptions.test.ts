@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseExceptions, problemsOf, type Outcome } from './exceptions.ts';
 
-test('an exception needs one of two reasons, and a part that is run', () => {
+test('an exception needs one of three reasons, and a part that is run', () => {
   const parse = (text: string) => parseExceptions(text, ['python']);
   expect(
     parse('test of internals: a\nb\n  python: x > y\n\ncorrected wrong result: c\n  python: z\n'),
@@ -31,4 +31,8 @@ test.each([
 
 test('a run without tests fails', () => {
   expect(problemsOf([], [])).toHaveLength(1);
+});
+
+test('a run of some tests need not meet every exception', () => {
+  expect(problemsOf(outcomes, ['a.py > one', 'b.py'], { isPartial: true })).toEqual([]);
 });

@@ -13,14 +13,16 @@ export interface Exception {
   readonly tests: string;
 }
 
-const reason = /^(corrected wrong result|test of internals): \S/;
+const reason = /^(corrected wrong result|test of internals|unavoidable break): \S/;
 
 /** Each paragraph has a reason, and then an indented line for each test: `  python: file > test`. */
 export function parseExceptions(text: string, parts: readonly string[]): Exception[] {
   const paragraphs = text.split(/\n{2,}/).filter((paragraph) => paragraph.trim() !== '');
   return paragraphs.flatMap((paragraph) => {
     if (!reason.test(paragraph))
-      throw new Error(`Neither a corrected wrong result nor a test of internals:\n${paragraph}`);
+      throw new Error(
+        `Neither a corrected wrong result, a test of internals nor an unavoidable break:\n${paragraph}`,
+      );
     const lines = paragraph.split('\n').filter((line) => line.startsWith(' '));
     if (lines.length === 0) throw new Error(`This reason has no tests:\n${paragraph}`);
     return lines.map((line) => {
@@ -38,12 +40,14 @@ const covers = (tests: string, id: string): boolean =>
 export function problemsOf(
   outcomes: readonly Outcome[],
   excepted: readonly string[],
+  { isPartial = false } = {},
 ): Required<Outcome>[] {
   const problems = outcomes.flatMap(({ id, ms, failure }) => {
     const isExcepted = excepted.some((tests) => covers(tests, id));
     if (isExcepted === (failure !== undefined)) return [];
     return { id, ms, failure: failure ?? 'It passes, but is listed as an exception.' };
   });
+  if (isPartial) return problems;
   for (const tests of excepted)
     if (!outcomes.some(({ id }) => covers(tests, id)))
       problems.push({ id: tests, ms: 0, failure: 'This exception names no test.' });

@@ -1,6 +1,6 @@
 // Reads a past release's files from git, and finds where they are today.
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -32,6 +32,12 @@ export class PastTree {
 
   read(path: string): Buffer {
     return git('show', `${this.commit}:${path}`);
+  }
+
+  /** The text is empty if the file has been deleted. */
+  currentText(path: string): string {
+    const current = this.currentPath(path);
+    return current === undefined ? '' : readFileSync(join(root, current), 'utf8');
   }
 
   /** Follows each commit's renames: over a whole release, files change too much to be recognised. */

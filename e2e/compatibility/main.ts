@@ -1,11 +1,12 @@
 // Runs the programs of past releases on today's code:
 // RELEASES=0.4.0 PARTS=python,manual npm run soak -- compatibility
+// With --changed, it runs only the last release's tests that have since been changed or deleted.
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { record } from '../../web/dev/runners/step-records.ts';
 import { releases, type ReleaseName } from '../harness/past-releases.ts';
-import { runPythonTests, runTypeScriptTests } from './client-tests.ts';
+import { runPythonTests, runTypeScriptTests, type Selection } from './client-tests.ts';
 import { parseExceptions, problemsOf } from './exceptions.ts';
 import { PastTree } from './history.ts';
 import { runManual, runWithCopiedSdk } from './manual-examples.ts';
@@ -30,6 +31,12 @@ const partsOf: Record<ReleaseName, readonly Part[]> = {
   '0.0.1': ['manual', 'sdk-copy'],
 };
 
+const selection: Selection = {
+  files: new RegExp(process.env['FILES'] ?? ''),
+  onlyChanged: process.argv.includes('--changed'),
+};
+const isPartial = selection.onlyChanged || 'FILES' in process.env;
+
 function selected<T extends string>(variable: string, all: readonly T[]): T[] {
   const names = process.env[variable]?.split(',') ?? all;
   if (!names.every((name) => all.includes(name as T)))
@@ -50,8 +57,8 @@ async function check(
 ): Promise<{ passed: boolean; report: string }> {
   const excepted = exceptionsOf(release, part);
   const folder = mkdtempSync(join(tmpdir(), 'lull-compatibility-'));
-  const outcomes = await runners[part](new PastTree(releases[release]), folder);
-  const problems = problemsOf(outcomes, excepted);
+  const outcomes = await runners[part](new PastTree(releases[release]), folder, selection);
+  const problems = problemsOf(outcomes, excepted, { isPartial });
   const passed = problems.length === 0;
   const successes = outcomes.filter(({ failure }) => failure === undefined);
   for (const { id, ...result } of [...successes, ...problems])
@@ -70,9 +77,10 @@ async function check(
 // As in playwright.config.ts.
 if (process.getuid?.() === 0) process.env['LULL_NO_SANDBOX'] = '1';
 
+const newestFirst = Object.keys(partsOf) as ReleaseName[];
 const results = [];
-for (const release of selected('RELEASES', Object.keys(partsOf) as ReleaseName[]))
-  for (const part of selected('PARTS', allParts))
+for (const release of selected('RELEASES', selection.onlyChanged ? [newestFirst[0]!] : newestFirst))
+  for (const part of selected<Part>('PARTS', isPartial ? ['python', 'typescript'] : allParts))
     if (partsOf[release].includes(part)) results.push(await check(release, part));
 if (results.length === 0) throw new Error('These releases have none of these parts.');
 // At the end, because the runners also print the failures of exceptions.
