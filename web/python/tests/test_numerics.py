@@ -213,8 +213,17 @@ o = lambda: 0; o.x = x; o.x = o.x + 1; o.x &= 255; return o.x
 return [i + (v & 255) for i, v in enumerate(x)]
 return (lambda *a, **k: (lambda m, v: v & m)(*a, **k))(255, v=x)
 y = np.array([7, 8]); y *= 1103515245; return (x ^ y) & 255
+x[:] = np.cumsum(x); x %= 256; return x
+x[:] = (x + 1).cumprod(axis=0); x &= 255; return x
+return np.add.accumulate(x) & 255, np.multiply.outer(x, x) & 255, np.prod(x) & 255
+return np.dot(x, [3, 4]) & 255, x.dot(x) & 255, x @ np.eye(2, dtype=int) & 255
+return np.concatenate([x[1:], np.diff(x), np.roll(x, 1), np.where([1, 0], x, 7)]) & 255
+return np.convolve(x, [1, 2]) & 255, np.polyval([1, 2], x) & 255, np.tile(x >> 8, 2) & 255
+y = np.zeros(2, np.int64); y[:] = np.flip(x + 1); y %= 256; x %= 256; return x, y
+t = int(x.sum()) * 31; t += x[1].item(); x &= 255; return t % 65536, 255 & t, x
 """
 UNMASKED_PARTS = """
+x &= 255; x[0] = 0; x[1] *= 1103515245; x[:] = np.roll(x, 1); x[1] &= 255; return int(x[0])
 return x[0] % 1000
 low = x[0] & 255; try: 1 / 0; except Exception: return int(x[1])
 x &= 255; t = int(np.multiply(x, 1103515245, out=x)[1]); x &= 255; return t
@@ -250,6 +259,20 @@ t = np.zeros(2); t[0] = x[1]
 t = np.zeros(2); t += x
 t = np.arange(2); np.add(x, 1, out=t)
 t = (x[1] >> 16) & 0xFFFFFF
+t = np.cumsum(x)
+t = (1 << x) & 255
+t = np.prod(x) % 1000
+t = int(x[1]); t = (t // 7) & 255
+t = int(x[1]) % 1000 & 255
+t = int(x[1]) >> 24
+t = np.sort(x) & 255
+t = np.abs(x) & 255
+t = np.floor_divide(x, 2) & 255
+t = np.append(np.repeat(x[0], 999), x[1]).max() & 255
+t = np.gcd(x, 1103515245) & 255
+t = np.cumsum(x >> 16) & 0xFFFFFF
+t = np.zeros(2, np.int64); np.cumsum(x, out=t)
+t = np.zeros(2, np.int64); t[:] = x + 1
 """
 
 

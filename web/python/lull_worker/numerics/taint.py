@@ -1,7 +1,7 @@
 """Follows wrapped values through the user's code until their mask, and notices any other use.
 
-NumPy has no hook for reading an array, and Python does not show a frame's operands. So each
-instruction is mirrored on a shadow stack before it runs. The opcodes are those of CPython 3.14.
+NumPy has no hook for reading an array. So each instruction is mirrored, before it runs, on a shadow
+stack that knows which operands come from wrapped values. The opcodes are those of CPython 3.14.
 """
 
 from __future__ import annotations
@@ -28,8 +28,10 @@ from lull_worker.numerics.later_reads import (
     variable_in,
     within_reach,
 )
+from lull_worker.numerics.low_bits import keeps_low_bits
+from lull_worker.numerics.native import Native
 
-# What may come between a wrap and its mask, because low bits stay right.
+# These keep low bits right, or may be the mask. Any other call of NumPy is judged by a trial.
 _TAINTING_OPERATORS = ("+", "-", "*", "**", "^", "|", "<<", ">>", "&", "%")
 _TAINTING_UFUNCS = re.compile("add|subtract|multiply|bitwise_(and|x?or)|.*_shift|remainder")
 _TAINTING_NAMES = (
@@ -44,6 +46,9 @@ _BLIND_NAMES = (
 _TAINTING_OPCODES = ("GET_ITER", "UNARY_INVERT", "UNARY_NEGATIVE", "UNPACK_SEQUENCE")
 _BLIND_OPCODES = re.compile("POP_TOP|IS_OP|POP_JUMP_IF.*NONE")
 _RESULTLESS_OPCODES = re.compile("STORE|POP|DELETE|JUMP|NOP|NOT_|EXTENDED|LIST|DICT|MAP|SET_[AU]")
+_MASKING_UFUNCS = {"&": "bitwise_and", "%": "remainder"}
+# CPython has one object for each, so its identity cannot carry a taint.
+_SHARED_INTEGERS = range(-5, 257)
 _CONTAINERS = (tuple, list, dict)
 # One that CPython does not reserve.
 _MONITORING_TOOL = 4
@@ -56,14 +61,24 @@ class Tainted(NamedTuple):
     """How many low bits are right."""
     sources: frozenset[int]
     """The ids of the wrapped arrays that it comes from."""
+    is_converted: bool = False
+    """Whether it may be a Python int, because `int()` or `item()` was on its way."""
 
 
 class TaintTracker:
     def __init__(
-        self, numpy: Any, wrap_in: Callable[[Any, Any], Tainted | None], on_use: Callable[[], None]
+        self,
+        native: Native,
+        wrap_in: Callable[[Any, Any], Tainted | None],
+        on_use: Callable[[], None],
+        try_mask: Callable[[str, Any, Tainted, FrameType], bool],
     ) -> None:
-        """`wrap_in(value, key)` is None unless `value[key]` has wrapped elements."""
-        self._numpy, self._wrap_in, self._on_use = numpy, wrap_in, on_use
+        """`wrap_in(value, key)` is None unless `value[key]` has wrapped elements.
+
+        `try_mask(ufunc_name, operand, taint, frame)` tells whether an operation is the mask.
+        """
+        self._native, self._numpy = native, native.numpy
+        self._wrap_in, self._on_use, self._try_mask = wrap_in, on_use, try_mask
         self._monitoring = vars(sys)["monitoring"]
         self._event = self._monitoring.events.INSTRUCTION
         self._monitoring.use_tool_id(_MONITORING_TOOL, "lull")
@@ -85,14 +100,21 @@ class TaintTracker:
         self._assigned: dict[CodeType, dict[str, Any]] = {}
         # The same for an attribute or an element: how to get it, its owner, its key and its shadow.
         self._stored: list[tuple[Any, ...]] = []
+        # What NumPy does inside a call that has passed its trial is neither a mask nor a use.
+        self._is_call_tried = False
 
     def of_operation(self, frame: Any, *operands: Any) -> Tainted | None:
         """The taint of what the frame's running instruction computes."""
+        if self._is_call_tried:
+            return None
         return self._taint_of(self._derive(*self._stacks.get(frame, [])[-1:], *operands))
 
     def clean_result(self, frame: Any, result: Any) -> None:
         self._stacks.get(frame, [])[-1:] = [_CLEAN]
         self._copies.pop(id(result), None)
+
+    def is_computed_from_wraps(self, value: Any) -> bool:
+        return id(value) in self._copies
 
     def is_live(self, frame: FrameType | None, has_wraps: bool) -> bool:
         """Whether the code may still read a tainted value."""
@@ -119,8 +141,8 @@ class TaintTracker:
         taints = list(filter(None, map(self._taint_of, values)))
         if len(taints) < 2:
             return taints[0] if taints else _CLEAN
-        bits, sources = zip(*taints)
-        return Tainted(min(bits), frozenset().union(*sources))
+        bits, sources, conversions = zip(*taints)
+        return Tainted(min(bits), frozenset().union(*sources), any(conversions))
 
     def _use(self, *operands: Any) -> Any:
         if self._derive(*operands) is not _CLEAN:
@@ -132,9 +154,12 @@ class TaintTracker:
         self._use(*(one for one in shadows if type(one) is Tainted))
 
     def _mark(self, value: Any, shadow: Any) -> None:
-        # Such as the index from `enumerate(x)`. Converting a tainted value would have been a use.
-        if type(value) is int:
-            return
+        if type(value) is int and type(shadow) is Tainted:
+            # Without a conversion, it is a count, such as the index from `enumerate(x)`.
+            if not shadow.is_converted:
+                return
+            if value in _SHARED_INTEGERS:
+                return self._on_use()
         if type(shadow) is Tainted and shadow != self._wrap_in(value, ...):
             # Those that only this table and `getrefcount` refer to have been dropped by the code.
             kept = self._copies.items()
@@ -145,6 +170,7 @@ class TaintTracker:
         frame = sys._getframe(1)
         if not is_user_frame(frame):
             return self._monitoring.DISABLE
+        self._is_call_tried = False
         for name, shadow in self._assigned.pop(code, {}).items():
             self._mark(variable_in(frame, name), shadow)
         if self._stored:
@@ -184,30 +210,68 @@ class TaintTracker:
             del stack[-2:]
         elif name == "LOAD_ATTR":
             [owner] = _pop_operands(stack, 1)
-            stack += [self._attribute(owner, step.argval), *[None] * effect]
+            if effect and self._taint_of(owner) and step.argval not in _TAINTING_NAMES:
+                # The call of this method decides.
+                stack += [_CLEAN, owner]
+            else:
+                stack += [self._attribute(owner, step.argval), *[None] * effect]
         elif name in _TAINTING_OPCODES:
             stack += [self._derive(*_pop_operands(stack, 1))] * (1 + effect)
         elif name == "RETURN_VALUE":
             self._return(_pop_operands(self._stacks.pop(frame), 1)[0], frame.f_back)
         elif name != "END_FOR":
             results = 0 if _RESULTLESS_OPCODES.match(name) else max(1, effect)
-            stack += [self._result(step, _pop_operands(stack, results - effect))] * results
+            operands = _pop_operands(stack, results - effect)
+            stack += [self._result(step, operands, frame)] * results
 
-    def _result(self, step: Any, operands: list[Any]) -> Any:
+    def _real_operands(self, frame: FrameType, shadows: list[Any]) -> list[Any]:
+        """NumPy's values get the taint of their shadows. Of any other, a tainted shadow stays."""
+        values = self._native.operands(frame, len(shadows))
+        for at, (value, shadow) in enumerate(zip(values, shadows)):
+            if isinstance(value, (self._numpy.ndarray, self._numpy.generic)):
+                self._mark(value, shadow)
+            elif type(shadow) is Tainted:
+                values[at] = shadow
+        return values
+
+    def _try(self, taint: Tainted, keywords: tuple[str, ...], function: Any, *args: Any) -> Any:
+        is_conversion = function is int or function is self._numpy.generic.item
+        if is_conversion and len(args) == 1 and isinstance(args[0], (int, self._numpy.integer)):
+            return taint._replace(is_converted=True)
+        self._is_call_tried = True
+        if keeps_low_bits(self._numpy, function, list(args), keywords, self._taint_of, taint.bits):
+            return taint
+        return self._use(taint)
+
+    def _result(self, step: Any, operands: list[Any], frame: FrameType) -> Any:
         name = step.opname
-        if name == "CALL":
-            return self._call((), *operands)
-        if name == "CALL_KW":
-            return self._call(operands.pop(), *operands)
+        if name in ("CALL", "CALL_KW"):
+            keywords, count = operands[-1] if name == "CALL_KW" else (), 2 + step.arg
+
+            def try_call(taint: Tainted) -> Any:
+                function, receiver, *args = self._real_operands(frame, operands)[:count]
+                args = args if receiver is None else [receiver, *args]
+                return self._try(taint, keywords, function, *args)
+
+            return self._call(try_call, keywords, *operands[:count])
         if name == "CALL_FUNCTION_EX" and type(operands[0]) in (FunctionType, MethodType, CodeType):
-            return self._call((), *operands)
+            return self._call(self._use, (), *operands)
+        if name == "BINARY_OP" and step.argrepr == "@":
+            if (taint := self._derive(*operands)) is _CLEAN:
+                return _CLEAN
+            return self._try(taint, (), self._numpy.matmul, *self._real_operands(frame, operands))
         if name in ("MAKE_FUNCTION", "SET_FUNCTION_ATTRIBUTE"):
             return operands[-1]
         if name == "BINARY_SLICE":
             return self._element(operands[0], self._use(*operands[1:]))
         if name == "BINARY_OP" and step.argrepr == "[]":
             return self._element(*operands)
+        if name == "BINARY_OP" and self._masks_scalar(step.argrepr.rstrip("="), operands, frame):
+            return _CLEAN
         if name == "BINARY_OP" and step.argrepr.rstrip("=") in _TAINTING_OPERATORS:
+            if step.argrepr.rstrip("=") in ("**", "<<", ">>"):
+                # All bits of an exponent matter.
+                self._use(operands[1])
             out = operands[0] if step.argrepr.endswith("=") else None
             return self._operate(">>" in step.argrepr, operands[0], operands[1], out)
         if name in ("STORE_SUBSCR", "STORE_SLICE") and type(operands[1]) not in (list, dict):
@@ -215,16 +279,44 @@ class TaintTracker:
             target = self._element(array, key if name == "STORE_SUBSCR" else _CLEAN)
             # An assigned array takes its flags along, and `x[0] += 1` leaves them as they are.
             is_flagged = self._wrap_in(value, ...) or self._derive(value) == self._derive(target)
-            return _CLEAN if is_flagged else self._use(value)
+            is_followed = self._carries_flags(frame, operands) or is_flagged
+            return _CLEAN if is_followed else self._use(value)
         if name in ("STORE_ATTR", "STORE_SUBSCR") and type(operands[0]) is Tainted:
             shadow, owner, key = [*operands, step.argval][:3]
             get = self._attribute if name == "STORE_ATTR" else self._element
             self._stored.append((get, owner, key, shadow))
             return _CLEAN
+        if name in ("BUILD_LIST", "BUILD_TUPLE") and Tainted in map(type, operands):
+            operands = self._real_operands(frame, operands)
         if name.startswith(("BUILD", "STORE")):
             self._keep(*operands)
             return tuple(operands)
         return _CLEAN if _BLIND_OPCODES.match(name) else self._use(*operands)
+
+    def _masks_scalar(self, operator: str, shadows: list[Any], frame: FrameType) -> bool:
+        """Only arrays and scalars of 32 bits report their own masks."""
+        if operator not in _MASKING_UFUNCS or (taint := self._derive(*shadows)) is _CLEAN:
+            return False
+        values = self._native.operands(frame, 2)
+        if not {*map(type, values)} <= {int, self._numpy.int64, self._numpy.uint64}:
+            return False
+        at = 0 if operator == "&" and self._derive(shadows[0]) is _CLEAN else 1
+        is_clean = self._derive(shadows[at]) is _CLEAN
+        if is_clean and self._try_mask(_MASKING_UFUNCS[operator], values[at], taint, frame):
+            return True
+        if operator == "%":
+            self._on_use()
+        return False
+
+    def _carries_flags(self, frame: FrameType, shadows: list[Any]) -> bool:
+        """Whether the array that is assigned to will flag the elements that get a tainted value."""
+        if self._derive(shadows[0]) is _CLEAN:
+            return False
+        value, array = self._real_operands(frame, shadows)[:2]
+        if not (isinstance(array, self._numpy.ndarray) and self.is_computed_from_wraps(value)):
+            return False
+        is_wide = array.dtype.kind in "iu" and array.itemsize >= 4
+        return is_wide and self._derive(value).bits == 32
 
     def _operate(self, shifts_right: bool, a: Any, b: Any, out: Any = None) -> Any:
         taint = self._derive(a, b)
@@ -261,7 +353,15 @@ class TaintTracker:
                 pass
         return self._derive(owner)
 
-    def _call(self, keywords: tuple[str, ...], function: Any, receiver: Any, *args: Any) -> Any:
+    def _call(
+        self,
+        otherwise: Callable[[Tainted], Any],
+        keywords: tuple[str, ...],
+        function: Any,
+        receiver: Any,
+        *args: Any,
+    ) -> Any:
+        """`otherwise` gives the result if a tainted value goes to a function that is not known."""
         if type(function) is MethodType:
             function, receiver = function.__func__, function.__self__
         args = args if receiver is None else (receiver, *args)
@@ -288,7 +388,7 @@ class TaintTracker:
             return taint
         if name == "at" and _TAINTING_UFUNCS.fullmatch(getattr(receiver, "__name__", "")):
             return self._use(*args[2:])
-        return _CLEAN if name in _BLIND_NAMES else self._use(taint)
+        return _CLEAN if name in _BLIND_NAMES else otherwise(taint)
 
     def _return(self, value: Any, caller: FrameType | None) -> None:
         if caller is not None and is_user_frame(caller):

@@ -27,7 +27,7 @@ _SCALAR_MASKS = {operator.and_: "bitwise_and", operator.mod: "remainder"}
 class Widening:
     def __init__(self, native: Native, refuses_overflows: bool) -> None:
         self._awaits_mask = native.slot("AwaitsMask")
-        wrapped = WrappedArrays(native.numpy, self._awaits_mask)
+        wrapped = WrappedArrays(native, self._awaits_mask)
         self.reports = OverflowReports(wrapped, refuses_overflows)
         self._native, self._numpy = native, native.numpy
         self._overflowed = native.slot("Overflowed")

@@ -9,6 +9,7 @@ from __future__ import annotations
 from types import FrameType
 from typing import Any, NamedTuple
 
+from lull_worker.numerics.native import Native
 from lull_worker.numerics.taint import Tainted, TaintTracker
 
 
@@ -20,10 +21,10 @@ class _Wrap(NamedTuple):
 
 
 class WrappedArrays:
-    def __init__(self, numpy: Any, awaits_mask: Any) -> None:
+    def __init__(self, native: Native, awaits_mask: Any) -> None:
         """`awaits_mask` is a slot that is shared with the compiled library."""
-        self._numpy, self._awaits_mask = numpy, awaits_mask
-        self._taint = TaintTracker(numpy, self._wrap_in, self._note_use)
+        self._numpy, self._awaits_mask = native.numpy, awaits_mask
+        self._taint = TaintTracker(native, self._wrap_in, self._note_use, self._try_mask)
         self.clear()
 
     def clear(self) -> None:
@@ -46,12 +47,8 @@ class WrappedArrays:
     def add(self, array: Any, key: Any, message: str | None, user: FrameType | None) -> None:
         if self._is_used:
             return
-        owner = self._owner_of(array)
-        if id(owner) not in self._wraps:
-            low, high = self._numpy.lib.array_utils.byte_bounds(owner)
-            self._wraps[id(owner)] = _Wrap(owner, low, self._numpy.zeros(high - low, bool))
-        self._flags_of(array)[key] = True
-        self._unmasked.add(id(owner))
+        self._flag(array, key)
+        self._unmasked.add(id(self._owner_of(array)))
         self.message = self.message or message
         self._awaits_mask.value = 1
         self._taint.start(user, array)
@@ -80,6 +77,21 @@ class WrappedArrays:
         elif self._is_wrapped(values) and self._owner_of(values) is not self._owner_of(array):
             self.add(array, key, self.message, user)
             self._unmasked.discard(id(self._owner_of(values)))
+        elif self._taint.is_computed_from_wraps(values):
+            self._flag(array, key)
+
+    def _try_mask(self, name: str, mask: Any, taint: Tainted, user: FrameType) -> bool:
+        if is_mask := self._is_mask(name, None, mask, taint.bits):
+            self._unmasked -= taint.sources
+            self._excuse(None, ..., user)
+        return is_mask
+
+    def _flag(self, array: Any, key: Any) -> None:
+        owner = self._owner_of(array)
+        if id(owner) not in self._wraps:
+            low, high = self._numpy.lib.array_utils.byte_bounds(owner)
+            self._wraps[id(owner)] = _Wrap(owner, low, self._numpy.zeros(high - low, bool))
+        self._flags_of(array)[key] = True
 
     def _note_use(self) -> None:
         message = self.message
