@@ -54,6 +54,8 @@ def test_a_program_that_catches_the_refusal_of_earlier_releases_still_does(open_
     fn = script("import threading\nlock = threading.Lock()\nfn = lambda x: lock.locked()").fn
     with pytest.raises(lull.LullError, match="lock was not sent"):
         lull.map(fn, [1])
+    with pytest.raises(lull.LullError, match="No item could be computed.* lock was not sent"):
+        lull.map(fn, [1, 2], return_exceptions=True)
     with lull.Pool() as pool, pytest.raises(lull.LullError) as raised:
         pool.map(fn, [1])
     copy = pickle.loads(pickle.dumps(raised.value))

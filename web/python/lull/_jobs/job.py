@@ -13,7 +13,7 @@ from typing import Any
 from lull._base.errors import ItemError, LullError, notify, warn
 from lull._checking.recomputation import CheckRequest
 from lull._checking.sample_check import SAMPLE_SIZE_MAX, function_key
-from lull._jobs.results import Results, raise_first_failure
+from lull._jobs.results import Results, raise_first_failure, refuse_if_nothing_could_run
 from lull._jobs.submit import post_job
 from lull._options.front_ends import MAP
 from lull._options.options import Options
@@ -110,6 +110,8 @@ class Job:
         results = Results(outcomes, self, self._labelled)
         if not (return_exceptions or partial):
             raise_first_failure(results)
+        elif self.bundle is not None:
+            refuse_if_nothing_could_run(results)
         self._acknowledge()
         return results
 

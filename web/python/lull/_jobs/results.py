@@ -6,7 +6,7 @@ import dataclasses
 from collections.abc import Iterable
 from typing import Any
 
-from lull._base.errors import ItemError, LullError
+from lull._base.errors import ItemError, LullError, UnsentValueItemError
 from lull._checking.cross_check import LocalRun, mismatches, run_of_module, spread
 from lull._shipping.bundle import needs_task
 
@@ -96,6 +96,15 @@ def raise_first_failure(results: Results) -> None:
             count = f"{len(failures)} of {len(results)} items failed"
             first.args = (f"{first} ({count}; see .results)",)
         raise first
+
+
+def refuse_if_nothing_could_run(results: Results) -> None:
+    """A function that needs an unsent value is refused, even with `return_exceptions`."""
+    unsent = next((one for one in results if isinstance(one, UnsentValueItemError)), None)
+    if unsent is not None and all(isinstance(one, ItemError) for one in results):
+        refusal = LullError(f"No item could be computed. {unsent}")
+        refusal.results = results
+        raise refusal from unsent
 
 
 def _local_run(function: Any) -> LocalRun:
