@@ -119,9 +119,15 @@ type Reader = (
   Pick<JobProgram, 'code' | 'places' | 'warnings'> & Partial<Pick<BundledModule, 'assets'>>
 >;
 
+/** The arguments of this process are Lull's, and not the module's. */
+const withoutArguments = { programArguments: [] };
+
 const readers: Readonly<Record<SourceRuntime, Reader>> = {
   js: async (file, job) => {
-    const module = await bundleModule(file, await readTextFile(file), job);
+    const module = await bundleModule(file, await readTextFile(file), {
+      ...job,
+      ...withoutArguments,
+    });
     return {
       code: module.code,
       places: moduleStackMapper(module),
@@ -169,7 +175,7 @@ const pythonStackMapper = (file: string): StackMapper => ({
 });
 
 export const loadModule = async (file: string): Promise<BundledModule> =>
-  bundleModule(file, await readTextFile(file));
+  bundleModule(file, await readTextFile(file), withoutArguments);
 
 /**
  * Finds the programs of a command line as a shell would, with or without .wasm, unless --program

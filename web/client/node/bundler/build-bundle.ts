@@ -43,6 +43,8 @@ export interface BundleOptions {
   readonly spreadsItems?: boolean;
   /** The export that items call, instead of the default one. */
   readonly exportName?: string | undefined;
+  /** What the module would find after its own name in `process.argv`. The default is what is there. */
+  readonly programArguments?: readonly string[];
 }
 
 /** Above this, long strings leave the code, which every worker parses. */
@@ -125,7 +127,12 @@ export async function buildBundle(
     code = extracted.code;
     if (extracted.file) assets[stringsPath] = extracted.file;
   }
-  code += footerOf(code, imports.ownCode, shared !== undefined);
+  code += footerOf(
+    code,
+    imports.ownCode,
+    shared !== undefined,
+    options.programArguments ?? process.argv.slice(2),
+  );
   if (Buffer.byteLength(code) > codeBytesMax)
     throw badInput(
       `${basename(file)} is ${mib(Buffer.byteLength(code))} MiB with its imports; the limit is ${mib(codeBytesMax)} MiB. Import less, or move data to shared files.`,

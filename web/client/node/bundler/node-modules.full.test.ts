@@ -1,6 +1,6 @@
 // Holds every export of Node's modules against the Node that runs the test.
 import { createRequire } from 'node:module';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeModules } from './polyfills.ts';
 import { refusalsOf } from './shims/node/refusals.ts';
 import { bundle, runInNode } from './testing/bundle-project.ts';
@@ -109,7 +109,41 @@ test.each([
     'process.argv',
   ],
 ])('%s is refused before the upload', async (job, name) => {
+  startWith('1000');
   await expect(bundle(job)).rejects.toThrow(name);
+});
+
+function startWith(...args: string[]): void {
+  const { argv } = process;
+  process.argv = [...argv.slice(0, 2), ...args];
+  onTestFinished(() => void (process.argv = argv));
+}
+
+test.each([
+  ["`${process.pid} ${process.title}`.length > 0 && argv[1]?.endsWith('job.mjs')", undefined],
+  ["[argv.includes('--verbose'), argv.indexOf('-v')]", [false, -1]],
+  ["argv.includes('--fast')", expect.stringContaining('process.argv')],
+  ["(({ LULL_CI }) => [LULL_CI, 'LULL_CI' in env])(env)", ['true', true]],
+  ["typeof process === 'undefined' ? 0 : process.env.LULL_CI", 'true'],
+  ['[globalThis.process?.env.LULL_CI, !globalThis.process?.env.LULL_TOKEN]', ['true', false]],
+  ['[env.LULL_TOKEN && 1, env.LULL_UNSET || env.LULL_TOKEN ? 2 : 0]', [1, 2]],
+  ['[{ LULL_TOKEN: 0 }].map((env) => !env.LULL_TOKEN)', [true]],
+  ['(delete env.LULL_CI, env.LULL_CI)', undefined],
+  ['(() => env.LULL_TOKEN)()', expect.stringContaining('process.env.LULL_TOKEN')],
+])('%s gives %j, and donors learn no secret', async (expression, value) => {
+  startWith('--fast', 'hunter2');
+  vi.stubEnv('LULL_CI', 'true').stubEnv('LULL_TOKEN', 'hunter2');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const job = `import { argv, env } from 'node:process'; export default () => ${expression};`;
+  const { code, run } = await bundle(job);
+  expect(await run()).toEqual(value);
+  expect(code).not.toContain('hunter2');
+});
+
+test('a program without arguments finds none', async () => {
+  startWith();
+  const job = 'export default () => [process.argv[2] ?? 10, process.argv.slice(2)];';
+  expect(await (await bundle(job)).run()).toEqual([10, []]);
 });
 
 test('a job runs if it may never reach what is refused', async () => {

@@ -3,7 +3,7 @@
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Plugin } from 'rolldown';
-import { unsetVariablesName } from './bundle-footer.ts';
+import { environmentName } from './environment.ts';
 import { shimSource } from './shim-sources.ts';
 
 export const shimPrefix = '\0lull:shim:';
@@ -118,7 +118,7 @@ export const polyfillPlugin: Plugin = {
   },
   async load(id) {
     if (id === ownProcess)
-      return facadeOf('process', `${ofShim('own-process')}(${unsetVariablesName}())`);
+      return facadeOf('process', `${ofShim('own-process')}(${environmentName}())`);
     const name = id.slice(facadePrefix.length);
     // Packages probe `process` in too many ways to be given refusals.
     if (id === `${facadePrefix}process`) return `module.exports = ${nodeModules[name]};`;

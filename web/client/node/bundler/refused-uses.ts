@@ -1,5 +1,6 @@
 // Finds where a module uses the exports that jobs lack (shims/node/refusals.ts).
 import type { ImportDeclaration, Program } from 'acorn';
+import { conditionsIn, isWithheld } from './environment.ts';
 import { cannotRead, refusalsOf, refusedMark } from './shims/node/refusals.ts';
 import { childrenOf, nameOf, nodesOf, stringOf, type AnyNode, type Edit } from './syntax.ts';
 
@@ -113,6 +114,7 @@ export function certainRefusal(program: Program): string | undefined {
       ...('id' in node && node.id ? [node.id] : []),
     ])
       for (const [part] of nodesOf(declared)) imported.delete(nameOf(part));
+  const conditions = conditionsIn(program);
   for (const node of alwaysRun(job.body as AnyNode)) {
     const isCall = node.type === 'CallExpression' || node.type === 'NewExpression';
     const [variable, ...path] = nameOf(isCall ? node.callee : node).split('.');
@@ -121,11 +123,8 @@ export function certainRefusal(program: Program): string | undefined {
       .replace('.promises.', '/promises.')
       .replace('crypto.webcrypto.', 'crypto.');
     const [module, first, second = ''] = name.split('.');
-    if (
-      module === 'process' &&
-      (first === 'argv' || (first === 'env' && second !== 'NODE_ENV' && second in process.env))
-    )
-      return cannotRead(first === 'env' ? `env.${second}` : first);
+    if (module === 'process' && first === 'env' && isWithheld(second) && !conditions.has(node))
+      return cannotRead(`env.${second}`);
     const refusal = refusalsOf(module!).find((one) =>
       one.isValue ? name.startsWith(`${module}.${one.name}.`) : name === `${module}.${one.name}`,
     );

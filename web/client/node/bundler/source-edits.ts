@@ -3,6 +3,7 @@
 import { basename } from 'node:path';
 import type { Plugin } from 'rolldown';
 import { generatedCodeRefusal } from '../../../data/values/allowed-globals.ts';
+import { environmentEdits, readsSetVariable } from './environment.ts';
 import { packageOf } from './packages.ts';
 import { featureTestEdits, refusedNamesIn } from './refused-uses.ts';
 import {
@@ -19,9 +20,6 @@ import {
 
 const mayNeedEdits =
   /\bFunction(?:\.apply|\.call)?\s*\(|\bconstruct\(\s*Function\b|\beval\s*[()]|\bcreateRequire\b|\.wasm["']/;
-const findsProcess =
-  /\btypeof process\b|\b(?:globalThis|global|self)\W{1,3}process\b|\bprocess\s*}\s*=/;
-const variableRead = /\benv(?:\?\.|\.)?(?:\[['"])?\b(?!NODE_ENV\b)(\w+)/g;
 
 const thrower = (type: string, message: string) =>
   `function () { throw new ${type}(${JSON.stringify(message)}); }`;
@@ -36,7 +34,7 @@ export function sourceEditsPlugin(): Plugin {
       if (id.startsWith('\0') || !isSourceFile(file)) return undefined;
       const isOwn = packageOf(file) === undefined;
       const refused = refusedNamesIn(code, isOwn);
-      if (refused.size === 0 && !mayNeedEdits.test(code) && !(isOwn && findsProcess.test(code)))
+      if (refused.size === 0 && !mayNeedEdits.test(code) && !(isOwn && readsSetVariable(code)))
         return undefined;
       const key = `${id}\0${code}`;
       if (!cache.has(key)) cache.set(key, editsOf(code, file, refused));
@@ -48,15 +46,11 @@ export function sourceEditsPlugin(): Plugin {
 function editsOf(code: string, file: string, refused: ReadonlySet<string>): Edit[] {
   const owner = packageOf(file);
   const subject = owner === undefined ? basename(file) : `The package "${owner.name}"`;
-  const isGuarded = owner === undefined && findsProcess.test(code);
   const program = parse(code, file);
   const edits = refused.size > 0 ? featureTestEdits(program, code.length, refused) : [];
+  if (owner === undefined && readsSetVariable(code)) edits.push(...environmentEdits(program, code));
   for (const [node] of nodesOf(program)) {
-    const edit =
-      generatedCodeEdit(node, subject) ??
-      requireEdit(node) ??
-      wasmImportEdit(node) ??
-      (isGuarded ? environmentEdit(node, code) : undefined);
+    const edit = generatedCodeEdit(node, subject) ?? requireEdit(node) ?? wasmImportEdit(node);
     if (edit !== undefined) edits.push(edit);
   }
   return edits;
@@ -104,28 +98,5 @@ function wasmImportEdit(node: AnyNode): Edit | undefined {
     (one.type === 'ExportSpecifier' && nameOf(one.local) === 'default');
   return source?.endsWith('.wasm') && !('specifiers' in node && node.specifiers.every(isDefault))
     ? replace(node.source!, JSON.stringify(`${source}?instance`))
-    : undefined;
-}
-
-/**
- * Code that first tests for `process` finds none, and so escapes shims/node/own-process.ts. That
- * changes its result if the variable is set here, so the test is replaced with what always fails.
- */
-function environmentEdit(node: AnyNode, code: string): Edit | undefined {
-  const textOf = ({ start, end }: AnyNode) => code.slice(start, end);
-  const guard =
-    node.type === 'LogicalExpression'
-      ? node.left
-      : /^(?:If|Conditional)/.test(node.type) && 'test' in node && node.test;
-  // A test for more than that, such as for Node's version, chooses a path that is meant for Node.
-  const isSuspect = guard
-    ? /^(?:typeof process\W+\w+\W*)(?:process\W+env\W*)?$/.test(textOf(guard))
-    : node.type === 'MemberExpression' && /\benv$/.test(textOf(node.object));
-  return isSuspect &&
-    [...textOf(node).matchAll(variableRead)].some(([, name]) => name! in process.env)
-    ? replace(
-        node,
-        `Object.keys(require('node:process').env).length${node.type === 'IfStatement' ? ';' : ''}`,
-      )
     : undefined;
 }

@@ -202,6 +202,6 @@ export const ofTheSandbox: Readonly<Record<string, string>> = {
   os: 'EOL availableParallelism cpus endianness homedir platform release tmpdir type',
   perf_hooks: 'performance',
   process:
-    'argv cwd emitWarning env exitCode hrtime mainModule nextTick platform stderr stdout version versions',
+    'arch argv argv0 cwd debugPort emitWarning env execArgv execPath exitCode hrtime mainModule nextTick pid platform ppid sourceMapsEnabled stderr stdout title version versions',
   tty: 'isatty',
 };

@@ -45,7 +45,7 @@ const lists: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   process: {
     [noSystem]:
-      'abort allowedNodeEnvironmentFlags. arch. argv0. assert availableMemory binding chdir config. constrainedMemory cpuUsage debugPort. dlopen domain. emit execArgv. execPath. execve exit features. finalization. getActiveResourcesInfo getBuiltinModule getegid geteuid getgid getgroups getuid hasUncaughtExceptionCaptureCallback initgroups kill loadEnvFile memoryUsage moduleLoadList. openStdin pid. ppid. reallyExit ref release. report. resourceUsage setSourceMapsEnabled setUncaughtExceptionCaptureCallback setegid seteuid setgid setgroups setuid sourceMapsEnabled. stdin. threadCpuUsage title. umask unref uptime',
+      'abort allowedNodeEnvironmentFlags. assert availableMemory binding chdir config. constrainedMemory cpuUsage dlopen domain. emit execve exit features. finalization. getActiveResourcesInfo getBuiltinModule getegid geteuid getgid getgroups getuid hasUncaughtExceptionCaptureCallback initgroups kill loadEnvFile memoryUsage moduleLoadList. openStdin reallyExit ref release. report. resourceUsage setSourceMapsEnabled setUncaughtExceptionCaptureCallback setegid seteuid setgid setgroups setuid stdin. threadCpuUsage umask unref uptime',
   },
   readline: {
     'They have no terminal.':
@@ -74,6 +74,9 @@ const lists: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 
 export const cannotRead = (name: string): string =>
   `Jobs cannot read process.${name}. Pass the value in the job's args, and read task.args.`;
+
+/** The key of a function that only `process.env` has. It tells that a withheld variable is set. */
+export const isSetMark = 'lull.isSet';
 
 export const refusalsOf = (module: string) =>
   Object.entries(lists[module.replace(/\/(?:posix|strict)$/, '')] ?? {}).flatMap(
