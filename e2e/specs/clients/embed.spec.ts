@@ -424,10 +424,7 @@ test('connecting to a site without Lull times out with a message; closing reject
         promise
           .then(() => 'fine')
           .catch(({ code, message }: { code: string; message: string }) => `${code}: ${message}`);
-      const second = await sdk.connect(site);
-      const again = second === here.net;
-      // This leaves the connection to its first user.
-      second.close();
+      const again = (await sdk.connect(site)) === here.net;
       const nobody = await failure(sdk.connect(elsewhere, { timeoutMs: 500 }));
       const noAddress = await failure(sdk.connect('mailto:nobody'));
       // An open job cannot finish before the connection closes.

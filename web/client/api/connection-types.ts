@@ -39,7 +39,8 @@ export interface Net extends Lull, AutoClosing {
   exportIdentity(): Promise<string>;
   /**
    * Ends the connection. Submitted jobs keep running; pending calls reject with code 'aborted'. In a
-   * page, where `connect` shares one connection, that happens when each of its callers has closed it.
+   * page, `connect` shares one connection, so it ends for all who have received it. `await using`
+   * leaves it open until its last user is done.
    */
   close(): void;
 }

@@ -24,7 +24,7 @@ function page() {
   return { frames, connect };
 }
 
-test('a connection lasts until each of its users has closed it', async () => {
+test("a connection outlasts a close while a caller waits for it, and another user's disposal", async () => {
   const { frames, connect } = page();
   const closedAtOnce = connect().then((net) => net.close());
   const connecting = connect();
@@ -34,6 +34,15 @@ test('a connection lasts until each of its users has closed it', async () => {
   await (await connect())[Symbol.asyncDispose]();
   expect(frames.map(({ isOpen }) => isOpen)).toEqual([true]);
   net.close();
+  expect(frames[0]!.isOpen).toBe(false);
+});
+
+test('a page that has connected twice closes once', async () => {
+  const { frames, connect } = page();
+  const connecting = Promise.all([connect(), connect()]);
+  frames[0]!.comeUp();
+  await connecting;
+  (await connect()).close();
   expect(frames[0]!.isOpen).toBe(false);
 });
 

@@ -1,7 +1,8 @@
 // A page's connections are shared, so that a notebook cell that runs again, or a second component,
-// does not start a second peer. Each lasts until all who asked for it have closed it or given up.
+// does not start a second peer. `close()` ends one for all its users, and disposal only for the last.
 import type { ConnectOptions, Net } from '../../api/connection-types.ts';
 import type { LullError } from '../errors.ts';
+import { asyncDispose } from '../lib/disposal.ts';
 import { establish } from './establish.ts';
 import type { Connection } from './remote-net.ts';
 
@@ -12,6 +13,8 @@ export interface OpenedConnection {
 
 interface SharedConnection extends OpenedConnection {
   users: number;
+  /** How many of the users have not received it yet. */
+  waiting: number;
 }
 
 export class SharedConnections {
@@ -33,21 +36,41 @@ export class SharedConnections {
     const giveUp = (error: LullError) => {
       if (--shared.users === 0) connection.end(error);
     };
-    await establish({ up: connection.up, end: giveUp }, options, shared.describeTimeout);
-    return connection.net;
+    shared.waiting++;
+    try {
+      await establish({ up: connection.up, end: giveUp }, options, shared.describeTimeout);
+      // If an earlier caller closes it at once, as in React's StrictMode, this one is still waiting.
+      await nextTask();
+      return connection.net;
+    } finally {
+      shared.waiting--;
+    }
   }
 
   #add(key: string, open: (evict: () => void) => OpenedConnection): SharedConnection {
     const evict = () => {
       if (this.#byKey.get(key) === shared) this.#byKey.delete(key);
     };
-    const shared: SharedConnection = { ...open(evict), users: 0 };
+    const shared: SharedConnection = { ...open(evict), users: 0, waiting: 0 };
     const { net } = shared.connection;
     const { close } = net;
     net.close = () => {
+      if (--shared.users <= 0 || shared.waiting === 0) close();
+    };
+    net[asyncDispose] = async () => {
       if (--shared.users <= 0) close();
     };
     this.#byKey.set(key, shared);
     return shared;
   }
+}
+
+/** Unlike a timer, a message is not delayed in a hidden tab. */
+function nextTask(): Promise<void> {
+  const { port1, port2 } = new MessageChannel();
+  return new Promise((resolve) => {
+    port1.addEventListener('message', () => resolve(port1.close()));
+    port1.start();
+    port2.postMessage(null);
+  });
 }
