@@ -128,9 +128,13 @@ export const forPython: Adaptations = {
     { file: /test_gateway\.py$/, from: 'echo "lull: $0 ran', to: 'echo v24.0.0; $&' },
     {
       file: /test_gateway\.py$/,
-      from: 'platform="win32", modules=sys.modules))',
-      to: `platform="win32", modules=sys.modules, executable=sys.executable))
-    monkeypatch.setattr(lull, "_runtime_version", lambda _: (24, 0))`,
+      from: 'platform="win32", modules=sys.modules',
+      to: '$&, executable=sys.executable',
+    },
+    {
+      file: /test_gateway\.py$/,
+      from: / +monkeypatch.setattr\(subprocess, "CREATE_NEW_PROCESS_GROUP"/,
+      to: '    monkeypatch.setattr(lull, "_runtime_version", lambda _: (24, 0))\n$&',
     },
     // The imitation of a donor does not report draws and reads, as real donors do.
     {

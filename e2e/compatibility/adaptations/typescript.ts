@@ -76,11 +76,16 @@ export const forTypeScript: Adaptations = {
       from: 'outdated.resolve()',
       to: "outdated.resolve('site-upgraded')",
     },
-    // It tries all of today's routes, and has no request bodies for the new ones.
+    // It tries all of today's routes, and has no request bodies or answers for the new ones.
     {
       file: /gateway\/server\.test\.ts$/,
       from: 'if (inJson !== undefined) fits(',
       to: 'if (inJson !== undefined && !(path in bodies)) continue; $&',
+    },
+    {
+      file: /gateway\/server\.test\.ts$/,
+      from: 'hasPythonPackage: async',
+      to: "pythonVersions: async () => ['python-3.14.0'], pythonPackages: async () => [], $&",
     },
     // Besides the results, it bounds a donor's attempts, which depend on the length of parts.
     { file: /faulty-donors\.test\.ts$/, from: /expect\(failures\)\.toBeLessThan\(.*/, to: '' },
