@@ -33,7 +33,7 @@ class Entropy:
     def urandom(self, size: int, /) -> bytes:
         if not self.only_seeds:
             return self._draw(size)
-        if not _is_importing():
+        if not _is_inside_import():
             self.system_draws += 1
             if self.on_system_draw:
                 self.on_system_draw(sys._getframe(1))
@@ -41,14 +41,14 @@ class Entropy:
 
     def seed(self) -> bytes | None:
         """The seed of a `random.Random` that was given none."""
-        if self.only_seeds and _is_importing():
+        if self.only_seeds and _is_inside_import():
             return None
         self.draws += 1
         return self.key and self._draw(16)
 
     def random_bits(self, count: int) -> int:
         """Replaces `randbits`, with which NumPy seeds a generator that was given no seed."""
-        draw = self.system if self.only_seeds and _is_importing() else self._draw
+        draw = self.system if self.only_seeds and _is_inside_import() else self._draw
         return int.from_bytes(draw((count + 7) // 8), "big") >> -count % 8
 
     def _draw(self, size: int) -> bytes:
@@ -65,7 +65,7 @@ def task_random() -> float:
     return (random.SystemRandom() if follows_key else random.Random()).random()
 
 
-def _is_importing() -> bool:
+def _is_inside_import() -> bool:
     """A module loads in whichever call needs it first, which differs from worker to worker."""
     frame: types.FrameType | None = sys._getframe()
     # A fork inherits the script's frames, which may be those of an import too.

@@ -13,7 +13,7 @@ from lull._shipping.steps import Step
 from lull._values.instances import aliased_dict, attributes_of, content_of
 from lull._values.registry import UnsupportedValue, with_article
 
-_PICKLING_HOOKS = frozenset(
+_STATE_HOOKS = frozenset(
     (
         *("__reduce__", "__reduce_ex__", "__getstate__", "__setstate__", "__getnewargs__"),
         *("__getnewargs_ex__", "__getattr__", "__getattribute__", "__class__", "__fspath__"),
@@ -30,7 +30,7 @@ def has_pickling_hooks(cls: type, is_own: Callable[[str], bool]) -> bool:
     if not own or issubclass(cls, (type, enum.Enum, types.ModuleType)):
         return False
     is_container = issubclass(cls, (*_FILLED_BASES, frozenset, collections.deque))
-    hooks = _PICKLING_HOOKS | _CONTAINER_HOOKS if is_container else _PICKLING_HOOKS
+    hooks = _STATE_HOOKS | _CONTAINER_HOOKS if is_container else _PICKLING_HOOKS
     return cls in copyreg.dispatch_table or any(not hooks.isdisjoint(vars(one)) for one in own)
 
 
