@@ -232,7 +232,7 @@ class SavedCall:
             self._author = os.urandom(16).hex() if is_new_call else stale.author
         elif folder.former:
             refuse_former_repetition(folder.former, entry, changes)
-        is_new_context = not any(context in folder.journal for context in self._trace.contexts)
+        is_new_context = self._trace.context not in folder.journal
         self._ledger.refuse_repetition(self._trace, reason, is_new_context, COMMAND_LINE in changes)
         return reason
 

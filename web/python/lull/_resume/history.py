@@ -15,7 +15,7 @@ from lull._base.errors import LullError, notify
 from lull._resume.identity import CallIdentity
 from lull._resume.journal import Journal
 from lull._resume.numbering import round_key
-from lull._resume.records import RESULT_KEY, ResultRecord
+from lull._resume.records import RESULT_KEY, ResultRecord, is_local_context
 
 _CHANGES_NAMED_MAX = 4
 COMMAND_LINE = "the command line"
@@ -74,7 +74,11 @@ class RunHistory:
         if not (fields := is_first and self._journal.get(self._stage_key(call))):
             return []
         last, now = StageRecord(*fields), self._stage(call, contexts[0], ingredients)
-        return now.changes_since(last, drawn, last.context in contexts)
+        is_same_context = last.context in contexts
+        if not is_same_context and is_local_context(last.context) != is_local_context(now.context):
+            # Their ingredients cannot be compared, and `local=` alone would not have mattered.
+            return ["the code or its input, besides local=,"]
+        return now.changes_since(last, drawn, is_same_context)
 
     def begin_stage(
         self,

@@ -10,8 +10,13 @@ from lull._base.digests import digest_of
 from lull._protocol.call_context import CAPTURED
 from lull._resume.identity import CallIdentity
 
-RESULT_KEY = re.compile(r"(local:)?[0-9a-f]{64}")
+LOCAL_CONTEXT_PREFIX = "local:"
+RESULT_KEY = re.compile(rf"({LOCAL_CONTEXT_PREFIX})?[0-9a-f]{{64}}")
 """How the key of a result begins, in every release."""
+
+
+def is_local_context(context: str) -> bool:
+    return context.startswith(LOCAL_CONTEXT_PREFIX)
 
 
 def call_key(call: CallIdentity, context: str, drawn: Collection[str]) -> str:

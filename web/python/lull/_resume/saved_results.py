@@ -16,6 +16,7 @@ from lull._resume.file_state import FileState
 from lull._resume.former.pickle_keys import FormerKeys
 from lull._resume.identity import CallIdentity, CodeVersion
 from lull._resume.numbering import give_back
+from lull._resume.records import LOCAL_CONTEXT_PREFIX
 from lull._resume.resume_folder import ResumeFolder
 from lull._shipping.local_packages import local_version
 from lull._shipping.session import Session
@@ -127,7 +128,7 @@ class SavedResults:
             "the working folder": self.ledger.name_of("."),
             "an option": self._options_digest,
         }
-        context = f"local:{digest_of(code.digest, *common.values())}"
+        context = LOCAL_CONTEXT_PREFIX + digest_of(code.digest, *common.values())
         other = shared and self.journal.get(self._donors_key(code, shared))
         return Setting((context, other) if other else (context,), {**code.ingredients, **common})
 
