@@ -150,7 +150,7 @@ class SavedCall:
                 if self._entry.find() != self._found_at:
                     self.is_saved = self._entry.record() is not None
                 if not self.is_saved:
-                    self._ledger.refuse_repetition(self._trace, "")
+                    self._ledger.refuse_repetition(self._trace)
             yield
         except Exception as error:
             if not self._trace.is_cancelled():
@@ -232,8 +232,7 @@ class SavedCall:
             self._author = os.urandom(16).hex() if is_new_call else stale.author
         elif folder.former:
             refuse_former_repetition(folder.former, entry, changes)
-        is_new_context = self._trace.context not in folder.journal
-        self._ledger.refuse_repetition(self._trace, reason, is_new_context, COMMAND_LINE in changes)
+        self._ledger.refuse_repetition(self._trace, reason, COMMAND_LINE in changes)
         return reason
 
     def _decode(self, record: ResultRecord, numbers: list[int | None]) -> Outcome:

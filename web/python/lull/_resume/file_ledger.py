@@ -13,7 +13,7 @@ import functools
 import os
 import posixpath
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from typing import Callable, NamedTuple
 
 from lull._base.digests import content_digest, digest_of
@@ -32,6 +32,7 @@ from lull._resume.file_copies import (
 from lull._resume.file_state import FOLDER_ENTRY
 from lull._resume.identity import CallIdentity
 from lull._resume.journal import Journal
+from lull._resume.records import CONTEXT_KEY
 
 _CHANGE_PREFIX = "change:"
 
@@ -92,6 +93,10 @@ class FileLedger:
         self._by_file: dict[str, dict[str, FileChange]] = collections.defaultdict(dict)
         self._lasting: dict[tuple[str, str], dict[str, list[FileChange]]] = {}
         """By function and context, then by place. Some may have been forgotten."""
+        contexts = filter(CONTEXT_KEY.fullmatch, journal.keys(""))
+        self._last_runs = {context: journal.position(context)[0] for context in contexts}
+        self._cleared_contexts: set[str] = set()
+        """Those that are known not to be an edit of an unfinished run's."""
         self._half_done: list[FileChange] = []
         self._tidy_once = functools.cache(functools.partial(remove_partial_files, time.time()))
         self._reached: dict[str, CallIdentity] = {}
@@ -198,24 +203,16 @@ class FileLedger:
             self._copies.restore(self.path_of(file), str(change.after))
 
     def refuse_repetition(
-        self, trace: CallTrace, reason: str, is_new_context: bool = False, is_redrawn: bool = False
+        self, trace: CallTrace, reason: str = "", is_redrawn: bool = False
     ) -> None:
         """Raises if a call that is about to run would repeat a change.
 
-        A new context may be an edit of another. A call `is_redrawn` for another command line.
+        The call `is_redrawn` if it has drawn unseeded numbers for another command line.
         """
-        call, suspects = trace.call, self._lasting_changes_of(trace)
-        for (function, context), places in (
-            self._lasting.items() if is_new_context or call.was_ambiguous else ()
-        ):
-            changes = (one for place in places.values() for one in place if function == call.name)
-            if context in trace.contexts:
-                suspects += (one for one in changes if call.was_ambiguous and one.turn is None)
-            elif is_new_context:
-                suspects += filter(self._is_of_unfinished_run, changes)
-        for change in suspects:
+        for change in (*self._lasting_changes_of(trace), *self._changes_under_other_keys(trace)):
             if self._would_repeat(trace, change, is_redrawn):
-                self._refuse_if_in_effect(change, call.name, reason)
+                self._refuse_if_in_effect(change, trace.call.name, reason)
+        self._cleared_contexts.add(trace.context)
 
     def repetition(self, name: str, author: str, file: str, reason: str) -> LullError:
         because = f", because {reason}" if reason else ""
@@ -336,6 +333,24 @@ class FileLedger:
     def _lasting_changes_of(self, trace: CallTrace) -> list[FileChange]:
         places = (self._lasting.get((trace.call.name, one), {}) for one in trace.contexts)
         return [change for one in places for change in one.get(trace.place, ())]
+
+    def _changes_under_other_keys(self, trace: CallTrace) -> Iterator[FileChange]:
+        """Yields lasting changes that the same call may have made before an edit or an upgrade."""
+        call, is_cleared = trace.call, trace.context in self._cleared_contexts
+        if is_cleared and not call.was_ambiguous:
+            return
+        # What that run did in other contexts belongs to its other stages.
+        last_run = self._last_runs.get(trace.context, "")
+        for (function, context), places in self._lasting.items():
+            changes = (one for place in places.values() for one in place)
+            if function != call.name:
+                continue
+            if context in trace.contexts:
+                yield from (one for one in changes if call.was_ambiguous and one.turn is None)
+            elif not is_cleared:
+                yield from (
+                    k for k in changes if k.run > last_run and self._is_of_unfinished_run(k)
+                )
 
     def _would_repeat(self, trace: CallTrace, change: FileChange, is_redrawn: bool) -> bool:
         is_same_command = change.command == self._command

@@ -11,6 +11,8 @@ from lull._protocol.call_context import CAPTURED
 from lull._resume.identity import CallIdentity
 
 LOCAL_CONTEXT_PREFIX = "local:"
+CONTEXT_KEY = re.compile(rf"({LOCAL_CONTEXT_PREFIX})?[0-9a-f]{{32}}")
+"""Each run that has calls in a context writes this record."""
 RESULT_KEY = re.compile(rf"({LOCAL_CONTEXT_PREFIX})?[0-9a-f]{{64}}")
 """How the key of a result begins, in every release."""
 
