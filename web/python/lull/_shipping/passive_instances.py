@@ -30,7 +30,7 @@ def has_pickling_hooks(cls: type, is_own: Callable[[str], bool]) -> bool:
     if not own or issubclass(cls, (type, enum.Enum, types.ModuleType)):
         return False
     is_container = issubclass(cls, (*_FILLED_BASES, frozenset, collections.deque))
-    hooks = _STATE_HOOKS | _CONTAINER_HOOKS if is_container else _PICKLING_HOOKS
+    hooks = _STATE_HOOKS | _CONTAINER_HOOKS if is_container else _STATE_HOOKS
     return cls in copyreg.dispatch_table or any(not hooks.isdisjoint(vars(one)) for one in own)
 
 
