@@ -1,6 +1,7 @@
 // Finds where a module uses the exports that jobs lack (shims/node/refusals.ts).
 import type { ImportDeclaration, Program } from 'acorn';
-import { conditionsIn, isWithheld } from './environment.ts';
+import { conditionsIn } from './environment-edits.ts';
+import { isWithheld } from './environment.ts';
 import { cannotRead, refusalsOf, refusedMark } from './shims/node/refusals.ts';
 import { childrenOf, nameOf, nodesOf, stringOf, type AnyNode, type Edit } from './syntax.ts';
 

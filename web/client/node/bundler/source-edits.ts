@@ -3,7 +3,7 @@
 import { basename } from 'node:path';
 import type { Plugin } from 'rolldown';
 import { generatedCodeRefusal } from '../../../data/values/allowed-globals.ts';
-import { environmentEdits, readsSetVariable } from './environment.ts';
+import { environmentEdits, readsSetVariable } from './environment-edits.ts';
 import { packageOf } from './packages.ts';
 import { featureTestEdits, refusedNamesIn } from './refused-uses.ts';
 import {
