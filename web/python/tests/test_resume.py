@@ -599,6 +599,16 @@ def test_imap_continues_in_the_same_pool_after_an_error(open_gateway, script):
     assert firsts[0] == firsts[1]
 
 
+def test_a_variable_that_donors_found_unset_counts(donor, rerun, script, monkeypatch):
+    work = script("import os\ndef work(_): return os.getenv('ALPHA')\nos.getenv('BETA')").work
+    results = []
+    for name in ("GAMMA", "BETA", "ALPHA"):
+        monkeypatch.setenv(name, "1")
+        with pytest.warns(lull.LullWarning, match="environment"):
+            results += rerun(work)
+    assert results == [1, 1, 2]
+
+
 def test_built_in_classes_in_arguments_are_told_apart(donor, rerun):
     assert rerun(items=[int]) != rerun(items=[float])
 

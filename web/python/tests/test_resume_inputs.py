@@ -18,7 +18,7 @@ from test_local_resume import run, text
 import lull
 
 SOURCE = """
-    import contextlib, functools, importlib.util, os, runpy, sqlite3, time
+    import contextlib, functools, importlib.util, os, runpy, sqlite3, sys, time
     from pathlib import Path
     def load(path):
         spec = importlib.util.spec_from_file_location("loaded", path)
@@ -57,7 +57,19 @@ def create_file(value):
     pathlib.Path(f"flag{value}").touch()
 
 
+def move_link(value):
+    pathlib.Path(f"version{value}").write_text(str(value))
+    pathlib.Path("current").unlink(missing_ok=True)
+    pathlib.Path("current").symlink_to(f"version{value}")
+
+
+def set_argument(value):
+    sys.argv[1:] = [str(value)]
+
+
 USES = [
+    ("sys.argv[1]", set_argument),
+    ("Path('current').read_text()", move_link),
     ("os.environ['ALPHA']", set_variable),
     ("cached()", set_variable),
     ("os.path.expandvars('$ALPHA')", set_variable),
@@ -75,7 +87,8 @@ USES = [
 
 
 @pytest.fixture(autouse=True)
-def own_environment():
+def own_environment(monkeypatch):
+    monkeypatch.setattr(sys, "argv", ["main.py"])
     before = dict(os.environ)
     yield
     os.environ.clear()

@@ -29,11 +29,9 @@ _NOT_DATA = re.compile(r"^/(dev/(?!shm/)|proc/|sys/)|[/\\](__pycache__|(site|dis
 _LIBRARY_FILE = re.compile(r".*[/\\](?:site|dist)-packages[/\\](\w+)")
 _UNSEEN_READERS = (
     *("cv2", "duckdb", "fiona", "h5py", "netCDF4", "osgeo", "polars", "pyarrow.parquet", "pyogrio"),
-    *("pysam", "rasterio", "soundfile", "tables"),
+    *("pysam", "rasterio", "soundfile", "tables", "dbm.gnu", "dbm.ndbm"),
 )
 _CODE_LOADERS = ("importlib._bootstrap", "_frozen_importlib", "zipimport")
-# Tracebacks and warnings show source lines, and packages look up their versions.
-_SOURCE_VIEWERS = ("importlib.metadata", "tokenize")
 _PATH_MODULES = ("genericpath", "ntpath", "os", "pathlib", "posixpath")
 _MAPPING_MODULES = ("_collections_abc", "collections.abc", "os")
 _DETAILED_TESTS = ("getmtime", "getsize", "stat")
@@ -45,7 +43,8 @@ class FileUse(NamedTuple):
     kind: str
     """For a path, "read", "write", "append", "import", "database", "presence" or "status".
 
-    For a name, "variable", "environment" (the set of all variables), "library" or "unseen".
+    For a name, "variable", "library" or "unseen". Without either, "environment" for the set of all
+    variables, and "arguments" for `sys.argv`.
     """
     path: str
     """For "unseen", the name of what opens files without Python's knowledge."""
@@ -66,7 +65,7 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
 
     sys.addaudithook(hook)
     _watch_environment()
-    vars(os)["stat"] = _WatchedStat()
+    vars(os)["stat"], sys.argv = _WatchedStat(), _WatchedArguments(sys.argv)
 
 
 def unseen_readers() -> list[FileUse]:
@@ -104,7 +103,10 @@ def _audited_uses(
         path = arguments[1] if event == "import" else first
         if isinstance(path, (str, os.PathLike)) and os.path.dirname(path):
             yield from _code_uses(os.path.abspath(path), "import" if event == "import" else "read")
-    elif isinstance(first, int) or module.startswith(_SOURCE_VIEWERS):
+    elif isinstance(first, int) or module.startswith("importlib.metadata"):
+        return
+    elif module == "tokenize" and str(first).endswith(".py"):
+        # A traceback or a warning shows a line of it.
         return
     elif module.startswith(_CODE_LOADERS):
         if event == "open" and not arguments[2] & (os.O_WRONLY | os.O_RDWR):
@@ -163,30 +165,55 @@ def _file_uses(event: str, path: Any, *details: Any) -> Iterator[tuple[str, Any]
             yield "write", details[0]
 
 
+def _collect(use: FileUse) -> None:
+    """Skips what Lull itself reads, as when it bundles the worker's state for donors."""
+    frame = sys._getframe(1).f_back
+    # Lull never calls `os.getenv`, except as the function of a map.
+    while (
+        frame and _module_of_frame(frame) in _MAPPING_MODULES and frame.f_code.co_name != "getenv"
+    ):
+        frame = frame.f_back
+    if not is_lull_module(_module_of_frame(frame)):
+        _collected_uses.add(use)
+
+
 def _watch_environment() -> None:
     """Patches the class, which `os.environ`, `os.environb` and `os.getenv` all go through."""
     kind: Any = type(os.environ)
     get_item, iterate = kind.__getitem__, kind.__iter__
 
-    def note(use: FileUse) -> None:
-        frame = sys._getframe(1).f_back
-        while frame and _module_of_frame(frame) in _MAPPING_MODULES:
-            frame = frame.f_back
-        if not is_lull_module(_module_of_frame(frame)):
-            _collected_uses.add(use)
-
     def watched_get_item(environment: Any, name: Any) -> Any:
         if isinstance(name, (str, bytes)):
             # Windows ignores the case of names.
             text = os.fsdecode(name)
-            note(FileUse("variable", text.upper() if os.name == "nt" else text))
+            _collect(FileUse("variable", text.upper() if os.name == "nt" else text))
         return get_item(environment, name)
 
     def watched_iterate(environment: Any) -> Any:
-        note(FileUse("environment", ""))
+        _collect(FileUse("environment", ""))
         return iterate(environment)
 
     kind.__getitem__, kind.__iter__ = watched_get_item, watched_iterate
+
+
+class _WatchedArguments(list[str]):
+    """Replaces `sys.argv`. Its first entry is only the script's name."""
+
+    def __getitem__(self, index: Any) -> Any:
+        if index != 0:
+            _collect(FileUse("arguments", ""))
+        return super().__getitem__(index)
+
+    def __iter__(self) -> Iterator[str]:
+        _collect(FileUse("arguments", ""))
+        return super().__iter__()
+
+    def __contains__(self, word: object) -> bool:
+        _collect(FileUse("arguments", ""))
+        return super().__contains__(word)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return list, (self.copy(),)
 
 
 class _WatchedStat:

@@ -12,7 +12,7 @@ import re
 import sys
 from collections.abc import Iterable, Mapping, Sequence
 
-from lull._base.digests import digest_of
+from lull._base.digests import digest_of, without_working_folder
 from lull._files.file_effects import real_paths_of
 from lull._files.workspace import Workspace
 from lull._protocol.effects import Effects
@@ -25,9 +25,11 @@ from lull._resume.resume_folder import ResumeFolder
 
 _INPUT_LABELS = {
     "": "the file {}",
+    "arguments": "the command line",
     "database": "the database {}",
     "environment": "the environment",
     "library": "the package of {}",
+    "link": "the target of {}",
     "presence": "the existence of {}",
     "status": "the size or date of {}",
     "variable": "the environment variable {}",
@@ -73,11 +75,13 @@ class CallInputs:
         if kind in ("read", "import"):
             # The key has all that calls can reach of a module that the script has imported.
             if kind == "read" or not _is_imported(name):
+                self._note_link(name)
                 self._note_read(self._process, name)
         elif kind in ("database", *_FILE_TESTS):
             if (file := self._ledger.name_of(name)) not in self._trace.changes:
                 self._add(kind, file)
             if kind == "database":
+                self._note_link(name)
                 self._folder.databases.opened_in[self._process].add(file)
         elif kind != "variable" or self._counts(name):
             self._add(kind, name)
@@ -186,6 +190,12 @@ class CallInputs:
             return digest_of(*(one.get(name) for one in self._environments))
         if kind == "environment":
             return digest_of(*(sorted(filter(self._counts, one)) for one in self._environments))
+        if kind == "arguments":
+            return digest_of(
+                [without_working_folder(str(one), os.getcwd()) for one in sys.argv[1:]]
+            )
+        if kind == "link":
+            return self._ledger.name_of(self._ledger.path_of(name))
         if kind == "library":
             return self._folder.library_version(name)
         if kind == "database":
@@ -205,6 +215,11 @@ class CallInputs:
     def _counts(self, variable: str) -> bool:
         is_mentioned = variable in self._trace.call.code.variables
         return is_mentioned or not _SESSION_VARIABLE.fullmatch(variable)
+
+    def _note_link(self, path: str) -> None:
+        """The ledger knows a file by its real path, but a link may lead elsewhere next time."""
+        if os.path.realpath(path) != (path := os.path.normpath(path)):
+            self._add("link", self._ledger.spelling_of(path))
 
     def _note_read(self, log: str, path: str) -> None:
         self._ledger.note_read(self._trace, file := self._ledger.name_of(path))

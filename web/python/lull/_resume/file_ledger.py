@@ -110,9 +110,11 @@ class FileLedger:
         return bool(self._lasting)
 
     def name_of(self, path: str) -> str:
-        real = os.path.realpath(path)
-        name = relative_path(real, self._root) if is_within(real, self._root) else real
-        return name + "/" * path.endswith("/")
+        return self.spelling_of(os.path.realpath(path)) + "/" * path.endswith("/")
+
+    def spelling_of(self, path: str) -> str:
+        """Names an absolute path without following its links."""
+        return relative_path(path, self._root) if is_within(path, self._root) else path
 
     def path_of(self, file: str) -> str:
         return os.path.join(self._root, file)

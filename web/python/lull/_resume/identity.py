@@ -19,6 +19,7 @@ from lull._base.errors import is_lull_module
 from lull._base.modules import is_own_module, is_standard_module
 from lull._base.occurrences import Undo
 from lull._resume.former.pickle_keys import FormerIdentity
+from lull._shipping.analysis import words_in
 from lull._shipping.bundle import Bundle
 from lull._shipping.call_seeds import plain_outline
 from lull._shipping.captures import Capture
@@ -39,6 +40,8 @@ class CodeVersion(NamedTuple):
     """The default generators that it names."""
     variables: frozenset[str]
     """The environment variables that are set, and that the script mentions."""
+    own_variables: frozenset[str]
+    """Those of them that this code mentions."""
     obstacle: str
     """Describes a variable whose value has no fingerprint."""
 
@@ -86,7 +89,7 @@ def code_version(
     outlines = (
         bundle.variables.outline(one) for one in filter(job.has_copy_of, capture.definitions)
     )
-    links, obstacle = [], ""
+    links, obstacle = [], "a value that cannot be copied" if is_local and job.substitutes else ""
     for name, found in (
         *((f"the code of {one.references[0].__name__}", one) for one in outlines),
         *((f"the variable {one.slot.name}", one.seen) for one in capture.variables),
@@ -99,6 +102,8 @@ def code_version(
         shared = (*found.references, *found.instances)
         links += [positions.setdefault(id(one), len(positions)) for one in shared]
     wrappers = [bundle.variables.outline(one).digest for one in capture.definitions]
+    variables = frozenset(job.requirements.variables - {"_"})
+    functions = [one for one in capture.definitions if type(one) is types.FunctionType]
     return CodeVersion(
         ingredients,
         digest_of(ingredients, links, wrappers),
@@ -106,7 +111,8 @@ def code_version(
         capture.definitions,
         [job.numbers.get(id(one)) for one in capture.definitions],
         frozenset(job.namespaces.default_generators),
-        frozenset(job.requirements.variables - {"_"}),
+        variables,
+        variables.intersection(words_in([job.text_of(one) for one in functions])),
         obstacle,
     )
 

@@ -91,7 +91,7 @@ class JournalEntry:
                 reads=self.trace.reads,
                 read_logs=self.inputs.read_logs(),
                 is_unseeded=is_unseeded,
-                variables=sorted(call.code.variables) if self.inputs.is_donated else None,
+                variables=sorted(call.code.own_variables) if self.inputs.is_donated else None,
             )
             return self._journal.put(self.key, record._asdict())
         except RecursionError:
@@ -109,9 +109,8 @@ class JournalEntry:
     def _change_since(self, record: ResultRecord) -> str:
         if record.folder not in (None, os.getcwd()):
             return "the working folder, which its result names,"
-        is_environment_relevant = self.files is None and record.variables is not None
-        new = self.call.code.variables.difference(record.variables or ())
-        if is_environment_relevant and new:
+        new = self.call.code.own_variables.difference(record.variables or ())
+        if record.variables is not None and new:
             return f"the environment variable {min(new)}"
         changes = (record.changes or {}).items()
         lost = (f"the file {file}" for file, id in changes if not self._ledger.can_redo(file, id))

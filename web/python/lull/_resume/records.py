@@ -57,4 +57,4 @@ class ResultRecord(NamedTuple):
     objection: str = ""
     """Why a record of an earlier release cannot be used."""
     variables: list[str] | None = None
-    """If a donor took part, `CodeVersion.variables`, since donors have no environment to read."""
+    """If a donor took part, `CodeVersion.own_variables`, since a donor finds none of them set."""
