@@ -165,7 +165,7 @@ def _file_uses(event: str, path: Any, *details: Any) -> Iterator[tuple[str, Any]
             yield "write", details[0]
 
 
-def _collect(use: FileUse) -> None:
+def _collect_use(use: FileUse) -> None:
     """Skips what Lull itself reads, as when it bundles the worker's state for donors."""
     frame = sys._getframe(1).f_back
     # Lull never calls `os.getenv`, except as the function of a map.
@@ -186,11 +186,11 @@ def _watch_environment() -> None:
         if isinstance(name, (str, bytes)):
             # Windows ignores the case of names.
             text = os.fsdecode(name)
-            _collect(FileUse("variable", text.upper() if os.name == "nt" else text))
+            _collect_use(FileUse("variable", text.upper() if os.name == "nt" else text))
         return get_item(environment, name)
 
     def watched_iterate(environment: Any) -> Any:
-        _collect(FileUse("environment", ""))
+        _collect_use(FileUse("environment", ""))
         return iterate(environment)
 
     kind.__getitem__, kind.__iter__ = watched_get_item, watched_iterate
@@ -201,15 +201,15 @@ class _WatchedArguments(list[str]):
 
     def __getitem__(self, index: Any) -> Any:
         if index != 0:
-            _collect(FileUse("arguments", ""))
+            _collect_use(FileUse("arguments", ""))
         return super().__getitem__(index)
 
     def __iter__(self) -> Iterator[str]:
-        _collect(FileUse("arguments", ""))
+        _collect_use(FileUse("arguments", ""))
         return super().__iter__()
 
     def __contains__(self, word: object) -> bool:
-        _collect(FileUse("arguments", ""))
+        _collect_use(FileUse("arguments", ""))
         return super().__contains__(word)
 
     def __reduce__(self) -> tuple[Any, ...]:
