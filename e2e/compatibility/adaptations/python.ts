@@ -136,12 +136,7 @@ export const forPython: Adaptations = {
       from: / +monkeypatch.setattr\(subprocess, "CREATE_NEW_PROCESS_GROUP"/,
       to: '    monkeypatch.setattr(lull, "_runtime_version", lambda _: (24, 0))\n$&',
     },
-    // The imitation of a donor does not report draws and reads, as real donors do.
-    {
-      file: /test_resume\.py$/,
-      from: /def test_a_map_is_keyed_by_its_seeds_args_and_table.*\n/,
-      to: '$&    donor.effects = {"drawn": ["random"]}\n',
-    },
+    // The imitation of a donor does not report its reads, as real donors do.
     {
       file: /test_resume\.py$/,
       from: /(def test_a_call_with_a_changed_input_in_its_outputs[^]*?True\)\])\}/,

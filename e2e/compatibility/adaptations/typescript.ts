@@ -85,7 +85,7 @@ export const forTypeScript: Adaptations = {
     {
       file: /gateway\/server\.test\.ts$/,
       from: 'hasPythonPackage: async',
-      to: "pythonVersions: async () => ['python-3.14.0'], pythonPackages: async () => [], $&",
+      to: "pythonVersions: async () => ['python-3.14.0'], pythonPackages: async () => [], pythonRequirements: async () => [], $&",
     },
     // Besides the results, it bounds a donor's attempts, which depend on the length of parts.
     { file: /faulty-donors\.test\.ts$/, from: /expect\(failures\)\.toBeLessThan\(.*/, to: '' },

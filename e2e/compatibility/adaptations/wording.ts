@@ -3,6 +3,14 @@ import type { Adaptations } from './adaptation.ts';
 
 export const forWording: Adaptations = {
   '0.2.0': [
+    // In so narrow a terminal, the bar is now shorter.
+    { file: /test_progress\.py$/, from: '"COLUMNS": "36"', to: '"COLUMNS": "70"' },
+    {
+      file: /test_progress\.py$/,
+      from: 'shown.split(b"\\r"))) == 35',
+      to: 'shown.partition(b"\\n")[2].split(b"\\r"))) < 70',
+    },
+
     { file: /job-runner\.test\.ts$/, from: /"lull results \$\{id\}(?=")/g, to: '$& --json' },
   ],
   'wire 4': [
@@ -35,7 +43,7 @@ export const forWording: Adaptations = {
     },
     {
       file: /test_progress\.py$/,
-      from: 'assert b"\\n" not in shown',
+      from: 'b"\\n" not in shown',
       to: '$&.partition(b"\\n")[2]',
     },
     {
@@ -54,7 +62,7 @@ export const forWording: Adaptations = {
     { file: /test_gateway\.py$/, from: 'Node 99 or later.\\n"', to: 'Node 99 or later."' },
     {
       file: /test_gateway\.py$/,
-      from: /"(?:Node is not installed|npm package is not installed)[^"]*"/g,
+      from: /(["'])(?:Node|npm package) is not installed.*\1/g,
       to: '"has no command line"',
     },
   ],
