@@ -28,6 +28,7 @@ export const formats = new Map([
   [18, '94647419'],
   [19, 'd414817a'],
   [20, 'c6df0667'],
+  [21, '2c9f71ec'],
 ]);
 
 /** The first format that has each of these. */

@@ -4,7 +4,7 @@ import pathlib
 import subprocess
 
 TODAY = pathlib.Path(__file__).parents[1]
-COMMITS = {"0.4.0": "a7f4a54a", "0.5.0": "14d5c3e6"}
+COMMITS = {"0.4.0": "a7f4a54a", "0.5.0": "14d5c3e6", "format 21": "2c9f71ec"}
 
 
 def client_of(release, folder):

@@ -63,7 +63,15 @@ def run(tmp_path, tmp_path_factory):
 
 @pytest.mark.parametrize(
     "release, parts",
-    [("0.4.0", {}), ("0.4.0", MAP), ("0.5.0", {}), ("0.5.0", MAP), ("0.5.0", LOCAL)],
+    [
+        ("0.4.0", {}),
+        ("0.4.0", MAP),
+        ("0.5.0", {}),
+        ("0.5.0", MAP),
+        ("0.5.0", LOCAL),
+        ("format 21", {}),
+        ("format 21", LOCAL),
+    ],
 )
 def test_a_run_of_an_earlier_release_continues(open_gateway, run, release, parts):
     before, _ = run(release, **parts)
