@@ -6,6 +6,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { importsIn, namesBoundBy, parsePython } from '../../data/text/code/python-statements.ts';
 
 const docstring = /^"""([\s\S]*?)"""\n/;
+/** In one module, `lull.map` would hide the built-in function from all other code. */
+const builtinMap = /(?<![\w.`]|def )map\(/g;
 
 export function amalgamate(entry: 'lull' | 'lull_worker' | 'lull_terminal'): string {
   const sections = new Map<string, string>();
@@ -35,6 +37,10 @@ export function amalgamate(entry: 'lull' | 'lull_worker' | 'lull_terminal'): str
       else fromImports.set(from, new Set([...(fromImports.get(from) ?? []), ...names]));
     }
     body += source.slice(copied);
+    if (entry === 'lull' && module !== entry && body.search(builtinMap) >= 0) {
+      body = body.replaceAll(builtinMap, 'builtins.$&');
+      plainImports.add('import builtins\n');
+    }
     for (const name of defined) {
       if ((owners.get(name) ?? module) !== module)
         throw new Error(`${module} and ${owners.get(name)} both define ${name}.`);
