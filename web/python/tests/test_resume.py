@@ -388,6 +388,10 @@ def test_a_damaged_or_torn_record_costs_only_itself(folder, capsys):
     assert "are ignored: 1" in capsys.readouterr().err
 
 
+def test_a_key_cannot_bring_a_record_along():
+    assert not Journal("saved").put("finished:\n00000000 change:1", True)
+
+
 def test_two_writers_keep_each_others_records():
     one, other = Journal("saved"), Journal("saved")
     for journal, key in ((one, "a"), (other, "b"), (one, "c")):

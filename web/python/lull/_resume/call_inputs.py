@@ -82,7 +82,7 @@ class CallInputs:
                 self._add(kind, file)
             if kind == "database":
                 self._note_link(name)
-                self._folder.databases.opened_in[self._process].add(file)
+                self._folder.databases.note_opened(self._process, file)
         elif kind != "variable" or self._counts(name):
             self._add(kind, name)
 

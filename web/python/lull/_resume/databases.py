@@ -20,6 +20,7 @@ from lull._resume.journal import Journal
 
 _GENERATION = ""
 _UNREADABLE = "sqlite_master"
+_OPEN_DATABASES_MAX = 16
 _ROWS_PER_FETCH = 1000
 _LOCK_SECONDS_MAX = 30
 
@@ -30,8 +31,12 @@ class Databases:
     def __init__(self, journal: Journal, ledger: FileLedger) -> None:
         self._journal, self._ledger = journal, ledger
         self._digests: dict[str, tuple[object, dict[str, str]]] = {}
-        self.opened_in: dict[str, set[str]] = collections.defaultdict(set)
-        """The databases of each process, whose connections may stay open between calls."""
+        self.opened_in: dict[str, list[str]] = collections.defaultdict(list)
+        """The latest databases of each process, whose connections may stay open between calls."""
+
+    def note_opened(self, process: str, file: str) -> None:
+        others = [one for one in self.opened_in[process] if one != file]
+        self.opened_in[process] = [file, *others][:_OPEN_DATABASES_MAX]
 
     def state_of(self, file: str) -> str:
         return json.dumps(self._tables(file), sort_keys=True)

@@ -114,6 +114,9 @@ class Journal(RecordIndex):
 
     def put(self, key: str, value: Any) -> bool:
         """Whether it was written. The run goes on without, as its results are still of use."""
+        # A key may have a part that was copied from an untrusted record.
+        if key.split() != [key]:
+            return False
         body = f"{key} {json.dumps(to_typed(value, key))}\n".encode()
         with self._lock:
             try:
