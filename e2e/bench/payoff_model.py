@@ -15,12 +15,12 @@ PROCESSES = 8
 CALLS, MEAN_SECONDS, BYTES_PER_CALL = 2000, 5, 1000
 DONOR_START_SECONDS = 10
 # With 2 000 calls, these of the donors' results are set aside and computed here too.
-SAMPLES = {1, 2, 3, 16, 64, 256, 1024}
+SAMPLES = {1, 16, 32, 128, 512}
 SEEDS = 30
 
 
 def finish_time(costs: list[float], speeds: list[float]) -> float:
-    rules, front, back = payoff.Payoff(PROCESSES), 0, len(costs) - 1
+    rules, front, back = payoff.Payoff(), 0, len(costs) - 1
     free = [(0.0, 0.0)] * PROCESSES  # By time, with a donor's speed or else zero.
     returns: dict[int, float] = {}
     owed, asked_at, end = 0.0, None, 0.0
@@ -39,10 +39,10 @@ def finish_time(costs: list[float], speeds: list[float]) -> float:
                 end = max(end, now)
                 continue
             rules.computed, waiting = now * PROCESSES, sum(costs[front:]) if not asked_at else 0
-            if speeds and not asked_at and rules.repays_start(waiting, 0, payoff.GATEWAY_SECONDS):
+            if speeds and not asked_at and rules.repays_start(PROCESSES, waiting, payoff.GATEWAY_SECONDS):
                 asked_at = now
                 owed += payoff.GATEWAY_SECONDS
-                owed += len(costs) * payoff.sending_cost(1, BYTES_PER_CALL, BYTES_PER_CALL)
+                owed += len(costs) * payoff.sending_cost(1, BYTES_PER_CALL)
                 for one in speeds:
                     heapq.heappush(free, (now + DONOR_START_SECONDS, one))
             share = payoff.OPEN_JOB_SHARE / PROCESSES if asked_at else 0

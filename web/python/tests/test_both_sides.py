@@ -1,7 +1,6 @@
 """With local=True, it does not matter whether a call ran here or on a donor."""
 
 import logging
-import math
 import pathlib
 import random
 import re
@@ -9,36 +8,21 @@ import socket
 import threading
 
 import pytest
-from front_ends import FRONT_ENDS, executor, lull_map, pool
+from conftest import use_gateway
+from eager_donors import ask_eagerly
+from front_ends import FRONT_ENDS, executor, lull_map, pool, restart
 from open_gateway import sent
 
 import lull
-from lull._local import dispatcher, offers, request, saved_call, tally, verification
 from lull._local.payoff import Payoff
-from lull._resume import saved_results
+from lull._local.worker_session import WorkerSession
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
 
 
 @pytest.fixture(autouse=True)
-def gate(monkeypatch):
-    """Any work repays donors, and local calls wait until four are back, or none can be."""
-    monkeypatch.setattr(tally, "_said_lines", set())
-    monkeypatch.setattr(Payoff, "repays_start", lambda *_: True)
-    monkeypatch.setattr(Payoff, "allowance", lambda *_: math.inf)
-    monkeypatch.setattr(offers, "is_worth_sending", lambda *_: True)
-    opened, returned = threading.Event(), []
-
-    def follow(owner, name, action):
-        method = getattr(owner, name)
-        monkeypatch.setattr(owner, name, lambda *args: (method(*args), action())[0])
-
-    follow(
-        offers.Offers, "_on_settled", lambda: returned.append(1) or returned[3:] and opened.set()
-    )
-    follow(verification.Verifier, "keep_local", opened.set)
-    follow(dispatcher.LocalDispatcher, "_run_in_process", lambda: opened.wait(120))
-    return opened
+def eager(monkeypatch):
+    ask_eagerly(monkeypatch.setattr, 6)
 
 
 def taken(notices):
@@ -61,13 +45,16 @@ def test_effects_happen_once_and_numbers_are_the_same(
     def run():
         main.rng = random.Random(1)
         with front_end(local=True, processes=1, seed=1, outputs=["log"]) as map:
-            return map(main.work, range(6))
+            return map(main.work, range(7))
 
+    ask_eagerly(monkeypatch.setattr, 7)
     mixed, (printed, notices) = run(), capsys.readouterr()
-    assert sorted(printed.split()) == sorted(pathlib.Path("log").read_text().split()) == [*"012345"]
+    assert (
+        sorted(printed.split()) == sorted(pathlib.Path("log").read_text().split()) == [*"0123456"]
+    )
     assert taken(notices) >= 2, notices
-    monkeypatch.setattr(Payoff, "repays_start", lambda *_: False)
-    assert run() == mixed and len({*sum(mixed, ())}) == 24
+    monkeypatch.setattr(Payoff, "knows_pace", lambda *_: False)
+    assert run() == mixed and len({*sum(mixed, ())}) == 28
 
 
 def test_the_scripts_seeds_give_the_numbers_of_donors(open_gateway, script, capsys):
@@ -85,7 +72,8 @@ def test_the_scripts_seeds_give_the_numbers_of_donors(open_gateway, script, caps
             return map(work, range(6))
 
     assert run(local=True, processes=1) == run()
-    assert taken(capsys.readouterr().err) >= 2
+    notices = capsys.readouterr().err
+    assert taken(notices) >= 2, notices
 
 
 def test_a_maps_task_reaches_donors(open_gateway, capsys):
@@ -140,38 +128,22 @@ def test_an_effect_that_donors_would_silently_omit_happens_here(
 
 
 @pytest.mark.parametrize("front_end", [lull_map, pool, executor])
-def test_a_later_difference_revokes_a_maps_accepted_results(
+def test_more_answers_get_more_checks_before_any_is_used(
     front_end, open_gateway, script, capsys, monkeypatch
 ):
-    # The first result agrees, the next two are accepted, and the fourth is a sample again.
-    monkeypatch.setattr(verification, "_NEXT_SAMPLE_AT", 4)
-    on_result, compare = verification.Verifier.on_result, verification.Verifier.compare
-    arrived = []
-
-    def in_order(self, call, outcome):
-        arrived.append((call, outcome._replace(value=tampered(outcome.value, len(arrived)))))
-        if len(arrived) == 1:
-            on_result(self, *arrived[0])
-
-    def tampered(value, change):
-        return [one + change for one in value] if type(value) is list else value + change
-
-    def compare_and_go_on(self, call, *outcome):
-        compare(self, call, *outcome)
-        for later in arrived[1:4] if call is arrived[0][0] else ():
-            on_result(self, *later)
-
-    monkeypatch.setattr(verification.Verifier, "on_result", in_order)
-    monkeypatch.setattr(verification.Verifier, "compare", compare_and_go_on)
-    work = script("def work(n): print(n); return n").work
+    ask_eagerly(monkeypatch.setattr, 24)
+    source = (
+        "import sys\ndef work(n): print(n); return n + (n > 3 and sys.platform == 'emscripten')"
+    )
+    work = script(source).work
     with front_end(local=True, processes=1) as map:
-        assert map(work, range(6)) == [*range(6)]
+        assert map(work, range(24)) == [*range(24)]
     printed, notices = capsys.readouterr()
-    assert sorted(printed.split()) == [*"012345"]
+    assert printed.split() == [str(n) for n in range(24)]
     assert "Donors give other results" in notices and "already" not in notices
 
 
-def test_a_log_handler_that_cannot_travel_gets_every_line(manual, script, monkeypatch):
+def test_a_log_handler_that_cannot_travel_gets_every_line(open_gateway, script, monkeypatch):
     main = script("""
         import logging.handlers
         handler = logging.handlers.RotatingFileHandler("log")
@@ -181,7 +153,7 @@ def test_a_log_handler_that_cannot_travel_gets_every_line(manual, script, monkey
     with pool(local=True, processes=1) as map:
         map(main.work, range(6))
     main.handler.close()
-    assert pathlib.Path("log").read_text().split() == [*"012345"] and not manual.jobs
+    assert pathlib.Path("log").read_text().split() == [*"012345"]
 
 
 def test_donors_help_with_a_loop_like_scikit_learns(open_gateway, script, capsys):
@@ -196,36 +168,93 @@ def test_donors_help_with_a_loop_like_scikit_learns(open_gateway, script, capsys
     assert [fit["score"] for fit in fits] == [*range(6)] and taken(capsys.readouterr().err) >= 2
 
 
-def test_donors_never_see_other_globals_than_the_forks(manual, script, capsys):
-    main = script("limit = 1\ndef work(n): return n > limit")
-    with pool(local=True, processes=1) as map:
-        main.limit = 4
-        assert map(main.work, range(12)) == [n > 1 for n in range(12)]
-    assert "limit has changed since" in capsys.readouterr().err and not manual.jobs
-
-
-def test_a_variable_that_only_a_late_argument_names_stays_here(
-    open_gateway, script, capsys, monkeypatch
-):
-    monkeypatch.setattr(request, "_SEARCHED_CALLS_MAX", 1)
-    main = script("early = late = 1\ndef work(text): return eval(text)")
+@pytest.mark.parametrize("expression", ["n * limit", "n * eval('limit')"])
+def test_donors_get_the_globals_of_the_forks(open_gateway, script, capsys, expression):
+    main = script(f"limit = 1\ndef work(n): return {expression}")
     with pool(local=True, processes=1, cross_check=False) as map:
-        main.late = 2
-        assert map(main.work, ["early", *["late"] * 11]) == [1] * 12
-    assert not taken(capsys.readouterr().err)
+        main.limit = 4
+        assert map(main.work, range(6)) == [*range(6)]
+    assert taken(capsys.readouterr().err) == 3
 
 
-def test_taking_calls_back_keeps_the_job_open(manual, gate):
+def test_donors_get_what_a_worker_has_become_and_run_no_initializer(open_gateway, script, capsys):
+    main = script("""
+        def start():
+            global dose
+            dose = 1
+            with open("started", "a") as log: log.write("+")
+        def set_dose(value):
+            global dose
+            dose = value
+        def respond(n): return n * dose
+    """)
+    with lull.Pool(1, main.start, local=True) as opened:
+        assert opened.map(main.respond, range(6)) == [*range(6)]
+        opened.apply(main.set_dose, [100])
+        assert opened.map(main.respond, range(6)) == [*range(0, 600, 100)]
+    assert taken(capsys.readouterr().err) == 6 and pathlib.Path("started").read_text() == "+"
+
+
+def test_an_answer_is_dropped_if_the_worker_has_changed_since(open_gateway, script, capsys):
+    main = script("""
+        dose = 1
+        def respond(n):
+            global dose
+            if n == 2: dose = 100
+            return n * dose
+    """)
+    with pool(local=True, processes=1, cross_check=False) as map:
+        assert map(main.respond, range(6)) == [0, 1, 200, 300, 400, 500]
+    assert "another value of dose" in capsys.readouterr().err
+
+
+def test_results_keep_their_order(open_gateway, capsys):
+    arrived = []
     with lull.Pool(1, local=True) as opened:
-        for rounds in (1, 2):
-            gate.clear()
+        results = [opened.apply_async(abs, [n], callback=arrived.append) for n in range(6)]
+        results[-1].wait()
+        assert arrived == [*range(6)]
+    assert taken(capsys.readouterr().err) == 2
+
+
+def test_a_chunk_may_not_share_an_argument_that_donors_change(open_gateway, script, capsys):
+    main = script("def work(seen): seen.append(0); return len(seen)")
+    with lull.Pool(1, local=True, cross_check=False) as opened:
+        assert opened.map(main.work, [[]] * 6, 6) == [1, 2, 3, 4, 5, 6]
+        assert opened.map(main.work, [[] for _ in range(6)], 6) == [1] * 6
+    assert taken(capsys.readouterr().err) >= 3
+
+
+def test_no_pickling_hook_gets_a_donors_data(open_gateway, script, capsys):
+    main = script("""
+        class Log:
+            def __setstate__(self, state): open(state["path"], "w").close()
+        def work(n):
+            log = Log()
+            log.path = "donor" if __import__("sys").platform == "emscripten" else "own"
+            return log
+    """)
+    with pool(local=True, processes=1, cross_check=False) as map:
+        map(main.work, range(6))
+    assert "has a Log" in capsys.readouterr().err and not pathlib.Path("donor").exists()
+
+
+def test_the_pools_of_a_script_share_a_job_and_take_calls_back(manual, monkeypatch):
+    monkeypatch.undo()
+    use_gateway(monkeypatch, manual.url)
+    ask_eagerly(monkeypatch.setattr, 6, waits_for_answers=False)
+    go_on, report = threading.Semaphore(0), WorkerSession.offer
+    monkeypatch.setattr(
+        WorkerSession, "offer", lambda self, calls: (report(self, calls), calls and go_on.acquire())
+    )
+    for rounds in (1, 2):
+        with lull.Pool(1, local=True) as opened:
             result = opened.map_async(abs, range(6))
-            job = sent(manual, 4 * rounds)
-            gate.set()
+            job = sent(manual, 3 * rounds)
+            go_on.release()
             assert result.get() == [*range(6)]
-            manual.until(lambda: job.withdrawn == [[0, job.size]])  # noqa: B023
-    manual.until(lambda: job.ended_by == "close")
-    assert (len(manual.jobs), job.computed_locally) == (1, 12)
+        manual.until(lambda: job.withdrawn == [[0, job.size]])  # noqa: B023
+    assert len(manual.jobs) == 1 and job.computed_locally >= 6
 
 
 def test_without_node_one_line_says_so(monkeypatch, tmp_path, capsys):
@@ -255,11 +284,10 @@ def test_resuming_covers_both_sides(open_gateway, script, capsys, monkeypatch):
         with pool(local=True, processes=1, outputs=["log"], resume="saved") as map:
             return map(main.work, range(6))
 
-    first, donated, unpickled = run(), taken(capsys.readouterr().err), []
-    saved_results._resume_folders.clear()
-    load = saved_call.load_local
-    monkeypatch.setattr(saved_call, "load_local", lambda *args: unpickled.append(1) or load(*args))
-    assert run() == first and len(unpickled) == 6 - donated <= 4
+    first = run()
+    assert taken(capsys.readouterr().err) == 2
+    restart()
+    assert run() == first
     lines = pathlib.Path("log").read_text().split()
     assert capsys.readouterr().out.split() == sorted(lines) == [*"012345"]
 

@@ -1,8 +1,7 @@
 """With local=True and no site, every front end finishes as a local pool would."""
 
 import concurrent.futures.process
-import math
-import multiprocessing
+import multiprocessing.connection
 import os
 import pathlib
 import signal
@@ -13,12 +12,15 @@ import threading
 
 import pytest
 from conftest import use_gateway
+from eager_donors import forget_accounts
 from front_ends import FRONT_ENDS, joblib_loops, lull_map
 
 import lull
-from lull._local import spool, tally
-from lull._local.dispatcher import LocalDispatcher
+from lull._jobs.call_encoder import CallEncoder
+from lull._local import spool
+from lull._local.calls import STARMAP_CHUNK, Calls
 from lull._local.payoff import Payoff
+from lull._local.worker_session import WorkerSession
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
 each_front_end = pytest.mark.parametrize("front_end", FRONT_ENDS)
@@ -28,7 +30,7 @@ each_front_end = pytest.mark.parametrize("front_end", FRONT_ENDS)
 def no_site(monkeypatch):
     use_gateway(monkeypatch, "")
     monkeypatch.setattr("lull._transport.gateway.Gateway._find", pytest.fail)
-    monkeypatch.setattr(tally, "_said_lines", set())
+    forget_accounts(monkeypatch.setattr)
 
 
 @pytest.fixture
@@ -75,7 +77,7 @@ def test_values_prints_and_errors_are_those_of_a_loop(front_end, script, capsys)
 
 
 @each_front_end
-def test_what_cannot_travel_runs_here_and_a_death_is_an_error(front_end, script, capsys):
+def test_what_cannot_travel_runs_here_and_a_death_is_an_error(front_end, script):
     main = script("""
         import multiprocessing, os, threading, numpy
         lock, seen = threading.Lock(), numpy.frombuffer(multiprocessing.RawArray("d", 3))
@@ -88,8 +90,6 @@ def test_what_cannot_travel_runs_here_and_a_death_is_an_error(front_end, script,
             local_map(main.mark, [3])
         local_map(main.mark, range(3))
     assert main.seen.tolist() == [1, 2, 3]
-    [line] = capsys.readouterr().err.splitlines()
-    assert "mark() runs on this machine only" in line and "seen is in shared memory" in line
 
 
 def test_a_map_keeps_its_tasks_failures_and_items():
@@ -102,15 +102,19 @@ def test_a_map_keeps_its_tasks_failures_and_items():
 
 
 def test_a_result_that_cannot_be_pickled_fails_only_its_item(monkeypatch):
-    monkeypatch.setattr("lull._local.request.LocalRequest.chunk_size", lambda *_: 3)
+    chunks = lambda _, function, rows, count: [Calls(STARMAP_CHUNK, function, rows)]  # noqa: E731
+    monkeypatch.setattr("lull._front_ends.local_map._chunks", chunks)
     results = lull.map(lambda n: n or sys._getframe(), range(3), local=True, return_exceptions=True)
     assert (results[0].name, results[1:]) == ("ResultError", [1, 2])
 
 
 def test_a_process_that_died_while_idle_is_replaced():
     with lull.Pool(1, local=True) as pool:
-        os.kill(first := pool.apply(os.getpid), signal.SIGKILL)
-        os.waitid(os.P_PID, first, os.WEXITED | os.WNOWAIT)
+        first, [worker] = pool.apply(os.getpid), pool._pool
+        while pool._inqueue._rlock.acquire(block=False):
+            pool._inqueue._rlock.release()
+        worker.kill()
+        multiprocessing.connection.wait([worker.sentinel])
         assert pool.apply(os.getpid) != first
 
 
@@ -155,10 +159,8 @@ def test_a_generator_of_joblib_keeps_the_values_with_which_it_began(script, monk
         def scaled(n):
             with lock: return n * scale
     """)
-    has_changed, run = threading.Event(), LocalDispatcher._run_in_process
-    monkeypatch.setattr(
-        LocalDispatcher, "_run_in_process", lambda *args: has_changed.wait() and run(*args)
-    )
+    has_changed, route = threading.Event(), WorkerSession.route
+    monkeypatch.setattr(WorkerSession, "route", lambda *args: has_changed.wait() and route(*args))
     with parallel_config(backend="lull", local=True):
         results = Parallel(2, return_as="generator")(map(delayed(main.scaled), range(4)))
     main.scale = 2
@@ -238,35 +240,33 @@ def test_an_unchanged_program_gets_such_pools(start, method):
     """
     printed, notices = start(source, "-m", "lull").communicate(timeout=120)
     assert printed == "4 True ['--seed']\n9 [1]\n", notices
-    first, second, third = notices.splitlines()
-    assert "Donors can then read" in first and "is a queue" in second and "too short" in third
+    first, second = notices.splitlines()
+    assert "Donors can then read" in first and "too short" in second
 
 
-def test_the_pools_of_multiprocess_are_replaced_if_they_fork(start):
+def test_the_pools_of_multiprocess_and_joblib_are_covered(start):
     source = """
-        import multiprocess
+        import joblib, multiprocess, lull
         if __name__ == "__main__":
             for method in ("fork", "spawn"):
                 with multiprocess.get_context(method).Pool(1) as pool:
-                    print(pool.map(lambda n: -n, [1]), type(pool).__module__.partition(".")[0])
+                    print(pool.map(lambda n: -n, [1]))
+            print(joblib.Parallel(2)(joblib.delayed(lambda n: -n)(n) for n in (2, 3)))
+            print(lull._local.local_side.launch_tally().finished)
     """
     printed, notices = start(source, "-m", "lull").communicate(timeout=120)
-    assert printed == "[-1] lull\n[-1] multiprocess\n", notices
+    assert printed == "[-1]\n[-1]\n[-2, -3]\n4\n", notices
 
 
 def test_a_program_without_a_pool_is_told_so(start):
     assert "created no Pool" in start("", "-m", "lull").communicate()[1]
 
 
-def test_single_calls_of_a_forked_function_share_one_capture(script, monkeypatch):
+def test_a_named_function_is_not_bundled(script, monkeypatch):
     main = script("table = [*range(20_000)]\ndef work(n): return table[n]")
-    encoded, encode = [], LocalDispatcher.encode
-    monkeypatch.setattr(LocalDispatcher, "encode", lambda *args: encoded.append(1) or encode(*args))
+    monkeypatch.setattr(CallEncoder, "encode", pytest.fail)
     with lull.Pool(1, local=True) as pool:
-        # As if reading variables had used up its share of the time.
-        pool._dispatcher.inherit()._next_look_at = math.inf
         assert [pool.apply(main.work, [n]) for n in range(5)] == [*range(5)]
-    assert len(encoded) == 1
 
 
 @pytest.mark.parametrize(
@@ -280,6 +280,6 @@ def test_single_calls_of_a_forked_function_share_one_capture(script, monkeypatch
     ],
 )
 def test_donors_are_asked_only_if_the_work_repays_it(processes, computed, waiting, repays):
-    payoff = Payoff(processes)
+    payoff = Payoff()
     payoff.computed = computed
-    assert payoff.repays_start(waiting, 0, 2.5) == repays
+    assert payoff.repays_start(processes, waiting, 2.5) == repays

@@ -7,6 +7,7 @@ import math
 import operator
 import select
 import socket
+import sys
 import threading
 import time
 from typing import Any, Callable
@@ -44,3 +45,12 @@ class InterruptibleConnection(http.client.HTTPConnection):
         if self.timeout is None:
             self.sock = _InterruptibleSocket(fileno=self.sock.detach())
             self.sock.settimeout(None)
+
+
+def is_interrupted() -> bool:
+    return isinstance(sys.exc_info()[1], KeyboardInterrupt) or is_exiting_after_interrupt()
+
+
+def is_exiting_after_interrupt() -> bool:
+    is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
+    return is_interrupted and not threading.main_thread().is_alive()

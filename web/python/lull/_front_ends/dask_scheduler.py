@@ -15,9 +15,9 @@ from typing import Any
 from lull._base.errors import LullError
 from lull._base.occurrences import Occurrences
 from lull._base.unknown_names import notice_near_misses
-from lull._jobs.base_dispatcher import WorkerSetup
-from lull._jobs.request import Request
-from lull._local.dispatcher import open_dispatcher
+from lull._front_ends.local_dispatcher import LocalSubmitter, open_dispatcher
+from lull._jobs.call_encoder import WorkerSetup
+from lull._jobs.donor_request import DonorRequest
 from lull._options.front_ends import DASK
 from lull._options.options import POOL_OPTIONS, Options
 from lull._shipping.call_bundle import Invocation
@@ -55,7 +55,7 @@ def _dask_get(graph: Any, keys: Any, **keywords: Any) -> Any:
         dispatcher.end()
 
 
-def _declare_functions(request: Request, tasks: dict[Any, Any]) -> None:
+def _declare_functions(request: DonorRequest | LocalSubmitter, tasks: dict[Any, Any]) -> None:
     """In a fixed order, so that a similar graph has the same code, and `resume=` the same keys."""
     functions = {id(task.func): task.func for task in tasks.values() if hasattr(task, "func")}
     own = [f for f in functions.values() if isinstance(f, types.FunctionType) and not _in_dask(f)]
@@ -82,7 +82,11 @@ def _positions(tasks: dict[Any, Any], keys: Any) -> dict[Any, int]:
 
 
 def _submit_task(
-    request: Request, positions: dict[Any, int], is_local: bool, _execute: Any, chunk: list[Any]
+    request: DonorRequest | LocalSubmitter,
+    positions: dict[Any, int],
+    is_local: bool,
+    _execute: Any,
+    chunk: list[Any],
 ) -> concurrent.futures.Future[Any]:
     """The future has what `dask.local.batch_execute_tasks` would return for the chunk."""
     key, (task, dependencies), *_ = chunk[0]

@@ -3,25 +3,22 @@
 from __future__ import annotations
 
 import concurrent.futures
-import itertools
 import operator
 import os
 import threading
 from collections.abc import Iterable, Iterator
 from typing import Any, Callable, TypeVar
 
-from lull._jobs.base_dispatcher import WorkerSetup
-from lull._jobs.request import Request
-from lull._local.dispatcher import open_dispatcher
+from lull._front_ends.local_executor import local_executor_class
+from lull._front_ends.mixing import become
+from lull._jobs.call_encoder import WorkerSetup
+from lull._jobs.dispatcher import Dispatcher
+from lull._jobs.donor_request import DonorRequest
 from lull._options.front_ends import EXECUTOR
 from lull._options.options import Options
 from lull._shipping.call_bundle import Invocation
 
 _Value = TypeVar("_Value")
-
-
-class _Chunk(tuple[Any, ...]):
-    """The arguments of several calls, on their way through the inherited `map`."""
 
 
 class Executor(concurrent.futures.Executor):
@@ -45,19 +42,22 @@ class Executor(concurrent.futures.Executor):
             raise ValueError("max_workers must be greater than 0")
         if max_tasks_per_child is not None and operator.index(max_tasks_per_child) < 1:
             raise ValueError("max_tasks_per_child must be >= 1")
+        if (parsed := Options(EXECUTOR, options, Executor)).is_local:
+            arguments = max_workers, mp_context, initializer, initargs
+            local = local_executor_class(Executor)
+            become(self, local, parsed, *arguments, max_tasks_per_child=max_tasks_per_child)
+            return
         # Scripts read this to decide how to split their data.
         self._max_workers = max_workers or os.cpu_count() or 1
-        setup = WorkerSetup(initializer, initargs, max_tasks_per_child, max_workers, mp_context)
-        self._dispatcher = open_dispatcher(Options(EXECUTOR, options, Executor), setup)
+        setup = WorkerSetup(initializer, initargs, max_tasks_per_child)
+        self._dispatcher = Dispatcher(parsed, setup)
         # By thread, because the inherited `map` calls `submit`.
-        self._maps: dict[int, Request] = {}
+        self._maps: dict[int, DonorRequest] = {}
 
     def submit(
         self, fn: Callable[..., _Value], /, *args: Any, **kwargs: Any
     ) -> concurrent.futures.Future[_Value]:
         request = self._maps.get(threading.get_ident()) or self._dispatcher.request()
-        if args and type(args[0]) is _Chunk:
-            return request.submit(Invocation(fn, tuple(args[0]), None))
         return request.submit(Invocation(fn, args, kwargs))
 
     def map(
@@ -69,11 +69,6 @@ class Executor(concurrent.futures.Executor):
         request = self._maps[threading.get_ident()] = self._dispatcher.request(*iterables)
         try:
             with request.mapping():
-                if (size := options.get("chunksize", 1)) > 1 and self._dispatcher.options.is_local:
-                    rows = zip(*iterables)
-                    chunks = iter(lambda: _Chunk(itertools.islice(rows, size)), ())
-                    lists: Any = super().map(fn, chunks, **options)
-                    return (value for values in lists for value in values)
                 return super().map(fn, *iterables, **options)
         finally:
             self._maps.pop(threading.get_ident(), None)
@@ -81,7 +76,7 @@ class Executor(concurrent.futures.Executor):
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         self._dispatcher.close()
         if cancel_futures:
-            self._dispatcher.cancel_all(spares_running=True)
+            self._dispatcher.cancel_all()
         if wait:
             self._dispatcher.wait()
 

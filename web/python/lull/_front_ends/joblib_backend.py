@@ -8,9 +8,10 @@ import threading
 from typing import Any, Callable
 
 from lull._base.unknown_names import notice_near_misses
+from lull._front_ends.local_dispatcher import open_dispatcher
 from lull._front_ends.local_fallback import LocalFallback
-from lull._jobs.base_dispatcher import WorkerSetup
-from lull._local.dispatcher import open_dispatcher
+from lull._front_ends.loky_workers import LokyWorkers
+from lull._jobs.call_encoder import WorkerSetup
 from lull._options.front_ends import JOBLIB
 from lull._options.options import POOL_OPTIONS, Options
 from lull._shipping.call_bundle import Invocation
@@ -53,6 +54,7 @@ class _JoblibBackend:
         self._count = count = self.effective_n_jobs(n_jobs)
         options = {k: v for k, v in {**self._defaults, **keywords}.items() if k in _PROCESS_OPTIONS}
         self._start_processes = functools.partial(_local_backend, count, parallel, options)
+        self._open_workers = functools.partial(LokyWorkers, parallel=parallel, options=options)
         return count
 
     def effective_n_jobs(self, n_jobs: int | None) -> int:
@@ -72,9 +74,8 @@ class _JoblibBackend:
             else:
                 options = dict(self._settings)
                 start = options.pop("initializer", None), options.pop("initargs", ())
-                dispatcher = open_dispatcher(
-                    parsed := Options(JOBLIB, options), WorkerSetup(*start, processes=self._count)
-                )
+                parsed, setup = Options(JOBLIB, options), WorkerSetup(*start, processes=self._count)
+                dispatcher = open_dispatcher(parsed, setup, self._open_workers)
                 # Like the maps of a pool, the loops of one configuration have different numbers.
                 dispatcher.seed = self._seeds.setdefault(parsed.seed, dispatcher.seed)
                 self._calls: LocalFallback = LocalFallback(dispatcher, self._start_processes)

@@ -2,28 +2,33 @@
 
 from __future__ import annotations
 
-import functools
-import itertools
+import collections
 import os
 import pathlib
 import sys
 import types
-from collections import defaultdict
-from collections.abc import Iterator
-from typing import Any, Callable
+from typing import Any
 
 from lull._base.errors import notify
 from lull._base.import_hooks import when_imported
-from lull._front_ends.executor import Executor
-from lull._front_ends.pool import Pool
+from lull._front_ends.local_executor import local_executor_class
+from lull._front_ends.local_pool import local_pool_class
+from lull._front_ends.loky_workers import relay_loky
+from lull._local.local_side import launch_tally
+from lull._options.front_ends import EXECUTOR, JOBLIB, POOL, FrontEnd
+from lull._options.options import Options
 
 _LAUNCH_NOTICE = (
     "this program's process pools may ask donors for help. Donors can then read the functions "
     "that the pools run, the values that those use, and the files of --shared."
 )
 _NO_POOL_NOTICE = (
-    "the program created no Pool or ProcessPoolExecutor, so donors could not help. "
-    'For joblib, use parallel_config(backend="lull", local=True).'
+    "the program created no Pool or ProcessPoolExecutor, and no processes of joblib, so donors "
+    "could not help."
+)
+_JOBLIB_NOTICE = (
+    "--seed and --resume do not cover joblib's own processes. For those, use "
+    'parallel_config(backend="lull", local=True) with seed= or resume=.'
 )
 
 
@@ -41,7 +46,9 @@ def launch() -> None:
     parser.add_argument("--package", **wheels, metavar="WHEEL", help=text)
     text = "saves results there, so that another run computes only the missing ones"
     parser.add_argument("--resume", type=os.path.abspath, metavar="FOLDER", help=text)
-    parser.add_argument("--seed", help="makes the calls' random numbers repeatable")
+    parser.add_argument("--seed", help="gives each call random numbers of its own, repeatably")
+    text = "accepts any picklable result; only on your own cores or in a private network"
+    parser.add_argument("--unpickle", action="store_true", help=text)
     parser.add_argument("--progress", action="store_true", default=None, help="shows a bar")
     parser.add_argument("-m", action="store_true", help="the script is the name of a module")
     parser.add_argument("script", nargs=argparse.PARSER, help="followed by its arguments")
@@ -53,50 +60,68 @@ def launch() -> None:
     # The program may change its working folder.
     for name in ("shared", "outputs", "packages"):
         options[name] = [os.path.abspath(path) for path in options[name]]
-    created: dict[type, Iterator[int]] = defaultdict(itertools.count)
-    substitute = functools.partial(_substitute_pool, options, created)
-    substitute(multiprocessing.pool.Pool, Pool)
-    substitute(concurrent.futures.process.ProcessPoolExecutor, Executor)
-    # SALib and pathos use this copy of multiprocessing. Except for forks, it has other rules.
-    when_imported("multiprocess.pool", lambda module: substitute(module.Pool, Pool, _forks))
+    pools = _LaunchedPools(options)
+    pools.substitute(multiprocessing.pool.Pool, POOL, local_pool_class("multiprocessing"))
+    pools.substitute(
+        concurrent.futures.process.ProcessPoolExecutor, EXECUTOR, local_executor_class()
+    )
+    # SALib and pathos use this copy of multiprocessing.
+    when_imported(
+        "multiprocess.pool",
+        lambda module: pools.substitute(module.Pool, POOL, local_pool_class("multiprocess")),
+    )
+    when_imported(
+        "joblib", lambda joblib: relay_loky(joblib.parallel.LokyBackend, pools.joblib_options)
+    )
     notify(_LAUNCH_NOTICE)
     _run_as_main(sys.argv[0], is_module)
-    if not created:
+    if not pools.counts:
         notify(_NO_POOL_NOTICE)
 
 
-def _substitute_pool(
-    options: dict[str, Any],
-    created: dict[type, Iterator[int]],
-    original: Any,
-    ours: type,
-    applies: Callable[..., bool] = lambda *_, **__: True,
-) -> None:
-    """The class stays, because its subclasses, such as ThreadPool, depend on its internals."""
-    script_id = os.getpid()
-    # `isinstance` goes by this, whereas calling the class does not run the original's __init__.
-    disguised = type(ours.__name__, (ours,), {"__class__": original, "__module__": __name__})
+class _LaunchedPools:
+    """Gives the pools of the program's own process the options of the command."""
 
-    def create(cls: type, *args: Any, **kwargs: Any) -> Any:
-        if cls is not original or os.getpid() != script_id or not applies(*args, **kwargs):
-            return object.__new__(cls)
-        # A program may open a pool for each round, which must not repeat the last one's numbers.
-        number = next(created[ours])
-        seed = options["seed"] and f"{options['seed']} {ours.__name__} {number}"
-        return disguised(*args, **kwargs, **{**options, "seed": seed}, local=True)
+    def __init__(self, flags: dict[str, Any]) -> None:
+        self._flags, self._script_id = flags, os.getpid()
+        self.counts: collections.Counter[FrontEnd] = collections.Counter()
 
-    original.__new__ = staticmethod(create)
+    def substitute(self, standard: Any, front_end: FrontEnd, local: type) -> None:
+        """Other subclasses, such as ThreadPool, stay as they are."""
 
+        def create(cls: type, *_: Any, **__: Any) -> Any:
+            if cls is not standard or os.getpid() != self._script_id:
+                return object.__new__(cls)
+            pool: Any = object.__new__(local)
+            # A program may open a pool for each round, which must not repeat earlier numbers.
+            name, seed = "Pool" if front_end is POOL else "Executor", self._flags["seed"]
+            seed = seed and f"{seed} {name} {self.counts[front_end]}"
+            pool._options = self._options(front_end, seed, self._flags["resume"])
+            return pool
 
-def _forks(*_: Any, context: Any = None, **__: Any) -> bool:
-    return bool((context or sys.modules["multiprocess"]).get_start_method() == "fork")
+        standard.__new__ = staticmethod(create)
+
+    def joblib_options(self) -> Options | None:
+        if os.getpid() != self._script_id:
+            return None
+        if self._flags["seed"] or self._flags["resume"]:
+            launch_tally().say(_JOBLIB_NOTICE)
+        return self._options(JOBLIB, None, None)
+
+    def _options(self, front_end: FrontEnd, seed: str | None, resume: str | None) -> Options:
+        self.counts[front_end] += 1
+        own = {"seed": seed or None, "resume": resume, "streams": bool(seed or resume)}
+        options = Options(front_end, {**self._flags, **own, "local": True})
+        options.is_launched = True
+        return options
 
 
 def _run_as_main(script: str, is_module: bool) -> None:
     """`runpy.run_path` would take the module away while a pool's calls may still need it."""
     import runpy
 
-    main = sys.modules["__main__"] = types.ModuleType("__main__")
+    # Results from spawned workers name the script's classes by the second name.
+    main = sys.modules["__main__"] = sys.modules["__mp_main__"] = types.ModuleType("__main__")
     if is_module:
         vars(runpy)["_run_module_as_main"](script)
     else:

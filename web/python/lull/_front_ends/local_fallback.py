@@ -11,8 +11,8 @@ import threading
 from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, notify
+from lull._front_ends.local_dispatcher import LocalDispatcher
 from lull._jobs.dispatcher import Dispatcher
-from lull._local.dispatcher import LocalDispatcher
 from lull._shipping.call_bundle import Invocation
 from lull._values.data_objects import is_returnable_estimator
 
@@ -79,6 +79,7 @@ class LocalFallback:
         if not self._is_local:
             self._is_local = True
             _notify_once(f"this Parallel runs on your own machine. {reason}")
+            assert isinstance(self.dispatcher, Dispatcher)
             self.dispatcher.cancel_all()
 
     def _run_locally(self, call: Invocation, outcome: Any) -> None:

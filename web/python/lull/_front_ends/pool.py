@@ -11,23 +11,23 @@ from typing import Any, Callable
 
 from lull._base.errors import LullError
 from lull._checking.sample_check import function_key
+from lull._front_ends.local_pool import CALLS_PER_MAP_MAX, local_pool_class
+from lull._front_ends.mixing import become
 from lull._front_ends.pool_results import AsyncResult, Callback, ResultIterator
-from lull._jobs.base_dispatcher import WorkerSetup
-from lull._jobs.request import Request
-from lull._local.dispatcher import open_dispatcher
+from lull._jobs.call_encoder import WorkerSetup
+from lull._jobs.dispatcher import Dispatcher
+from lull._jobs.donor_request import DonorRequest
 from lull._options.front_ends import POOL
 from lull._options.options import Options
 from lull._shipping.call_bundle import Invocation
 
 _Function = Callable[..., Any]
 
-_CALLS_PER_MAP_MAX = 4096
-
 
 class Pool:
     """Replaces a multiprocessing.Pool. Donors compute, whatever `processes` says.
 
-    local      True makes `processes` compute on this machine, and asks donors where that pays
+    local      True makes it a standard pool of `processes`, which asks donors where that pays
     shared     the files and folders that calls read
     outputs    the folders or files that calls write
     resume     a folder that saves results, so that another run computes only the missing ones
@@ -51,13 +51,17 @@ class Pool:
             not isinstance(maxtasksperchild, int) or maxtasksperchild < 1
         ):
             raise ValueError("maxtasksperchild must be a positive int or None")
+        if (parsed := Options(POOL, options, Pool)).is_local:
+            local = local_pool_class("multiprocessing", Pool)
+            become(self, local, parsed, processes, initializer, initargs, maxtasksperchild, context)
+            return
         # pathos reads these two to decide whether it can keep a pool.
         self._maxtasksperchild, self._state = maxtasksperchild, "RUN"
         # Scripts read these two to decide how to split their data.
         self._processes = processes or os.cpu_count() or 1
         self._pool = [None] * self._processes
-        setup = WorkerSetup(initializer, initargs, maxtasksperchild, self._processes, context)
-        self._dispatcher = open_dispatcher(Options(POOL, options, Pool), setup)
+        setup = WorkerSetup(initializer, initargs, maxtasksperchild)
+        self._dispatcher = Dispatcher(parsed, setup)
         self._dispatcher.inherit()
         self._callback_lock = threading.RLock()
         self._iterators: list[ResultIterator] = []
@@ -112,15 +116,12 @@ class Pool:
         self._require_running()
         rows = [tuple(row) for row in iterable]
         # `chunksize` was chosen for a few cores, and would leave donors idle.
-        size = math.ceil(len(rows) / _CALLS_PER_MAP_MAX) or 1
-        if counts_tasks := self._maxtasksperchild is not None:
+        size = math.ceil(len(rows) / CALLS_PER_MAP_MAX) or 1
+        if self._maxtasksperchild is not None:
             size = min(size, chunksize or size)
         request = self._request(range(0, len(rows), size))
-        count = 0 if counts_tasks or chunksize == 1 else len(rows)
         with request.mapping():
-            futures = [
-                one for _, one in request.submit_chunks(func, self._guarded(rows), size, count)
-            ]
+            futures = list(request.submit_chunks(func, self._guarded(rows), size))
         return AsyncResult(
             request.calls, futures, _flattened, (callback, error_callback), self._callback_lock
         )
@@ -169,7 +170,7 @@ class Pool:
         if self._state != "RUN":
             raise ValueError("Pool not running")
 
-    def _request(self, *inputs: Iterable[Any]) -> Request:
+    def _request(self, *inputs: Iterable[Any]) -> DonorRequest:
         self._require_running()
         return self._dispatcher.request(*inputs)
 
@@ -183,7 +184,7 @@ class Pool:
         request = self._request(items)
         # Its variables are captured now, not when the thread gets to it.
         request.declare(function, is_only=True)
-        futures = (one for _, one in request.submit_chunks(function, self._paced(items), size, 0))
+        futures = request.submit_chunks(function, self._paced(items), size)
         iterator = ResultIterator(request.calls, futures, is_ordered)
         self._iterators = [*(other for other in self._iterators if not other.is_fed), iterator]
         self._latest = function_key(function), iterator

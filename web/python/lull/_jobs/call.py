@@ -22,9 +22,12 @@ class CallGroup:
 
     def __init__(self, abandon: Callable[[list[CallIdentity]], None]) -> None:
         self._abandon = abandon
-        self.unfinished: set[Any] = set()
+        self.unfinished = unfinished = set[Any]()
         self.identities: list[CallIdentity] = []
         self.is_interrupted = False
+        self.has_just_raised = False
+        """Whether the last result that the script took from its iterator was an error."""
+        self.cancel: Callable[[], None] = lambda: cancel_futures(list(unfinished))
 
     @contextlib.contextmanager
     def blocking(self) -> Iterator[None]:
@@ -37,7 +40,7 @@ class CallGroup:
 
     def interrupt(self) -> None:
         self.is_interrupted = True
-        cancel_futures(list(self.unfinished))
+        self.cancel()
         self._abandon(self.identities)
 
     def on_raise(self) -> None:
@@ -90,11 +93,9 @@ class CallFuture(concurrent.futures.Future[Any]):
             self._on_settled(self)
 
 
-def cancel_futures(futures: list[CallFuture], spares_running: bool = False) -> None:
-    """Those that run in a local process come last, or the next would start in their place."""
-    running = [future for future in futures if not future.cancel()]
-    for future in () if spares_running else running:
-        concurrent.futures.Future.cancel(future)
+def cancel_futures(futures: list[CallFuture]) -> None:
+    for future in futures:
+        future.cancel()
 
 
 def fail_all(futures: Iterable[CallFuture], error: BaseException) -> None:
@@ -108,9 +109,18 @@ class CallThread(threading.Thread):
     """One that runs the callbacks of futures, and so must never wait for all of them."""
 
 
-class Call(Expected):
+class JobCall:
+    """What an open job needs of a call. If the job ends early, `future` gets the error."""
+
+    future: CallFuture
+    item: SplitItem
+    """It is empty once a large one has been sent."""
+    on_result: Callable[[Any, str, dict[str, Any]], None]
+    sent_bytes = 0
+
+
+class Call(Expected, JobCall):
     on_draws: Callable[[Sequence[str]], None] | None = None
-    on_result: Callable[[Call, str, dict[str, Any]], None]
 
     def __init__(
         self,
@@ -124,6 +134,4 @@ class Call(Expected):
             invocation.name, decoder, len(invocation.args) if invocation.kwargs is None else None
         )
         self.function, self.future, self.bundle = function_key(invocation.function), future, bundle
-        self.item = item
-        """Empty once a large one has been sent."""
-        self.runs, self.sent_bytes = 1, 0
+        self.item, self.runs = item, 1

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import functools
 import sys
 import threading
@@ -11,22 +12,25 @@ from collections.abc import Iterable, Iterator
 from typing import Any, Callable
 
 from lull._base.errors import ItemError, LullError, notify
+from lull._base.interruptible import (
+    InterruptSafeCondition,
+    is_exiting_after_interrupt,
+    is_interrupted,
+    wait_interruptibly,
+)
 from lull._checking.recomputation import CheckRequest
 from lull._checking.sample_check import CrossCheck
 from lull._jobs.activity import Activity
-from lull._jobs.base_dispatcher import (
-    NO_SETUP,
-    BaseDispatcher,
-    WorkerSetup,
-    is_exiting_after_interrupt,
-)
-from lull._jobs.call import Call, CallFuture, CallGroup, CallThread, fail_all
-from lull._jobs.job_code import is_load_failure
-from lull._jobs.open_job import CALLS_PER_JOB_MAX, OpenJob, job_registry
+from lull._jobs.call import Call, CallFuture, CallGroup, CallThread, cancel_futures, fail_all
+from lull._jobs.call_encoder import NO_SETUP, CallEncoder, WorkerSetup
+from lull._jobs.donor_request import DonorRequest
+from lull._jobs.job_code import BundleCode, is_load_failure, job_key
+from lull._jobs.open_job import CALLS_PER_JOB_MAX, OpenJob, job_registry, send_calls
 from lull._jobs.pieces import joined_parts
-from lull._jobs.request import Request
 from lull._options.options import Options
 from lull._progress.advice import show_advice
+from lull._progress.job_links import show_link
+from lull._progress.resume_suggestion import resume_suggestion
 from lull._receiving.result_decoder import Outcome
 
 # A batch leaves when no call has come for this long, or when it has waited for the maximum.
@@ -40,12 +44,24 @@ _RUNS_MAX = 5
 _INTERRUPT_POLL_SECONDS = 0.5
 
 
-class Dispatcher(BaseDispatcher):
+class Dispatcher(CallEncoder):
     """Its thread lives only while calls are unsettled, and may keep the script from exiting."""
 
     def __init__(self, options: Options, setup: WorkerSetup = NO_SETUP) -> None:
         super().__init__(options, setup)
+        self._calls_max, self._gateway = setup.calls_max, self._session.gateway
+        self._owner = None if options.front_end.shares_jobs else object()
+        self._files = self._session.files
         self._files.announce()
+
+        # Guards the rest.
+        self._lock = threading.RLock()
+        self._changed = InterruptSafeCondition(self._lock)
+        self._unsettled: set[CallFuture] = set()
+        self._holds, self._last_call_at = 0, 0.0
+        self._is_closed = self._has_failure = False
+        # Not Thread.join, after whose interruption Python before 3.13 exits without the thread.
+        self._finished: threading.Event | None = None
         self._queue: collections.deque[Call] = collections.deque()
         self._queued_bytes = 0
         self._has_cancelled = self._has_reported_failure = False
@@ -55,8 +71,12 @@ class Dispatcher(BaseDispatcher):
         self._began_at = time.monotonic()
         self._last_job: OpenJob | None = None
 
-    def request(self, *inputs: Iterable[Any]) -> Request:
-        return Request(self, *inputs)
+    def request(self, *inputs: Iterable[Any]) -> DonorRequest:
+        with self._changed:
+            # If no call is unfinished, later ones see the files as they are now.
+            if all(future.done() for future in self._unsettled):
+                self._files.begin_stage()
+        return DonorRequest(self, *inputs)
 
     def create_future(self, group: CallGroup) -> CallFuture:
         if not self._gateway.has("encodedValues"):
@@ -81,9 +101,58 @@ class Dispatcher(BaseDispatcher):
         with self._changed:
             self._changed.wait_for(lambda: self._queued_bytes < 2 * BATCH_BYTES_MAX)
 
+    @contextlib.contextmanager
+    def batching(self) -> Iterator[None]:
+        """The calls made inside travel together, unless that takes long."""
+        with self._changed:
+            self._holds += 1
+        try:
+            yield
+        finally:
+            with self._changed:
+                self._holds -= 1
+                self._last_call_at = time.monotonic()
+                if not self._holds:
+                    self._changed.notify_all()
+
+    def cancel_all(self) -> None:
+        with self._changed:
+            futures = list(self._unsettled)
+        cancel_futures(futures)
+        self.leave()
+
+    def leave(self) -> None:
+        """The script may be leaving the pool by an exception, and may then try again."""
+        if is_interrupted() or isinstance(sys.exc_info()[1], Exception):
+            resume_suggestion.on_interruption()
+            if is_interrupted() or self._has_failure:
+                self.receiver.abandon()
+
+    @contextlib.contextmanager
+    def blocking(self) -> Iterator[None]:
+        """Surrounds a wait for all calls, which Ctrl-C cancels."""
+        try:
+            yield
+        except KeyboardInterrupt:
+            self.cancel_all()
+            raise
+
+    def wait(self) -> None:
+        if not isinstance(threading.current_thread(), CallThread):
+            with self.blocking():
+                if finished := self._finished:
+                    wait_interruptibly(finished.wait)
+                self._after_wait()
+
     def close(self) -> None:
-        super().close()
+        with self._changed:
+            self._is_closed = True
         self._close_idle_jobs()
+
+    def end(self) -> None:
+        """Follows a loop or a graph, however that has ended."""
+        self.cancel_all()
+        self.wait()
 
     def _after_wait(self) -> None:
         job, self._last_job = self._last_job, None
@@ -255,7 +324,7 @@ class Dispatcher(BaseDispatcher):
                 # They must not queue behind an interrupted map.
                 if job and self._has_cancelled and job.cancelled_share > 0.5:
                     job.close()
-                job = self.send_batch(batch, job, activity.display.notify)
+                job = self._send_batch(batch, job, activity.display.notify)
                 activity.current = self._last_job = job
                 activity.jobs = [*(other for other in activity.jobs if other is not job), job]
             if job := job or self._last_job:
@@ -265,6 +334,20 @@ class Dispatcher(BaseDispatcher):
             self.renew()
             for call in batch:
                 call.future.fail(error)
+
+    def _send_batch(
+        self, batch: list[Call], last: OpenJob | None, show: Callable[[str], None]
+    ) -> OpenJob:
+        with self.encoding:
+            (bundle := batch[0].bundle).update_code()
+            prelude, code = bundle.prelude(self._calls_max), BundleCode.of(bundle)
+        key = job_key(self._session, prelude, code, self._owner)
+        job, is_new = send_calls(key, batch, last)
+        if is_new and self.options.shows_links:
+            show_link(self._gateway, job.id, show)
+        if is_new and self.receiver.saved:
+            self.receiver.saved.verify(self._files.workspace)
+        return job
 
     def _sample(self, check: CrossCheck, batch: list[Call]) -> None:
         def request(calls: list[Call], positions: list[int]) -> CheckRequest:

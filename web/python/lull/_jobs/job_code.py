@@ -10,8 +10,9 @@ from lull._base.errors import LullError
 from lull._jobs.pieces import ItemPart, Piece
 from lull._protocol.increments import OWN_CODE, CodeLoadError, Increment
 from lull._shipping.bundle import PICKLE_FILE
-from lull._shipping.call_bundle import CodeSnapshot
+from lull._shipping.call_bundle import CallBundle, CodeSnapshot
 from lull._shipping.local_packages import local_version
+from lull._shipping.session import JobNeeds, Session
 from lull._transport.gateway import Gateway
 from lull._values.msgpack import pack
 
@@ -40,6 +41,32 @@ class JobKey(NamedTuple):
             path: file for path, file in spec["shared"].items() if path != PICKLE_FILE
         }
         return self.gateway, self.owner, spec, self.context, self.code.epilogue
+
+
+class BundleCode(NamedTuple):
+    """What a job needs of a bundle at one moment."""
+
+    name: str
+    text: str
+    needs: JobNeeds
+    snapshot: CodeSnapshot
+
+    @staticmethod
+    def of(bundle: CallBundle) -> BundleCode:
+        return BundleCode(bundle.name, bundle.code, JobNeeds.of(bundle), bundle.snapshot)
+
+
+def job_key(session: Session, prelude: str, code: BundleCode, owner: object) -> JobKey:
+    """It may download packages, so it must not be called with a lock that calls need."""
+    workspace = session.files.workspace
+    spec = session.spec(code.name, code.needs, prelude + code.text, workspace.files)
+    # A function that joins a job later could not turn them on.
+    if any(".checkpoint" in source for source in code.snapshot.sources):
+        spec["checkpoints"] = True
+    # Otherwise the contents are in the spec.
+    versions = workspace.versions if session.files.is_strict else None
+    context = prelude, session.options.forwarded.get("name"), versions
+    return JobKey(session.gateway, owner, spec, code.snapshot, context)
 
 
 class JobCode:

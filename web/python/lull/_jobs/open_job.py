@@ -8,11 +8,11 @@ import json
 import os
 import threading
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from lull._base.errors import LullError
-from lull._jobs.call import Call, CallThread, fail_all
+from lull._jobs.call import CallThread, JobCall, fail_all
 from lull._jobs.job_code import JobCode, JobKey
 from lull._jobs.pieces import Carriers, ItemPart, SplitItem
 from lull._jobs.submit import post_job
@@ -38,9 +38,9 @@ _KEPT_ITEM_BYTES_MAX = 16 * 1024
 class OpenJob:
     """If it `is_optional`, this machine computes its calls too, and `conclude` ends each."""
 
-    def __init__(self, key: JobKey, calls: list[Call], is_optional: bool = False) -> None:
+    def __init__(self, key: JobKey, calls: Sequence[JobCall], is_optional: bool = False) -> None:
         self.key, self._is_optional = key, is_optional
-        self._undecided: dict[Call, int] = {}
+        self._undecided: dict[JobCall, int] = {}
         self._withdrawn: set[int] = set()
         self._computed_locally = self._reused = 0
         self._gateway = key.gateway
@@ -56,7 +56,7 @@ class OpenJob:
         self.code = JobCode(key, self.id)
         self._closes_at = time.time() + _OPEN_SECONDS_MAX
         self._is_open, self._has_ended = True, False
-        self._pending: dict[int, Call] = {}
+        self._pending: dict[int, JobCall] = {}
         self._appending = threading.Lock()
         self._sent_bytes = self._returned_bytes = 0
         self._released: list[tuple[int, int]] | None = None
@@ -84,7 +84,7 @@ class OpenJob:
     def can_run(self, key: JobKey, calls: int) -> bool:
         return self._is_open and self.code.can_run(key, calls, not self.has_pending)
 
-    def append(self, key: JobKey, calls: list[Call]) -> bool:
+    def append(self, key: JobKey, calls: Sequence[JobCall]) -> bool:
         """False if the calls need another job. It is safe to run them twice."""
         with self._appending:
             is_full = self._appends >= _APPENDS_MAX or self._size + len(calls) > CALLS_PER_JOB_MAX
@@ -105,7 +105,7 @@ class OpenJob:
     def has_undecided(self) -> bool:
         return bool(self._undecided)
 
-    def conclude(self, is_used: Mapping[Call, bool], computed_locally: int) -> None:
+    def conclude(self, is_used: Mapping[JobCall, bool], computed_locally: int) -> None:
         """Withdraws the calls whose results are not used. The count is since the last time."""
         for call in is_used.keys() & self._undecided.keys():
             if not is_used[call]:
@@ -163,7 +163,7 @@ class OpenJob:
         else:
             self._gateway.request("POST", path, body)
 
-    def _encode(self, calls: list[Call], code: list[ItemPart]) -> list[Any]:
+    def _encode(self, calls: Sequence[JobCall], code: list[ItemPart]) -> list[Any]:
         items = []
         for index, call in enumerate(calls, self._size):
             item = self._carriers.encode(index, call.item.with_code(code))
@@ -172,7 +172,7 @@ class OpenJob:
         self._carriers.trim()
         return items
 
-    def _expect(self, first: int, calls: list[Call]) -> None:
+    def _expect(self, first: int, calls: Sequence[JobCall]) -> None:
         for index, call in enumerate(calls, first):
             self._pending[index] = call
             if self._is_optional:
@@ -185,7 +185,7 @@ class OpenJob:
 
     def _read(self) -> None:
         failure: BaseException = LullError("The job ended before the call finished.", "job-ended")
-        delivering: list[Call] = []
+        delivering: list[JobCall] = []
         try:
             query = "&attached=on" if self._gateway.has("attachedResults") else ""
             path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
@@ -203,7 +203,7 @@ class OpenJob:
         job_registry.discard(self)
         fail_all([call.future for call in (*delivering, *self._pending.values())], failure)
 
-    def _deliver(self, call: Call, line: dict[str, Any]) -> None:
+    def _deliver(self, call: JobCall, line: dict[str, Any]) -> None:
         self._returned_bytes += call.sent_bytes
         self._carriers.on_return(line["index"])
         if not self._is_release_due:
@@ -253,6 +253,18 @@ class OpenJob:
         if ranges != self._released and self._gateway.has("releases"):
             self._post("release", ranges)
             self._released = ranges
+
+
+def send_calls(
+    key: JobKey, calls: Sequence[JobCall], last: OpenJob | None, is_optional: bool = False
+) -> tuple[OpenJob, bool]:
+    """Appends them to `last` or to an idle job if it can. Returns their job, and if it is new."""
+    job = last or job_registry.take(key, len(calls))
+    if job is not None and job.append(key, calls):
+        return job, False
+    if job is not None:
+        job.close()
+    return OpenJob(key, calls, is_optional), True
 
 
 class _JobRegistry:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import hashlib
 import itertools
@@ -12,10 +11,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of
-from lull._base.errors import LullError
 from lull._base.occurrences import Undo
-from lull._jobs.base_dispatcher import BaseDispatcher
-from lull._jobs.call import Call, CallFuture, CallGroup
+from lull._jobs.call import CallGroup
+from lull._jobs.call_encoder import CallEncoder
 from lull._jobs.pieces import ItemPart
 from lull._protocol.call_context import (
     CAPTURED,
@@ -50,78 +48,14 @@ _SHARED_BYTES_MIN = 256
 class Request:
     """Its calls see the script's variables and seeds as they are now. A map has `inputs`."""
 
-    _call_errors: type[Exception] = LullError
-    """Those of encoding that fail the call's future, not the script's step."""
-
-    def __init__(self, dispatcher: BaseDispatcher, *inputs: Iterable[Any]) -> None:
-        self._dispatcher, self._receiver = dispatcher, dispatcher.receiver
+    def __init__(self, encoder: CallEncoder, *inputs: Iterable[Any]) -> None:
+        self._encoder, self._receiver = encoder, encoder.receiver
         calls = operator.length_hint(inputs[0], _CALLS_GUESSED) if inputs else 1
-        self._moment = Moment(max(calls, 1), is_map=bool(inputs) and dispatcher.options.has_streams)
-        self._seeds = {ENTROPY: dispatcher.seed} if dispatcher.seed else script_seeds()
+        self._moment = Moment(max(calls, 1), is_map=bool(inputs) and encoder.options.has_streams)
+        self._seeds = {ENTROPY: encoder.seed} if encoder.seed else script_seeds()
         self._loops = enclosing_loops() if self._receiver.saved else ""
         self._prepared: dict[Capture, Prepared] = {}
         self.calls = CallGroup(self._receiver.abandon)
-        dispatcher.refresh_files()
-
-    def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
-        """Captures the code and variables of a function that will be called later."""
-        with contextlib.suppress(LullError), self._dispatcher.encoding:
-            bundle, _, capture = self._dispatcher.encode(Invocation(function, (), {}), self._moment)
-            seeds = self._prepare(bundle, capture).seeds
-            if is_only:
-                self._moment.pinned, self._seeds = (bundle, capture), seeds
-
-    @contextlib.contextmanager
-    def mapping(self) -> Iterator[None]:
-        """For submitting all calls of a map, whose results the script takes in order."""
-        with self._dispatcher.batching(), self.calls.blocking():
-            yield
-
-    def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
-        """`position` tells equal calls apart if their order may vary."""
-        if self.calls.is_interrupted:
-            raise LullError("The calls were cancelled by an interrupt.", "job-ended")
-        dispatcher = self._dispatcher
-        future = dispatcher.create_future(self.calls)
-        with dispatcher.batching():
-            try:
-                with dispatcher.encoding:
-                    call = self._encode(invocation, position, future)
-            except self._call_errors as error:
-                future.fail(error)
-            else:
-                self._dispatch(call)
-        return future
-
-    def submit_chunks(
-        self, function: Callable[..., Any], rows: Iterable[tuple[Any, ...]], size: int, count: int
-    ) -> Iterator[tuple[int, CallFuture]]:
-        """Each after its length. Given the `count` of rows, chunks may be larger than `size`."""
-        rest = iter(rows)
-        for first in rest:
-            more = max(size, self.chunk_size(function, count)) - 1
-            # A checkpoint belongs to one call.
-            if more and (lacks_task(function, first) or has_item_task(first)):
-                more = 0
-            chunk = first, *itertools.islice(rest, more)
-            yield len(chunk), self.submit(Invocation(function, chunk, None))
-
-    def chunk_size(self, function: Callable[..., Any], rows: int) -> int:
-        """Donors size their parts themselves."""
-        return 1
-
-    def _dispatch(self, call: Any) -> None:
-        self._dispatcher.submit(call)
-
-    def _encode(self, invocation: Invocation, position: int, future: CallFuture) -> object:
-        bundle, item, capture = self._dispatcher.encode(invocation, self._moment)
-        prepared = self._prepare(bundle, capture)
-        streams = self._streams(invocation, position, prepared.seeds, prepared)
-        split = self._dispatcher.splitter.split(item, prepared.changes, prepared.pack(streams))
-        call = Call(invocation, future, bundle, split, prepared.decoder)
-        call.on_draws = streams.on_draws
-        call.identity = self._identify(invocation, item, prepared, streams)
-        return call
 
     def _streams(
         self, call: Invocation, position: int, seeds: dict[str, Seed], prepared: Prepared | None
@@ -175,7 +109,7 @@ class Request:
         return identity
 
     def _repetitions(self, call: Invocation, prepared: Prepared, undo: Undo | None) -> list[int]:
-        if not self._dispatcher.options.has_streams:
+        if not self._encoder.options.has_streams:
             return []
         variables, seed = prepared.bundle.variables, self._seeds.get(ENTROPY)
         return repetitions_of(call, prepared.capture, variables, seed, undo)
@@ -196,7 +130,7 @@ class Request:
                 capture,
                 seeds,
                 states[:_GENERATORS_NAMED_MAX],
-                self._dispatcher.splitter.cut(pack(capture.changes), _SHARED_BYTES_MIN),
+                self._encoder.splitter.cut(pack(capture.changes), _SHARED_BYTES_MIN),
                 OutcomeDecoder(bundle, session.received_paths, session.trusts_donors),
                 code_version(bundle, capture, {}, session.options.is_local)
                 if self._receiver.saved
@@ -226,6 +160,16 @@ class StreamKeys(NamedTuple):
     seeded: dict[str, bytes]
     undo: Undo
     on_draws: Callable[[Sequence[str]], None] | None
+
+
+def chunks_of(
+    function: Callable[..., Any], rows: Iterable[tuple[Any, ...]], size: int
+) -> Iterator[tuple[tuple[Any, ...], ...]]:
+    rest = iter(rows)
+    for first in rest:
+        # A checkpoint belongs to one call.
+        is_alone = size == 1 or lacks_task(function, first) or has_item_task(first)
+        yield first, *itertools.islice(rest, 0 if is_alone else size - 1)
 
 
 def _stream_keys(

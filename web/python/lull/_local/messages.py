@@ -1,34 +1,60 @@
-"""What the script and a local process tell each other."""
+"""What the script and the workers of its pools tell each other."""
 
 from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from lull._jobs.job_code import BundleCode
+from lull._jobs.pieces import SplitItem
+from lull._local.worker_streams import StreamScope
+from lull._options.options import Options
+from lull._protocol.call_context import PackedKeys
+
+
+class Packed(NamedTuple):
+    """Calls that need more than the standard pool offers: code by value, streams or `resume=`."""
+
+    route: int
+    extent: int
+    """The size of the route's bundle that has all of their code."""
+    roots: bytes
+    """A pickled list of their functions and classes, which `calls` names by negative numbers."""
+    calls: Any
+    """Pickled `Calls`. It is a `SpooledPickle` until it leaves the script."""
+    keys: PackedKeys | None
+    arrays: list[Any]
+    """The large arrays in `calls`, which loky shares with its workers through memory maps."""
+
+
+class Parcel(NamedTuple):
+    """The outcome of packed calls. Without `data`, the script has it already."""
+
+    data: bytes = b""
+    traceback: str = ""
+    """If it has one, `data` is an exception."""
+
 
 class Scope(NamedTuple):
-    """What several calls have in common."""
+    """What the tasks of one route have in common."""
 
-    roots: bytes
-    """A pickled list of their functions and classes, which calls name by negative numbers."""
-    generators: list[str]
-    digests: dict[int, str]
-    """Of those generators, by their id or their number as a root."""
+    streams: StreamScope
     changes: list[bytes]
-    uses_numpy: bool = False
-    catches_errors: bool = False
+    catches_errors: bool
     """A chunk goes on after an error, and has a `RowFailure` in its place."""
-    has_seed: bool = False
+    resumes: bool
+    needs_fork: bool = False
 
 
 class CodeUpdate(NamedTuple):
-    """The part of a bundle that a process lacks."""
+    """The part of a bundle that a worker lacks."""
 
     is_new: bool
+    extent: int
     sources: list[str]
     pickles: bytes
     first_lines: list[int]
     paths: dict[str, str]
-    """Of the source files, by their aliases."""
+    """The paths of the source files, by their aliases."""
     importable: set[str]
     """The user's modules that have finished loading."""
     initializer: int | None
@@ -36,47 +62,61 @@ class CodeUpdate(NamedTuple):
     logging: dict[str, Any]
 
 
-class Assignment(NamedTuple):
-    call: bytes
-    streams: tuple[list[bytes], int] | None
-    scope: Scope | None = None
-    """None if it is that of the last call."""
-    code: CodeUpdate | None = None
-    resumes: bool = False
-
-
 class Printed(NamedTuple):
     stream: str
     data: bytes
 
 
-class Reply(NamedTuple):
-    outcome: bytes
-    """The pickled value, or with a `traceback` the exception."""
-    traceback: str = ""
-    seconds: float = 0
-    drawn: tuple[str, ...] = ()
-    """The random sources that it has used. Known only with `resume=`."""
+class EncodingOrder(NamedTuple):
+    """Asks a worker to encode waiting calls for donors, with its own state."""
+
+    calls: bytes
+    """Consecutive pickles, each with `Calls` or `Packed`, and a start and an end among its rows."""
+    options: Options
+    wheel_names: list[str]
+    folder: str
+    """The working folder that donors will have."""
+    cells: dict[str, Any]
+    """The entries of `linecache` that have no file, such as the cells of a notebook."""
+    seconds_max: float
 
 
-class Channel:
-    """Behaves like a connection of multiprocessing, which only its own processes can inherit."""
+class Premise(NamedTuple):
+    """The state from which a donor computes some calls, and what their result may refer to."""
 
-    def __init__(self, reader: Any, writer: Any) -> None:
-        self._reader, self._writer = reader, writer
+    variables: dict[str, bytes]
+    arguments: bytes
+    numbers: list[int | None]
+    """The job's number for each of the state's definitions."""
+    file_aliases: dict[str, str]
+    context: bytes
+    """The seeds."""
 
-    def send_bytes(self, data: bytes) -> None:
-        self._writer.writelines([len(data).to_bytes(8, "little"), data])
-        self._writer.flush()
 
-    def recv_bytes(self) -> bytes:
-        return self._read(int.from_bytes(self._read(8), "little"))
+class EncodedCalls(NamedTuple):
+    code: BundleCode
+    items: list[tuple[SplitItem, Premise]]
+    """There may be fewer than were ordered."""
+    seconds: float
 
-    def close(self) -> None:
-        self._reader.close()
-        self._writer.close()
 
-    def _read(self, size: int) -> bytes:
-        if len(data := bytes(self._reader.read(size))) < size:
-            raise EOFError
-        return data
+class Answer(NamedTuple):
+    """What a donor has returned for the rows from the worker's next one up to `end`."""
+
+    end: int
+    line: dict[str, Any]
+    premise: Premise
+    may_unpickle: bool
+    outputs: list[str]
+
+
+class Directions(NamedTuple):
+    """The script's reply to a worker that is about to run a row."""
+
+    is_cancelled: bool = False
+    next_stop: int | None = None
+    """A later row of this task, before which the worker must ask again."""
+    wants_next_task: bool = False
+    """Whether it must ask before its next task, however soon that comes."""
+    answer: Answer | None = None
+    order: EncodingOrder | None = None

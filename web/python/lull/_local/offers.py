@@ -1,259 +1,210 @@
-"""Offers waiting calls to donors, and withdraws those that no longer wait.
-
-All of it happens in a thread that nothing depends on, so a slow or absent site delays no call.
-"""
+"""Decides when a worker is to encode waiting calls for donors. All pools of a script share this."""
 
 from __future__ import annotations
 
-import contextlib
 import functools
+import io
 import itertools
+import linecache
+import os
 import threading
-import time
-import weakref
-from collections.abc import Iterator
-from typing import Any, Callable
+from collections.abc import Hashable
+from typing import Any
 
-from lull._base.errors import LullError, held_warnings
-from lull._base.generators import is_generator
-from lull._jobs.base_dispatcher import BaseDispatcher
-from lull._jobs.call import Call, CallFuture, CallGroup, CallThread
-from lull._jobs.dispatcher import BATCH_BYTES_MAX
-from lull._jobs.open_job import OpenJob, job_registry
-from lull._local.backlog import LocalCall, Workload
+from lull._checking.sample_check import function_key
+from lull._local.calls import Calls
+from lull._local.choice import spans_for_donors
+from lull._local.messages import EncodedCalls, EncodingOrder
 from lull._local.payoff import (
     GATEWAY_SECONDS,
     JOB_SECONDS,
-    OPEN_JOB_SHARE,
     SECONDS_PER_BYTE,
+    Payoff,
     is_worth_sending,
+    receiving_cost,
+    rows_per_item,
     sending_cost,
 )
-from lull._local.pickles import load_local
-from lull._local.request import LocalParts
-from lull._local.verification import Verifier
-from lull._shipping.call_bundle import CallBundle, Invocation
-from lull._shipping.logging_config import export_logging
+from lull._local.pickles import offer_pickler
+from lull._local.relay import Relay
+from lull._local.sender import Sender
+from lull._local.task import Span, Task
+from lull._local.worker_encoding import ORDER_BYTES_MAX
+from lull._local.workload import Workload
+from lull._options.options import Options
+from lull._shipping.call_bundle import Invocation
+from lull._values.registry import UnsupportedValue
 
-_OFFERED_BYTES_MAX = 48 * 2**20
-_CALLS_PER_OFFER_MAX = 4096
-# Each report is a signed event, which costs the gateway about as much as a result.
-_REPORT_EVERY_SECONDS = 3
+_SPANS_OUT_MAX = 4096
+_ANSWER_BYTES_MAX = 256 * 2**20
+_JUDGING_SECONDS_TOLERATED = 0.05
+_ENCODING_SECONDS_MIN = 0.2
 
 
 class Offers:
-    def __init__(self, dispatcher: BaseDispatcher, parts: LocalParts, verifier: Verifier) -> None:
-        self._dispatcher, self._verifier, self._router = dispatcher, verifier, parts.router
-        self._backlog, self._tally, self._payoff = parts.backlog, parts.tally, parts.payoff
-        self._session = dispatcher.receiver.session
-        self._shares_jobs = dispatcher.options.front_end.shares_jobs
-        self._offered: dict[LocalCall, Call] = {}
-        self._jobs: list[OpenJob] = []
-        """The last one takes further calls."""
-        self._counted, self._reported_at = 0, 0.0
-        self._has_asked = self._is_due = self._is_closed = False
-        self._is_idle = threading.Event()
-        self._is_idle.set()
+    def __init__(self) -> None:
+        self.lock = threading.RLock()
+        """It guards the accounts, and the tasks of all pools."""
+        self.payoff = Payoff()
+        self.sender = Sender(self.lock, self.payoff, self.keep_local, self.note_failure)
+        self._workloads: dict[Hashable, Workload] = {}
+        self._encoding: set[Workload] = set()
 
-    def review(self) -> None:
-        """Returns at once."""
-        with self._backlog.lock:
-            self._is_due = self._has_asked or self._repays_start()
-            if self._is_due and self._is_idle.is_set():
-                # Python 3.12 may refuse threads at exit.
-                with contextlib.suppress(RuntimeError):
-                    CallThread(target=self._run, name="lull-offers", daemon=True).start()
-                    self._is_idle.clear()
+    def workload_of(self, function: Any, options: Options) -> Workload:
+        if (key := (function_key(function), options.donor_view)) not in self._workloads:
+            self._workloads[key] = Workload(Invocation(function, (), {}).name)
+        return self._workloads[key]
 
-    def close(self) -> None:
-        self._is_closed = True
-        self.review()
-
-    def flush(self, seconds: float) -> None:
-        """Gives the job's page a chance to get the last counts."""
-        if self._jobs:
-            self._is_idle.wait(seconds)
-
-    def _run(self) -> None:
-        while True:
-            with self._backlog.lock:
-                if not self._is_due:
-                    return self._is_idle.set()
-                self._is_due = False
-            try:
-                if not self._has_asked:
-                    self._ask()
-                self._withdraw()
-                while calls := self._choose():
-                    self._offer(calls)
-            except Exception as error:
-                # Another attempt must be repaid by further work.
-                self._payoff.computed = 0
-                for workload in self._paces():
-                    self._verifier.keep_local(workload, str(error))
-
-    def _paces(self) -> dict[Workload, float]:
-        """The seconds per row of those that donors may help with."""
-        with self._backlog.lock:
-            waiting = (one for one in self._backlog.workloads.values() if one.waiting_rows)
-            return {w: self._backlog.seconds_per_row(w) for w in waiting if not w.is_local_only}
-
-    def _waiting_seconds(self) -> float:
-        return sum(workload.waiting_rows * pace for workload, pace in self._paces().items())
-
-    def _candidates(self) -> Iterator[tuple[LocalCall, float]]:
-        """With their costs. Donors are slower, so the calls that are about to start here stay."""
-        next_here = set(itertools.islice(self._backlog.queue, self._backlog.processes))
-        for workload, pace in self._paces().items():
-            for call in itertools.islice(reversed(workload.unsent), _CALLS_PER_OFFER_MAX):
-                size = call.arguments.unique_size + call.rows * workload.pace.result_bytes_per_row
-                cost = sending_cost(call.rows, size, call.arguments.size)
-                if call not in next_here and is_worth_sending(call.rows * pace, cost):
-                    yield call, cost
-
-    def _start_cost(self) -> float:
-        shared = sum(size for size, *_ in self._session.files.workspace.versions.values())
-        size = shared + self._dispatcher.code_bytes
-        start = JOB_SECONDS if self._session.gateway.is_connected else GATEWAY_SECONDS
-        return start + size * SECONDS_PER_BYTE
-
-    def _repays_start(self) -> bool:
-        running = self._backlog.running_seconds(self._backlog.running)
-        if not self._payoff.repays_start(self._waiting_seconds(), running, self._start_cost()):
-            return False
-        self._tally.reason = "They were too few, or too quick for the size of their data."
-        return any(self._candidates())
-
-    def _ask(self) -> None:
-        session, tally = self._session, self._tally
-        tally.saved_seconds -= self._start_cost()
-        tally.reason = "The site did not answer in time."
-        session.gateway.connect_to_site()
-        if not session.gateway.has("withdrawals"):
-            raise LullError("The gateway or the site is too old for local=True. Update it.")
-        session.check_trust()
-        site = session.gateway.origin()
-        tally.say(f"asking the donors of {site} for help. They can read the code and its data.")
-        session.files.announce()
-        tally.reason, self._has_asked = "No donor returned a result in time.", True
-
-    def _choose(self) -> list[LocalCall]:
-        with self._backlog.lock:
-            allowance, chosen = (
-                self._payoff.allowance(self._waiting_seconds()),
-                dict[LocalCall, float](),
-            )
-            pending = [call for call, offer in self._offered.items() if not offer.future.done()]
-            room = _OFFERED_BYTES_MAX - sum(call.arguments.unique_size for call in pending)
-            for call, cost in self._candidates():
-                if allowance <= 0 or room <= 0:
-                    # Each append has a cost of its own, so it waits until it is worth making.
-                    if len(chosen) < len(pending) / 2:
-                        return []
-                    break
-                chosen[call] = cost
-                allowance, room = allowance - cost, room - call.arguments.unique_size
-            for call, cost in chosen.items():
-                del call.workload.unsent[call]
-                self._payoff.spent += cost
-                self._tally.saved_seconds -= cost
-            return list(chosen)
-
-    def _offer(self, calls: list[LocalCall]) -> None:
-        batch: dict[LocalCall, Call] = {}
-        size, bundle = 0, None
-        for call in filter(self._is_wanted, calls):
-            try:
-                offer = self._encode(call)
-            except Exception as error:
-                self._verifier.on_failure(call, LullError(str(error)))
-                continue
-            if offer.bundle is not bundle or size + offer.item.weight > BATCH_BYTES_MAX:
-                self._send(batch)
-                batch, size, bundle = {}, 0, offer.bundle
-            batch[call], size = offer, size + offer.item.weight
-        self._send(batch)
-
-    def _is_wanted(self, call: LocalCall) -> bool:
-        return call in self._backlog.queue and not (call.is_accepted or call.workload.is_local_only)
-
-    def _encode(self, call: LocalCall) -> Call:
-        assert call.prepared
-        prepared, bundle = call.prepared, call.prepared.bundle
-        self._router.verify(call.route, prepared)
-        invocation = Invocation(*load_local(call.arguments.read(), call.route.objects))
-        generators = {id(root) for root in call.route.roots if is_generator(root)}
-        with self._dispatcher.encoding:
-            item, bundle.name = bundle.encode_captured(invocation, generators), invocation.name
-            for message in bundle.warnings:
-                self._tally.say(f"warning: {message}")
-        split = self._dispatcher.splitter.split(item, prepared.changes, prepared.pack(call.streams))
-        future = CallFuture(
-            CallGroup(lambda _: None), functools.partial(self._on_settled, weakref.ref(call))
-        )
-        offer = Call(invocation, future, bundle, split, prepared.decoder)
-        offer.on_result = functools.partial(_resolve_offer, keeps_line=bool(call.saved))
-        return offer
-
-    def _send(self, batch: dict[LocalCall, Call]) -> None:
-        if not (batch := {call: offer for call, offer in batch.items() if self._is_wanted(call)}):
-            return
+    def order(self, relay: Relay, current: Task) -> tuple[EncodingOrder, list[Span]] | None:
+        """Follows a check-in of a worker that has run calls of this task's function."""
+        workload = current.workload
+        with self.lock:
+            if workload in self._encoding or not (spans := self._choose(relay, current)):
+                return None
+            self._encoding.add(workload)
+            seconds = self.payoff.allowance(relay.waiting_rows[workload] * workload.seconds_per_row)
+            bodies = [span.task.body for span in spans]
         try:
-            _require_log_handlers(next(iter(batch.values())).bundle)
-            workspace = self._session.files.current_workspace()
-            for call, offer in batch.items():
-                call.offer, offer.workspace = offer, workspace
-            self._offered.update(batch)
-            last = self._jobs[-1] if self._jobs else None
-            job = self._dispatcher.send_batch(list(batch.values()), last, self._tally.show)
+            calls, count = _pickled_calls(relay, spans, bodies)
+            self._return(spans[count:])
+            session, cells = relay.session, linecache.cache.copy().items()
+            order = EncodingOrder(
+                calls,
+                session.options.for_worker(),
+                session.wheel_names,
+                session.files.workspace.cwd,
+                {name: one for name, one in cells if len(one) == 4 and one[1] is None},
+                max(seconds, _ENCODING_SECONDS_MIN),
+            )
         except Exception as error:
-            # Later calls must not inherit what was refused, such as a package that the site lacks.
-            self._dispatcher.renew()
-            for call in batch:
-                self._verifier.keep_local(call.workload, str(error))
-        else:
-            self._jobs += [] if job is last else [job]
+            self.take(relay, spans, None)
+            is_value = isinstance(error, UnsupportedValue)
+            self.keep_local(
+                relay, workload, f"An argument {vars(error)['reason']}." if is_value else str(error)
+            )
+            return None
+        return order, spans[:count]
 
-    def _on_settled(self, find_call: Callable[[], LocalCall | None], future: CallFuture) -> None:
-        if (call := find_call()) is None:
-            return
-        if (error := future.exception()) is not None:
-            self._verifier.on_failure(call, error)
-        else:
-            self._verifier.on_result(call, future.result())
+    def take(self, relay: Relay, spans: list[Span], encoded: EncodedCalls | None) -> None:
+        """Takes what a worker has made of an order."""
+        items, workload = encoded.items if encoded else [], spans[0].task.workload
+        with self.lock:
+            self._encoding.discard(workload)
+            self._return(spans[len(items) :])
+            if not encoded:
+                return
+            rows, size = 0, 0
+            for span, (item, premise) in zip(spans, items):
+                span.item, span.premise = item, premise
+                rows, size = rows + span.end - span.start, size + span.item.weight
+                if span.start >= span.task.next_row and not workload.is_local:
+                    span.task.spans[span.start] = span
+                    relay.span_count += 1
+            workload.was_offered, workload.argument_bytes = True, size / rows
+            cost = encoded.seconds + len(items) * sending_cost(
+                rows // len(items), size / len(items)
+            )
+            self.payoff.spent += cost
+            relay.tally.saved_seconds -= cost / relay.processes
+            self.sender.send(relay, encoded.code, spans[: len(items)])
 
-    def _withdraw(self) -> None:
-        is_closed = self._is_closed
-        elapsed = time.monotonic() - self._reported_at
-        if elapsed < _REPORT_EVERY_SECONDS and self._backlog.queue:
-            return
-        self._reported_at += elapsed
-        with self._backlog.lock:
-            self._tally.saved_seconds -= OPEN_JOB_SHARE * elapsed if self._offered else 0
-            ended = itertools.filterfalse(self._is_wanted, list(self._offered))
-            is_used = {self._offered.pop(call): call.is_accepted for call in ended}
-        if not self._jobs:
-            return
-        *former, current = self._jobs
-        counted, self._counted = self._counted, self._tally.local_calls
-        for job in self._jobs:
-            job.conclude(is_used, self._counted - counted if job is current else 0)
-        current.report_reuse(self._dispatcher.receiver.reused)
-        if is_closed:
-            job_registry.park(current) if self._shares_jobs else current.close()
-        self._jobs = [] if is_closed else [*(job for job in former if job.has_undecided), current]
+    def note_use(self, relay: Relay, span: Span, judging_seconds: float) -> None:
+        with self.lock:
+            rows, workload = span.end - span.start, span.task.workload
+            seconds = rows * workload.seconds_per_row
+            span.is_used = True
+            workload.used_rows += rows
+            relay.tally.donated += rows
+            spared = seconds - receiving_cost(seconds) - judging_seconds
+            relay.tally.saved_seconds += spared / relay.processes
+            relay.advance(span.task, span.end)
+            if judging_seconds < max(seconds, _JUDGING_SECONDS_TOLERATED):
+                workload.note_gain()
+            else:
+                self.note_failure(
+                    relay, workload, "Comparing its variables takes as long as a call."
+                )
+
+    def note_failure(self, relay: Relay, workload: Workload, reason: str) -> None:
+        """The calls still run here."""
+        with self.lock:
+            relay.tally.reason = reason
+            if workload.note_failure():
+                self.keep_local(relay, workload, reason)
+
+    def keep_local(self, relay: Relay, workload: Workload, reason: str) -> None:
+        with self.lock:
+            workload.pause()
+            relay.wants_more = False
+            for task in relay.tasks.values():
+                if task.workload is workload:
+                    relay.drop_spans(task, task.rows)
+                    task.offered_from, task.probes = task.rows, ()
+            self.sender.retire_job()
+        relay.tally.explain(workload.name, reason)
+
+    def _choose(self, relay: Relay, current: Task) -> list[Span]:
+        workload, payoff, tally = current.workload, self.payoff, relay.tally
+        if workload.is_local or not payoff.knows_pace(relay.processes):
+            return []
+        size = rows_per_item(workload.seconds_per_row) if current.is_divisible else 1
+        cost = sending_cost(size, size * (workload.argument_bytes + workload.result_bytes))
+        if not is_worth_sending(size * workload.seconds_per_row, cost):
+            tally.reason = "Each call is too quick to repay sending it, with its data."
+            return []
+        waiting = relay.waiting_rows[workload] * workload.seconds_per_row
+        is_due = self.sender.has_asked or payoff.repays_start(
+            relay.processes, waiting, _start_cost(relay)
+        )
+        relay.wants_more = is_due or not current.is_announced
+        if not is_due:
+            return []
+        if current.obstacle:
+            tally.explain(workload.name, current.obstacle)
+            return []
+        count = int(min(payoff.allowance(waiting) / cost, _SPANS_OUT_MAX - relay.span_count))
+        # Each order has a cost of its own, so it waits until it is worth making.
+        if self.sender.answer_bytes > _ANSWER_BYTES_MAX or count <= self.sender.pending / 2:
+            return []
+        if self.sender.pending > relay.waiting_rows[workload] / size * 2 / 3:
+            return []
+        spans = list(itertools.islice(spans_for_donors(relay, current, size), count))
+        if not (spans or workload.was_offered):
+            tally.reason = "No calls were waiting for a process. Submit more at once."
+        return spans
+
+    def _return(self, spans: list[Span]) -> None:
+        """They may be chosen again."""
+        with self.lock:
+            for span in spans:
+                if span in span.task.probes:
+                    span.task.probes = tuple(one for one in span.task.probes if one is not span)
+                else:
+                    span.task.offered_from = max(span.task.offered_from, span.end)
 
 
-def _require_log_handlers(bundle: CallBundle) -> None:
-    """What calls log on donors would otherwise be missing from a handler that cannot travel."""
-    with held_warnings([]) as omissions:
-        if "logging" in bundle.job.requirements.modules:
-            export_logging()
-    if omissions:
-        raise LullError(omissions[0])
+def _start_cost(relay: Relay) -> float:
+    shared = sum(size for size, *_ in relay.session.files.workspace.versions.values())
+    start = JOB_SECONDS if relay.session.gateway.is_connected else GATEWAY_SECONDS
+    return start + shared * SECONDS_PER_BYTE
 
 
-def _resolve_offer(offer: Call, job: str, line: dict[str, Any], keeps_line: bool) -> None:
-    if offer.future.claim():
-        outcome = offer.decoder.outcome(job, line, offer.name, offer.chunk_size)
-        offer.future.resolve(outcome._replace(line=line) if keeps_line else outcome, None)
+def _pickled_calls(relay: Relay, spans: list[Span], bodies: list[Any]) -> tuple[bytes, int]:
+    """Returns the `calls` of an order, and how many of the spans they have."""
+    pickler, count = offer_pickler(relay.pickler, output := io.BytesIO()), 0
+    for count, (span, body) in enumerate(zip(spans, bodies), 1):  # noqa: B007
+        calls = body.part(span.start, span.end) if type(body) is Calls else body[0]
+        pickler.dump((calls, span.start, span.end))
+        if output.tell() > ORDER_BYTES_MAX:
+            break
+    return output.getvalue(), count
+
+
+def script_offers() -> Offers:
+    return _offers_of_process(os.getpid())
+
+
+@functools.cache
+def _offers_of_process(_id: int) -> Offers:
+    """A fork has none of its parent's threads and jobs."""
+    return Offers()

@@ -17,17 +17,27 @@ from lull._base.modules import is_own_module
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import is_importable
 from lull._shipping.session import Session
+from lull._shipping.unsendable import refuse_shared_state
 from lull._values.instances import new_instance
 from lull._values.numpy_values import reduce_mapped_array
+from lull._values.registry import UnsupportedValue
+
+# joblib's own default for memory maps.
+_LARGE_ARRAY_BYTES = 2**20
 
 
-def _numbered_object(number: int) -> Any:
+def _numbered_object(number: int | str) -> Any:
     """Pickles refer to this name, and `load_local` substitutes its own lookup."""
 
 
 def _default_generator(module: str) -> Any:
     importlib.import_module(module)
     return default_generators()[module]
+
+
+def reduce_exception(error: BaseException) -> Any:
+    """Pickle would call the constructor with `args`, which it may not accept."""
+    return new_instance, (type(error), error.args), vars(error)
 
 
 def numbered_roots(roots: Iterable[Any]) -> dict[int, Any]:
@@ -46,8 +56,7 @@ class LocalPickler(pickle.Pickler):
         if id(value) in self._numbers:
             return _numbered_object, (self._numbers[id(value)],)
         if kind.__reduce__ is BaseException.__reduce__ and inspect.isfunction(kind.__init__):
-            # Pickle would call the constructor with `args`, which it may not accept.
-            return new_instance, (kind, value.args), vars(value)
+            return reduce_exception(value)
         reduce = _handle_reducer(kind)
         return reduce(value) if reduce else NotImplemented
 
@@ -71,6 +80,8 @@ class CallPickler(LocalPickler):
         super().__init__(write, self._root_numbers)
         self.generators: list[Any] = []
         self.has_handles = False
+        self.large_arrays: list[Any] | None = None
+        """If it is a list, it gets those that the pool's own pickler is to send."""
 
     def reducer_override(self, value: Any) -> Any:
         kind = type(value)
@@ -85,8 +96,17 @@ class CallPickler(LocalPickler):
             self.generators.append(value)
         elif self._session.options.front_end.shares_memory_maps and reduce_mapped_array(value):
             return _reduce_to_mapping(value)
+        elif self.large_arrays is not None and _is_large_array(value):
+            self.large_arrays.append(value)
+            return _numbered_object, (f"array {len(self.large_arrays) - 1}",)
         self.has_handles |= bool(_handle_reducer(kind))
         return super().reducer_override(value)
+
+
+def _is_large_array(value: Any) -> bool:
+    numpy = sys.modules.get("numpy")
+    is_array = numpy is not None and type(value) is numpy.ndarray
+    return is_array and value.nbytes > _LARGE_ARRAY_BYTES and not value.dtype.hasobject
 
 
 def _is_of_library(definition: Any) -> bool:
@@ -112,7 +132,7 @@ def _mapped_view(kind: type, path: str, shape: Any, dtype: Any, start: int, stri
 
 
 class _LocalUnpickler(pickle.Unpickler):
-    objects: Mapping[int, Any]
+    objects: Mapping[Any, Any]
 
     def find_class(self, module: str, name: str) -> Any:
         if (module, name) == (__name__, _numbered_object.__name__):
@@ -120,16 +140,42 @@ class _LocalUnpickler(pickle.Unpickler):
         return super().find_class(module, name)
 
 
-def load_local(data: bytes, objects: Mapping[int, Any]) -> Any:
-    """Never for what a donor has sent."""
+def load_local(data: bytes, objects: Mapping[Any, Any]) -> Any:
+    """It must never get what a donor has sent."""
     unpickler = _LocalUnpickler(io.BytesIO(data))
     unpickler.objects = objects
     return unpickler.load()
 
 
-def dump_local(value: Any, numbers: Mapping[int, int]) -> bytes:
-    LocalPickler((output := io.BytesIO()).write, numbers).dump(value)
+def dump_local(value: Any, numbers: Mapping[int, int], fallback: Any = None) -> bytes:
+    """`fallback` is a class of pickler that can do more, and gets what has no number."""
+    output = io.BytesIO()
+    pickler = LocalPickler(output.write, numbers)
+    if fallback:
+        pickler = _with_override(fallback, pickler.reducer_override)(output)
+    pickler.dump(value)
     return output.getvalue()
+
+
+def offer_pickler(kind: Any, output: io.BytesIO) -> pickle.Pickler:
+    """Like a pool's own `kind` of pickler, but it refuses what only one process may load."""
+
+    def refuse_handles(value: Any) -> Any:
+        refuse_shared_state(value)
+        if _handle_reducer(type(value)) and not inspect.isroutine(value):
+            raise UnsupportedValue("is a handle of this machine")
+        return NotImplemented
+
+    return _with_override(kind, refuse_handles)(output)  # type: ignore[no-any-return]
+
+
+def _with_override(kind: Any, override: Callable[[Any], Any]) -> Any:
+    def reducer_override(self: Any, value: Any) -> Any:
+        if (reduced := override(value)) is NotImplemented and hasattr(kind, "reducer_override"):
+            return kind.reducer_override(self, value)
+        return reduced
+
+    return type(kind.__name__, (kind,), {"reducer_override": reducer_override})
 
 
 def find_cloudpickle() -> Any:

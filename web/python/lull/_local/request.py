@@ -1,235 +1,185 @@
-"""Copies a call as a process pool would. It is encoded for donors only if they are asked."""
+"""Packs the calls of one step of the script, if they need more than the standard pool offers."""
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import types
-from collections.abc import Iterator, Sized
+from collections.abc import Iterable
 from typing import Any, Callable, NamedTuple
 
 from lull._base.errors import LullError, held_warnings
 from lull._base.generators import default_generators, generator_digest
-from lull._jobs.base_dispatcher import BaseDispatcher
-from lull._jobs.call import CallFuture
+from lull._jobs.call_encoder import CallEncoder
 from lull._jobs.request import Prepared, Request, StreamKeys
-from lull._local.backlog import Backlog, LocalCall
-from lull._local.messages import Scope
-from lull._local.payoff import Payoff
-from lull._local.pickles import CallPickler
-from lull._local.routes import Route, Router
+from lull._local.calls import MAP_CHUNK, ONE_ITEM, Calls
+from lull._local.messages import Packed, Scope
+from lull._local.pickles import CallPickler, numbered_roots
+from lull._local.route import Route
+from lull._local.router import Router
 from lull._local.spool import Spool, SpooledPickle
-from lull._local.tally import Tally
-from lull._protocol.call_context import CAPTURED, ENTROPY
+from lull._local.task import Task
+from lull._local.worker import cancellation
+from lull._local.worker_streams import StreamScope
+from lull._protocol.call_context import CAPTURED, ENTROPY, has_item_task, lacks_task
 from lull._random.discovery import find_generators
 from lull._receiving.receiver import Expected
 from lull._receiving.saved_call import SavedCall
 from lull._shipping.call_bundle import Invocation
 from lull._shipping.call_seeds import Seed, captured_seed
 
-# A chunk should take this many times as long as handing it to a process does.
-_CHUNK_PAYBACK = 100
-_HANDOVER_SECONDS = 0.0005
-_HANDOVER_SECONDS_PER_BYTE = 1e-9
-# multiprocessing makes 4.
-_CHUNKS_PER_PROCESS_MIN = 16
-_SEARCHED_CALLS_MAX = 16
 
+class _Way(NamedTuple):
+    """What the calls that have the same functions and classes share."""
 
-class LocalParts(NamedTuple):
-    """What the requests of one dispatcher share."""
-
-    router: Router
-    backlog: Backlog
-    spool: Spool
-    tally: Tally
-    payoff: Payoff
-    refusals: dict[tuple[Any, ...], str]
-    """By the code that could not be bundled. Trying again for each call would be slow."""
+    route: Route
+    roots: list[Any]
+    pickled_roots: bytes
+    extent: int
+    prepared: Prepared | None
+    seeds: dict[str, Seed]
+    refusal: str
+    """Why they could not be bundled, if they had to be."""
+    is_named: bool
 
 
 class LocalRequest(Request):
-    _call_errors: Any = Exception
-
-    def __init__(self, dispatcher: BaseDispatcher, parts: LocalParts, *inputs: Any) -> None:
-        super().__init__(dispatcher, *inputs)
-        self._parts, self._is_ordered = parts, False
-        self._is_sized = bool(inputs) and isinstance(inputs[0], Sized)
-        self._held: list[LocalCall] | None = None
-        self._refusal: LullError | None = None
-        if self._receiver.saved and dispatcher.options.front_end.catches_errors:
-            # A refusal is not the failure of an item.
-            self._call_errors = ()
-        self._routes: dict[tuple[int, ...], tuple[Route, Prepared | None, dict[str, Seed]]] = {}
+    def __init__(self, encoder: CallEncoder, router: Router, *inputs: Iterable[Any]) -> None:
+        super().__init__(encoder, *inputs)
+        self._router, self._options = router, encoder.options
+        self._ways: dict[tuple[int, ...], _Way] = {}
+        self._refusals: dict[tuple[Any, ...], str] = {}
+        """By the code that could not be bundled. Trying again for each call would be slow."""
+        self.refusal: LullError | None = None
+        """Why `resume=` has refused one of its calls."""
 
     def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
+        """Captures the code and variables of a function that will be called later."""
         # Its calls will report what is wrong.
-        with contextlib.suppress(Exception), self._dispatcher.encoding:
-            call = Invocation(function, (), {})
-            _, prepared, seeds = self._route(call, self._copy(call, id).roots)
-            if is_only and prepared:
-                self._moment.pinned, self._seeds = (prepared.bundle, prepared.capture), seeds
+        with contextlib.suppress(Exception), self._encoder.encoding:
+            calls = Calls.single(function, (), {})
+            way = self._way(calls, self._copy(calls, id).roots)
+            if is_only and way.prepared:
+                self._moment.pinned = way.prepared.bundle, way.prepared.capture
+                self._seeds = way.seeds
 
-    @contextlib.contextmanager
-    def mapping(self) -> Iterator[None]:
-        """If `resume=` may refuse one of its calls, none starts before all are looked up."""
-        saved, held = self._receiver.saved, list[LocalCall]()
-        # An input of unknown length may wait for the effects of earlier calls.
-        if saved and self._is_sized and saved.ledger.has_lasting_changes:
-            self._held = held
-        self._is_ordered = True
-        with super().mapping():
-            yield
-            self._held = None
-            for call in held:
-                call.future.fail(self._refusal) if self._refusal else self._dispatch(call)
-
-    def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
-        # Earlier calls already run, so a retry after Ctrl-C must find them.
-        with self.calls.blocking() if self._receiver.saved else contextlib.nullcontext():
-            return super().submit(invocation, position)
-
-    def chunk_size(self, function: Callable[..., Any], rows: int) -> int:
-        workload = (backlog := self._parts.backlog).workload_of(function)
-        # A saved chunk is found only if the next run makes the same one.
-        if self._receiver.saved or not workload.pace.rows:
-            return 1
-        handover = _HANDOVER_SECONDS + workload.bytes_per_call * _HANDOVER_SECONDS_PER_BYTE
-        size = _CHUNK_PAYBACK * handover / (workload.pace.seconds_per_row() or 1e-9)
-        return int(min(size, rows / (_CHUNKS_PER_PROCESS_MIN * backlog.processes))) or 1
-
-    def _dispatch(self, call: LocalCall) -> None:
-        super()._dispatch(call) if self._held is None else self._held.append(call)
-
-    def _encode(self, invocation: Invocation, position: int, future: Any) -> LocalCall:
-        arguments, parts = SpooledPickle(self._parts.spool), self._parts
-        copier = self._copy(invocation, arguments.write)
-        route, prepared, seeds = self._route(invocation, copier.roots)
-        streams = self._streams(invocation, position, seeds, prepared)
-        workload = parts.backlog.workload_of(invocation.function)
-        workload.bytes_per_call = arguments.size
-        obstacle = "It is passed a pipe or the like." if copier.has_handles else route.obstacle
-        saved = self._look_up(invocation, future, route, prepared, streams, obstacle)
-        if saved and saved.is_saved:
-            prepared = None
-        elif obstacle:
-            parts.tally.explain(workload.name, obstacle)
-            prepared = None
-        rows = len(invocation.args) if invocation.kwargs is None else 1
-        return LocalCall(
-            future, workload, rows, arguments, streams, route, prepared, saved, self._is_ordered
-        )
-
-    def _look_up(
-        self,
-        call: Invocation,
-        future: Any,
-        route: Route,
-        prepared: Prepared | None,
-        streams: StreamKeys,
-        obstacle: str,
-    ) -> SavedCall | None:
-        if (results := self._receiver.saved) is None:
-            return None
-        if self._refusal:
-            # Its traceback would grow with each call of the map.
-            raise self._refusal.with_traceback(None)
+    def pack(self, task: Task, spool: Spool | None, position: int = 0) -> Task:
+        """An error becomes the task's failure. `position` tells equal calls apart."""
+        task.group = self.calls
+        task.failure = cancellation() if self.calls.is_interrupted else self.refusal
+        if task.failure:
+            return task
         try:
-            if obstacle or not prepared or prepared.bundle.job.substitutes:
-                raise LullError(obstacle or "It reaches a value that cannot be copied.")
-            self._parts.router.verify(route, prepared)
+            with self._encoder.encoding:
+                calls = Calls(*task.body)
+                calls = calls._replace(shape=MAP_CHUNK) if calls.shape == ONE_ITEM else calls
+                self._pack(task, calls, SpooledPickle(spool), position)
+        except Exception as error:
+            task.failure = error
+        return task
+
+    def _pack(self, task: Task, calls: Calls, pickled: SpooledPickle, position: int) -> None:
+        copier = self._copy(calls, pickled.write)
+        way = self._way(calls, copier.roots)
+        # Without keys for each row, nothing needs the rows as tuples.
+        call = (calls if way.seeds or way.prepared else calls.part(0, 1)).invocation()
+        streams = self._streams(call, position, way.seeds, way.prepared)
+        keys = streams.for_context if self._options.has_streams else None
+        arrays = copier.large_arrays or []
+        task.body = (Packed(way.route.id, way.extent, way.pickled_roots, pickled, keys, arrays),)
+        task.route = way.route
+        task.objects = collections.ChainMap(numbered_roots(way.roots), way.route.objects)  # type: ignore[arg-type]
+        task.obstacle = "It is passed a pipe or the like." if copier.has_handles else way.refusal
+        if calls.is_chunk and calls.rows:
+            # A checkpoint belongs to one call.
+            first = call.args[0]
+            task.is_divisible = not (lacks_task(calls.function, first) or has_item_task(first))
+        if self._receiver.saved:
+            task.saved = self._look_up(task, call, way, streams)
+            task.offered_from = 0 if task.saved.is_saved else task.rows
+
+    def _look_up(self, task: Task, call: Invocation, way: _Way, streams: StreamKeys) -> SavedCall:
+        results, prepared = self._receiver.saved, way.prepared
+        assert results
+        try:
+            if task.obstacle or not prepared or prepared.bundle.job.substitutes:
+                raise LullError(task.obstacle or "It reaches a value that cannot be copied.")
+            if way.is_named:
+                self._router.require_unchanged(way.roots)
             identity = self._identify(call, b"", prepared, streams)
         except LullError as error:
             message = f"resume= cannot tell what {call.name}() depends on. {error}"
-            raise LullError(message, "refused") from None
+            self.refusal = LullError(message, "refused")
+            raise self.refusal from None
         rows = len(call.args) if call.kwargs is None else None
-        saved = SavedCall(
-            results, Expected(call.name, prepared.decoder, rows, identity), future.cancelled
-        )
+        expected = Expected(call.name, prepared.decoder, rows, identity)
+        saved = SavedCall(results, expected, lambda: task.is_cancelled)
         try:
             saved.look_up()
         except LullError as refusal:
             # Otherwise another attempt would count as new calls, and get through.
             self._receiver.abandon(self.calls.identities)
-            self._refusal = refusal
+            self.refusal = refusal
             raise
         return saved
 
-    def _copy(self, call: Invocation, write: Callable[[Any], Any]) -> CallPickler:
+    def _copy(self, calls: Calls, write: Callable[[Any], Any]) -> CallPickler:
         moment, session = self._moment, self._receiver.session
         if moment.mapped_generators is None:
-            (trial := CallPickler(id, session, ())).dump(call.function)
+            (trial := CallPickler(id, session, ())).dump(calls.function)
             found = trial.generators
             moment.mapped_generators = {id(one): one for one in found if len(found) == 1}
-        (copier := CallPickler(write, session, moment.mapped_generators.values())).dump(tuple(call))
+        copier = CallPickler(write, session, moment.mapped_generators.values())
+        copier.large_arrays = [] if self._options.front_end.maps_large_arrays else None
+        copier.dump(tuple(calls))
         return copier
 
-    def _route(
-        self, call: Invocation, roots: list[Any]
-    ) -> tuple[Route, Prepared | None, dict[str, Seed]]:
-        known = self._routes.get(key := tuple([id(root) for root in roots]))
-        if known and not (known[1] and known[1].bundle.job.reads_arguments):
+    def _way(self, calls: Calls, roots: list[Any]) -> _Way:
+        known = self._ways.get(key := tuple([id(root) for root in roots]))
+        if known and not (known.prepared and known.prepared.bundle.job.reads_arguments):
             return known
-        prepared, refusal = self._capture(call, roots)
-        if known and known[1] is prepared:
+        router, has_streams = self._router, self._options.has_streams
+        is_named, prepared, refusal = router.is_named(roots), None, ""
+        if not is_named or self._receiver.saved or (has_streams and router.has_generators(roots)):
+            prepared, refusal = self._capture(calls, roots)
+        if known and known.prepared is prepared:
             return known
         seeds, digests = self._seeds, self._generator_digests(roots, prepared)
         if prepared:
             seeds = prepared.seeds
-        elif found := find_generators(roots, {id(one) for one in default_generators().values()})[0]:
+        elif refusal and (found := _generators_in(roots)):
             digests.update({id(one): generator_digest(one) for one in found})
             seeds = seeds if ENTROPY in seeds else {CAPTURED: captured_seed(found), **seeds}
-        scope = Scope(
-            b"",
+        streams = StreamScope(
             prepared.generators if prepared else [*digests.values()],
             digests,
-            [],
             bool(prepared and "numpy" in prepared.bundle.job.requirements.libraries),
-            self._dispatcher.options.front_end.catches_errors,
-            self._dispatcher.seed is not None,
+            self._encoder.seed is not None,
         )
-        is_named, calls = self._is_named(roots), self._moment.expected_calls
-        route = self._parts.router.route(roots, scope, prepared, is_named, calls)
-        route.obstacle = refusal or route.obstacle
-        self._routes[key] = route, prepared, seeds
-        return route, prepared, seeds
+        scope = Scope(
+            streams, [], self._options.front_end.catches_errors, bool(self._receiver.saved)
+        )
+        route, pickled = router.route(roots, scope, prepared, is_named, self._moment.expected_calls)
+        extent = route.bundle.job.output.tell() if route.bundle else 0
+        self._ways[key] = _Way(route, roots, pickled, extent, prepared, seeds, refusal, is_named)
+        return self._ways[key]
 
-    def _capture(self, call: Invocation, roots: list[Any]) -> tuple[Prepared | None, str]:
+    def _capture(self, calls: Calls, roots: list[Any]) -> tuple[Prepared | None, str]:
         """Bundles the code and its variables now, since the script may change them later."""
         code = tuple([getattr(root, "__code__", root) for root in roots if callable(root)])
-        if code in self._parts.refusals:
-            return None, self._parts.refusals[code]
-        is_plain = type(call.function) is types.FunctionType
-        outline = Invocation(call.function if is_plain else len, tuple(roots), {})
-        key = id(outline.function), *(id(root) for root in roots)
-        # Forks have every variable, and keep its first value, so their calls need less care.
-        inheritance = self._dispatcher.inherit() if self._is_for_forks(roots) else None
-        if inheritance and (recent := inheritance.recall(key)):
-            return self._prepare(*recent), ""
+        if code in self._refusals:
+            return None, self._refusals[code]
+        is_plain = type(calls.function) is types.FunctionType
+        outline = Invocation(calls.function if is_plain else len, tuple(roots), {})
         try:
             with held_warnings([]) as held:
-                bundle, _, capture = self._dispatcher.encode(outline, self._moment)
-                searches = bundle.job.reads_arguments and not (
-                    inheritance and bundle.searched_calls >= _SEARCHED_CALLS_MAX
-                )
-                if searches:
-                    bundle.searched_calls += 1
-                    bundle, _, capture = self._dispatcher.encode(call, self._moment)
+                bundle, _, capture = self._encoder.encode(outline, self._moment)
+                if bundle.job.reads_arguments:
+                    bundle, _, capture = self._encoder.encode(calls.invocation(), self._moment)
         except Exception as error:
-            return None, self._parts.refusals.setdefault(code, str(error))
+            return None, self._refusals.setdefault(code, str(error))
         bundle.warnings += held
-        if inheritance and not searches and self._is_named(roots):
-            inheritance.remember(key, (bundle, capture))
         return self._prepare(bundle, capture), ""
-
-    def _is_named(self, roots: list[Any]) -> bool:
-        """Whether a process pool would find this code by its name."""
-        inheritance = self._dispatcher.inherit()
-        has_modules = any(type(root) is types.ModuleType for root in roots)
-        return bool(inheritance and inheritance.has_code(roots)) and not has_modules
-
-    def _is_for_forks(self, roots: list[Any]) -> bool:
-        is_special = self._receiver.saved or self._moment.pinned or self._moment.mapped_generators
-        return self._parts.router.pool_forks and not is_special and self._is_named(roots)
 
     def _generator_digests(self, roots: list[Any], prepared: Prepared | None) -> dict[int, str]:
         variables = prepared.capture.variables if prepared else []
@@ -237,3 +187,7 @@ class LocalRequest(Request):
         if self._moment.mapped_generators:
             digests[-1] = prepared.generators[0] if prepared else generator_digest(roots[0])
         return digests
+
+
+def _generators_in(roots: list[Any]) -> list[Any]:
+    return find_generators(roots, {id(one) for one in default_generators().values()})[0]

@@ -60,19 +60,21 @@ class Spool:
 
 
 class SpooledPickle:
-    def __init__(self, spool: Spool) -> None:
+    """Without a `spool`, it is about to be sent, and stays in memory."""
+
+    def __init__(self, spool: Spool | None) -> None:
         self._spool, self._parts = spool, list[Any]()
-        self.size = self.unique_size = 0
 
     def write(self, buffer: Any) -> None:
         part: Any = buffer if type(buffer) is bytes else pickle.PickleBuffer(buffer).raw().tobytes()
-        size, known = len(part), None
-        if size >= _SPOOLED_BYTES_MIN:
+        if self._spool and len(part) >= _SPOOLED_BYTES_MIN:
             known = self._spool.blocks.get(digest := hashlib.sha256(part).digest())
             part = self._spool.blocks[digest] = known or self._spool.store(part)
         self._parts.append(part)
-        self.size += size
-        self.unique_size += 0 if known else size
 
     def read(self) -> bytes:
         return b"".join([part if type(part) is bytes else part() for part in self._parts])
+
+    def __reduce__(self) -> Any:
+        """It is read only when its pool sends it to a worker."""
+        return bytes, (self.read(),)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import time
 from typing import Any
 
@@ -10,51 +11,59 @@ from lull._base.errors import notify, printable
 from lull._progress.display import Display
 
 _REASON_CHARS_MAX = 400
+_FLAGS = {
+    "shared=": "--shared",
+    "outputs=": "--outputs",
+    "packages=": "--package",
+    "resume=": "--resume",
+    "unpickle=True": "--unpickle",
+}
+# Its sentences name options that the command has no flag for, or a call to make instead.
+_ADVICE_WITHOUT_FLAG = re.compile(r"(?<=\.) [^.]*(\b(limits|mirror|strict)=|lull\.run\b)[^.]*\.")
 _said_lines: set[str] = set()
 
 
 class Tally:
-    def __init__(self, processes: int, is_quiet: bool) -> None:
-        self._processes, self._is_quiet, self._owner = processes, is_quiet, os.getpid()
+    """It belongs to one pool, or to all pools of a program that `python -m lull` has launched."""
+
+    def __init__(self, is_quiet: bool, is_launched: bool = False) -> None:
+        self._is_quiet, self._owner = is_quiet, os.getpid()
+        self._is_launched, self.seed_remedy = is_launched, ""
         self.display = Display(None, progress=False)
-        self.submitted = self.local = self.donated = 0
+        self.submitted = self.finished = self.donated = 0
         """Each call of a chunk counts."""
-        self.local_calls = 0
-        """A chunk counts once, as on the job's page."""
         self.saved_seconds = 0.0
-        """Of one core, less what asking donors has cost."""
+        """The wall time that donors have saved, less what asking them has cost."""
         self.reason = "The work was too short to repay sending it."
         self._is_explained = False
 
     def show(self, line: str) -> None:
         self.display.write_own("stderr", f"lull: {line}\n".encode(errors="replace"))
 
-    def begin_display(self, has_bar: bool) -> Display:
-        """For the calls from now on."""
-        before, began_at = (self.submitted, self.local, self.donated), time.monotonic()
+    def begin_bar(self) -> None:
+        """It shows the calls from now on, until `end_bar`."""
+        before, began_at = (self.submitted, self.finished, self.donated), time.monotonic()
 
         def status() -> Any:
-            now = self.submitted, self.local, self.donated
-            items, local, donated = (a - b for a, b in zip(now, before))
-            rate = (done := local + donated) / (time.monotonic() - began_at)
+            now = self.submitted, self.finished, self.donated
+            items, done, donated = (a - b for a, b in zip(now, before))
+            rate = done / (time.monotonic() - began_at)
             counts = {"items": items, "committed": done, "failed": 0, "donated": donated}
             pace = {"ratePerSecond": rate, "etaSeconds": rate and (items - done) / rate}
             return {"state": "running", "reason": "", "progress": {**counts, **pace}}
 
-        self.display = Display(status if has_bar else None, has_bar)
-        return self.display
+        self.end_bar()
+        self.display = Display(status, progress=True)
 
-    def count_donated(self, rows: int, seconds: float) -> None:
-        """Negative amounts take a result back."""
-        self.donated += rows
-        self.saved_seconds += seconds
+    def end_bar(self) -> None:
+        self.display.__exit__()
 
     def explain(self, name: str, reason: str) -> None:
         self._is_explained = True
-        self.say(f"{name}() runs on this machine only. {_first_line(reason)}")
+        self.say(f"{name}() runs on this machine only. {self._for_user(reason)}")
 
     def say(self, line: str) -> None:
-        """Once, since a script may open thousands of like pools."""
+        """Shows it once, since a script may open thousands of like pools."""
         if line not in _said_lines:
             _said_lines.add(line)
             self.show(line)
@@ -63,19 +72,28 @@ class Tally:
         if self._is_quiet or os.getpid() != self._owner:
             return
         if self.donated:
-            share = f"{self.donated:,} of {self.donated + self.local:,} calls"
+            share = f"{self.donated:,} of {self.finished:,} calls"
             notify(f"donors took {share}, which saved {self._saving()}.")
-        elif self.local and not self._is_explained:
-            self.say(f"all calls ran on this machine. {_first_line(self.reason)}")
+        elif self.finished and not self._is_explained:
+            self.say(f"all calls ran on this machine. {self._for_user(self.reason)}")
 
     def _saving(self) -> str:
-        if (seconds := self.saved_seconds / self._processes) < 1:
+        if (seconds := self.saved_seconds) < 1:
             return "no time"
         return f"about {seconds:.0f} s" if seconds < 120 else f"about {seconds / 60:,.0f} min"
 
+    def _for_user(self, reason: str) -> str:
+        """Its remedy must exist for the way in which Lull was started."""
+        line = _first_line(reason)
+        if self._is_launched:
+            line = _ADVICE_WITHOUT_FLAG.sub("", line)
+            for option, flag in _FLAGS.items():
+                line = line.replace(option, flag)
+        return line + self.seed_remedy * ("random generator" in line)
+
 
 def _first_line(text: str) -> str:
-    """Without a last sentence that only leads to the next lines."""
+    """Omits a last sentence that only leads to the next lines."""
     line = text.strip().partition("\n")[0]
     if line.endswith(":") and ". " in line:
         line = f"{line.rpartition('. ')[0]}."

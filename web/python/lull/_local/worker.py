@@ -1,204 +1,282 @@
-"""The life of a local process: it runs one call at a time, until the script ends."""
+"""Runs tasks inside a worker of the user's pool. Between their calls, it checks in with the script.
+
+The pool has started the worker, and brings it tasks and takes its results in the standard way.
+"""
 
 from __future__ import annotations
 
-import _thread
 import contextlib
+import copyreg
 import functools
+import inspect
 import os
 import pickle
-import signal
-import sys
-import threading
 import time
-import traceback
 import types
+from collections.abc import Mapping
 from typing import Any, Callable
 
-from lull._base.errors import LullError, is_lull_module
-from lull._checking.cross_check import LocalTask
-from lull._local.messages import (
-    Assignment,
-    Channel,
-    CodeUpdate,
-    Printed,
-    Reply,
-    Scope,
-)
-from lull._local.pickles import dump_local, find_cloudpickle, load_local, numbered_roots
-from lull._local.worker_files import FileUse, unseen_readers, watch_files
-from lull._local.worker_loader import NativeLoader
+from lull._base.errors import LullError
+from lull._local.calls import Calls
+from lull._local.link import Endpoint, Link
+from lull._local.messages import Directions, EncodingOrder, Packed, Parcel, Printed
+from lull._local.pickles import reduce_exception
+from lull._local.seat import Seat
+from lull._local.worker_answers import AnswerJudge
+from lull._local.worker_code import WorkerCode
+from lull._local.worker_encoding import encode_order
+from lull._local.worker_files import FileUse, observing_uses, unseen_readers, watch_files
 from lull._local.worker_output import ForwardedOutput
-from lull._local.worker_streams import LocalStreams, StreamScope
-from lull._protocol.call_context import lacks_task, with_item_task
-from lull._protocol.row_failure import RowFailure
-from lull._shipping.call_bundle import Invocation
-from lull._shipping.changed_variables import ChangedVariables
+from lull._local.worker_streams import LocalStreams
+from lull._shipping.pickler import is_importable
+from lull._traces.state import StateReader
 
-_PARENT_POLL_SECONDS = 0.5
+# A check-in takes about a hundredth of this.
+_CHECK_IN_SECONDS = 0.05
+# Quick calls run in slices, because reading the clock for each would show.
+_SLICE_SECONDS_MAX = 0.001
+_SLICE_ROWS_MAX = 64
+
+_workers: dict[int, PoolWorker] = {}
+"""By process id, since a fork of a worker is not that worker."""
 
 
-class _LocalWorker:
-    def __init__(self, channel: Any, objects: dict[int, Any]) -> None:
-        self._channel, self._sending, self._is_heard = channel, threading.RLock(), False
-        self._output, self._streams = (
-            ForwardedOutput(self._send),
-            LocalStreams(True, lambda _: None),
-        )
-        self._loader = NativeLoader()
-        self._changes = ChangedVariables(self._loader)
-        self._loader.objects.update(objects)
-        self._numbers: dict[int, int] = {}
-        self._failure: Reply | None = None
-        self._reports_files, self._early_reads = False, list[FileUse]()
-        self._watch_once = functools.cache(functools.partial(watch_files, self._report_use))
-        if hasattr(os, "register_at_fork"):
-            os.register_at_fork(after_in_child=self._leave_child)
+class PoolWorker:
+    """`inherited` has the objects of a route for which this process was forked."""
 
-    def report_files(self, is_on: bool) -> None:
-        self._reports_files = is_on
-        if is_on:
-            self._watch_once()
+    def __init__(self, seat: Seat | None = None, inherited: Mapping[int, Any] | None = None):
+        self.seat, self._is_forked = seat, inherited is not None
+        self._code = WorkerCode(inherited or {}, self.run_initializer)
+        self._streams: LocalStreams | None = None
+        self._reader: StateReader | None = None
+        self._last_function: Any = None
+        self._output: ForwardedOutput | None = None
+        self._script: Any = None
+        self._task = self.tasks_run = 0
+        self._directions, self._checked_in_at = Directions(), time.perf_counter()
+        self._unreported_rows, self._unreported_seconds = 0, 0.0
+        self._early_uses: list[FileUse] | None = None
+        """With `resume=`, the files that it has read outside any task."""
+        self.failure: Exception | None = None
+        """The error of its initializer."""
+        _workers[os.getpid()] = self
 
-    def initialize(self, initializer: Callable[[], Any]) -> None:
+    def link_to(self, endpoint: Endpoint) -> Any:
+        if self._script is None or self._script.endpoint != endpoint:
+            self._script, self._directions = Link(endpoint), Directions(wants_next_task=True)
+            self._code.leave()
+        return self._script
+
+    def prepare(self, has_streams: bool, is_explicit: bool, resumes: bool) -> LocalStreams:
+        """Installs the layers that a pool needs, unless it has them."""
+        if self._streams is None or has_streams != self._streams.has_streams:
+            self._streams = LocalStreams(has_streams, lambda line: self._script.say(line))
+        if is_explicit and self._output is None:
+            self._output = ForwardedOutput(self._forward)
+        if resumes and self._early_uses is None:
+            self._early_uses = []
+            watch_files(self._report_use)
+        return self._streams
+
+    def run_initializer(self, initializer: Callable[[], Any]) -> None:
+        assert self._streams
         self._streams.before_initializer(initializer)
         try:
-            self._changes.initialize(initializer)
-        except BaseException as error:
-            self._failure = self._raised(broken_pool(f"The initializer failed: {error!r}"))
-        self._output.flush()
+            initializer()
+        except (Exception, SystemExit) as error:
+            raise broken_pool(f"The initializer failed: {error!r}") from error
 
-    def serve(self) -> None:
-        with contextlib.suppress(EOFError, OSError):
-            while assignment := pickle.loads(self._channel.recv_bytes()):
-                self._is_heard = True
-                reply = self._reply_to(assignment)
-                self._output.flush()
-                with self._sending:
-                    self._send(reply)
-                    self._is_heard = False
-                del assignment, reply
-
-    def _send(self, message: FileUse | Printed | Reply) -> bool:
-        with self._sending:
-            if self._is_heard:
-                self._channel.send_bytes(pickle.dumps(message))
-            return self._is_heard
-
-    def _report_use(self, use: FileUse) -> None:
-        if not self._reports_files:
-            return
-        with self._sending:
-            if not self._send(use):
-                # Those of a fork's initializer count for the first call.
-                self._early_reads += [use] if use.kind in ("read", "unseen") else []
-            elif refusal := pickle.loads(self._channel.recv_bytes()):
-                raise LullError(refusal, "refused")
-
-    def _leave_child(self) -> None:
-        """A process that a call forks must not share its numbers, nor hide this one's death."""
-        self._sending, self._is_heard = threading.RLock(), False
-        self._streams.end_call()
-        self._channel.close()
-
-    def _reply_to(self, assignment: Assignment) -> Reply:
-        began_at = time.perf_counter()
+    def run(self, task: int, *body: Any) -> Any:
+        self.tasks_run += 1
+        self._task = task
         try:
-            self.report_files(assignment.resumes)
-            while self._early_reads:
-                self._report_use(self._early_reads.pop())
-            if assignment.code:
-                self._load(assignment.code)
-            if self._failure:
-                return self._failure
-            if assignment.scope:
-                self._enter(assignment.scope)
-            if assignment.streams:
-                self._streams.begin_call(assignment.streams, assignment.resumes)
-            call = load_local(assignment.call, self._objects)
-            began_at = time.perf_counter()
-            value = self._call(*call)
-            seconds = time.perf_counter() - began_at
-            for use in unseen_readers() if assignment.resumes else ():
-                self._report_use(use)
-            return Reply(self._dump_result(value), "", seconds, tuple(self._streams.drawn()))
-        except BaseException as error:
-            return self._raised(error)._replace(seconds=time.perf_counter() - began_at)
+            if type(body[0]) is Packed:
+                return self._run_packed(body[0])
+            if self.failure:
+                raise self.failure
+            self._code.leave()
+            streams, calls = self.prepare(False, False, False), Calls(*body)
+            streams.begin_call(None, False)
+            return self._run_rows(calls, calls.run)
+        except Exception as error:
+            _make_loadable(error)
+            raise
         finally:
-            self._streams.end_call()
+            self._task = 0
 
-    def _load(self, code: CodeUpdate) -> None:
-        # Code loads on top of the variables as the bundle has them.
-        self._changes.apply([])
-        if code.is_new:
-            self._loader.unload()
-            self._loader, self._failure = NativeLoader(), None
-            self._changes = ChangedVariables(self._loader)
+    def _run_packed(self, packed: Packed) -> Parcel:
+        script, code, is_saving = self._script, self._code, False
         try:
-            self._loader.update(code)
+            if code.lacks(packed):
+                scope, update = script.route(self._task)
+                self.prepare(packed.keys is not None, True, scope.resumes)
+                self._reader = None
+                code.follow(packed.route, scope, update)
+            if code.scope.needs_fork and not self._is_forked:
+                forked: Parcel = script.run_in_fork(self._task)
+                return forked
+            if code.scope.resumes and not (is_saving := script.begin_saved(self._task)):
+                return Parcel()
+            parcel = code.parcel(self._compute(packed))
         except BaseException as error:
-            self._failure = self._failure or self._raised(error)
-        else:
-            if code.is_new and code.initializer is not None:
-                self.initialize(self._loader.objects[code.initializer])
+            parcel = code.error_parcel(error)
+        finally:
+            if self._output:
+                self._output.flush()
+        if not is_saving:
+            return parcel
+        assert self._streams
+        script.end_saved(parcel, self._streams.drawn(), unseen_readers())
+        return Parcel()
 
-    def _enter(self, scope: Scope) -> None:
-        self._changes.apply(scope.changes)
-        roots = numbered_roots(load_local(scope.roots, known := self._loader.objects))
-        self._objects, self._catches_errors = {**known, **roots}, scope.catches_errors
-        self._numbers = {id(one): number for number, one in self._objects.items()}
-        own = StreamScope(scope.generators, scope.digests, scope.uses_numpy, scope.has_seed)
-        self._streams.enter(own, roots, known.values())
+    def _compute(self, packed: Packed) -> Any:
+        code, streams = self._code, self._streams
+        assert streams
+        if self.failure:
+            raise self.failure
+        while code.scope.resumes and self._early_uses:
+            self._report_use(self._early_uses.pop())
+        if code.enter(packed) and packed.keys:
+            streams.enter(code.scope.streams, code.roots, code.others)
+        streams.begin_call(packed.keys, code.scope.resumes)
+        try:
+            calls = code.unpack(packed)
+            return self._run_rows(calls, code.runner(calls))
+        finally:
+            streams.end_call()
 
-    def _call(self, function: Any, args: tuple[Any, ...], kwargs: dict[str, Any] | None) -> Any:
-        first_args = args[0] if kwargs is None and args else args
-        if lacks_task(function, first_args, kwargs or ()):
-            function = functools.partial(function, task=LocalTask(0, None))
-        function = with_item_task(function, first_args, LocalTask)
-        if kwargs is not None:
-            return _awaited(function(*args, **kwargs))
-        values: list[Any] = []
-        seeded_rows = self._streams.rows
-        # For trivial functions, each further call per row would show.
-        for at, row in enumerate(args):
-            if 0 < at < seeded_rows:
-                self._streams.begin_row(at)
-            try:
-                value = function(*row)
-                values.append(_awaited(value) if type(value) is types.CoroutineType else value)
-            except Exception as error:
-                if not self._catches_errors:
-                    raise
-                values.append(RowFailure(type(error).__name__, str(error), _own_traceback()))
+    def _run_rows(self, calls: Calls, run: Callable[[int, int], list[Any]]) -> Any:
+        values, size, count, streams = list[Any](), 1, len(calls.rows), self._streams
+        assert streams
+        stop = 0 if self._directions.wants_next_task else count
+        if calls.function is not self._last_function:
+            self._reader, self._last_function = None, _if_named(calls.function)
+        while (row := len(values)) < count:
+            if row >= stop or time.perf_counter() - self._checked_in_at > _CHECK_IN_SECONDS:
+                with observing_uses(False):
+                    settled = self._follow_directions(calls, row, run)
+                stop = self._directions.next_stop or count
+                if settled:
+                    values += settled
+                    continue
+            before = self._unreported_seconds
+            values += self._run_slice(run, row, min(row + size, stop))
+            is_quick = 0 < self._unreported_seconds - before < _SLICE_SECONDS_MAX
+            size = min(2 * size, _SLICE_ROWS_MAX) if is_quick else 1
+            if self._unreported_seconds > _CHECK_IN_SECONDS:
+                self._report_work()
+        return calls.result(values)
+
+    def _follow_directions(
+        self, calls: Calls, row: int, run: Callable[[int, int], list[Any]]
+    ) -> list[Any] | None:
+        """Returns the values of the next rows, if a donor's answer has settled them."""
+        self._check_in(row)
+        if not (answer := self._directions.answer):
+            return None
+        assert self._streams
+        rerun = observing_uses(True)(functools.partial(self._run_slice, run, row, answer.end))
+        judge = AnswerJudge(self._script, self._task, calls, self._streams)
+        return judge.settle(answer, row, self._state_reader(), rerun)
+
+    def _run_slice(self, run: Callable[[int, int], list[Any]], start: int, end: int) -> list[Any]:
+        streams, began_at, self._reader = self._streams, time.perf_counter(), None
+        assert streams
+        values = []
+        for row in range(start, min(end, streams.rows)):
+            if row:
+                streams.begin_row(row)
+            values += run(row, row + 1)
+        if start + len(values) < end:
+            values += run(start + len(values), end)
+        self._unreported_rows += end - start
+        self._unreported_seconds += time.perf_counter() - began_at
         return values
 
-    def _dump_result(self, value: Any) -> bytes:
+    def _state_reader(self) -> StateReader:
+        """It remembers the variables until this worker runs a call."""
+        assert self._streams
+        self._reader = self._reader or StateReader(self._streams.managed_ids())
+        return self._reader
+
+    def _check_in(self, row: int) -> None:
+        self._directions = Directions()
+        if self._unreported_rows:
+            self._report_work()
+        # Without the script, the pool still works as the standard one does.
+        with contextlib.suppress(EOFError, OSError):
+            self._directions = self._script.check_in(self._task, row)
+            if order := self._directions.order:
+                self._directions = self._directions._replace(order=None)
+                self._encode(order)
+        self._checked_in_at = time.perf_counter()
+        if self._directions.is_cancelled:
+            raise cancellation()
+
+    def _report_work(self) -> None:
+        with contextlib.suppress(EOFError, OSError):
+            self._script.report_work(self._task, self._unreported_rows, self._unreported_seconds)
+        self._unreported_rows, self._unreported_seconds = 0, 0.0
+
+    def _encode(self, order: EncodingOrder) -> None:
+        assert self._streams
         try:
-            return self._dump(value)
+            encoded = encode_order(order, self._code, self._streams, self._state_reader())
+        except Exception as error:
+            self._script.report_trace(self._task, str(error))
+        else:
+            self._script.offer(encoded)
+
+    def _forward(self, printed: Printed) -> bool:
+        if is_heard := bool(self._task) and _workers.get(os.getpid()) is self:
+            with contextlib.suppress(EOFError, OSError):
+                self._script.print(printed)
+        return is_heard
+
+    def _report_use(self, use: FileUse) -> None:
+        if _workers.get(os.getpid()) is not self or self._early_uses is None:
+            return
+        if not (self._task and (refusal := self._script.permit(use)) is not None):
+            # What the initializer has read counts for the next call.
+            self._early_uses += [use] if use.kind not in ("write", "append") else []
+        elif refusal:
+            raise LullError(refusal, "refused")
+
+
+def open_task(task: int, address: str, key: bytes) -> Callable[..., Any]:
+    """A task unpickles as this. That happens before its calls do, which may end the process."""
+    if (worker := _workers.get(os.getpid())) and worker.seat:
+        worker.seat.claim(task)
+    return functools.partial(_run_task, task, Endpoint(address, key))
+
+
+def _run_task(task: int, endpoint: Endpoint, *body: Any) -> Any:
+    worker = _workers.get(os.getpid()) or PoolWorker()
+    worker.link_to(endpoint)
+    return worker.run(task, *body)
+
+
+def _if_named(function: Any) -> Any:
+    """Any other function is a copy that came with its task, and must not outlive that."""
+    return function if type(function) is types.FunctionType and is_importable(function) else None
+
+
+def _make_loadable(error: Exception) -> None:
+    """A standard pool hangs or breaks on an exception whose constructor refuses its `args`."""
+    kind = type(error)
+    if kind.__reduce__ is BaseException.__reduce__ and inspect.isfunction(kind.__init__):
+        try:
+            pickle.loads(pickle.dumps(error))
+        except TypeError:
+            copyreg.pickle(kind, reduce_exception)
         except Exception:
-            if not self._catches_errors:
-                raise
-        for at, row in enumerate(value):
-            try:
-                self._dump(row)
-            except Exception as error:
-                value[at] = RowFailure("ResultError", str(error), "")
-        return self._dump(value)
+            pass  # The pool reports that itself.
 
-    def _dump(self, value: Any) -> bytes:
-        try:
-            return dump_local(value, self._numbers)
-        except (AttributeError, TypeError, pickle.PicklingError):
-            if (cloudpickle := find_cloudpickle()) is None:
-                raise
-            return bytes(cloudpickle.dumps(value))
 
-    def _raised(self, error: BaseException) -> Reply:
-        text = _own_traceback()
-        try:
-            return Reply(self._dump(error), text)
-        except Exception as failure:
-            return Reply(self._dump(LullError(f"{error!r} cannot be returned: {failure}")), text)
+def cancellation() -> LullError:
+    return LullError(
+        "The pool was terminated or interrupted before the call finished.", "job-ended"
+    )
 
 
 def broken_pool(message: str) -> Exception:
@@ -206,74 +284,3 @@ def broken_pool(message: str) -> Exception:
     from concurrent.futures.process import BrokenProcessPool
 
     return BrokenProcessPool(message)
-
-
-def _awaited(value: Any) -> Any:
-    if type(value) is not types.CoroutineType:
-        return value
-    import asyncio
-
-    return asyncio.run(value)
-
-
-def _own_traceback() -> str:
-    """Of the current exception, from the user's first frame on."""
-    kind, error, frames = sys.exc_info()
-    while (
-        frames and frames.tb_next and is_lull_module(frames.tb_frame.f_globals.get("__name__", ""))
-    ):
-        frames = frames.tb_next
-    return "".join(traceback.format_exception(kind, error, frames))
-
-
-def _follow_script(wait_for_its_end: Callable[[], Any]) -> None:
-    """The script decides what Ctrl-C means. Unlike SIG_IGN, a handler is not inherited."""
-    signal.signal(signal.SIGINT, lambda *_: None)
-    # Not of `threading`, which makes libraries think that a fork is unsafe.
-    _thread.start_new_thread(lambda: (wait_for_its_end(), os._exit(1)), ())
-
-
-def serve_child(
-    context: Any,
-    channel: Any,
-    initializer: Invocation | None,
-    objects: dict[int, Any],
-    is_daemon: bool,
-    reports_files: bool,
-) -> None:
-    """In a process that this context of multiprocessing has started."""
-    _follow_script(context.parent_process().join)
-    context.current_process().daemon = is_daemon
-    worker = _LocalWorker(channel, objects)
-    worker.report_files(reports_files)
-    if initializer is not None:
-        worker.initialize(functools.partial(initializer.function, *initializer.args))
-    worker.serve()
-
-
-def serve_fresh(script_id: int) -> None:
-    """In a new interpreter, whose standard input and output are the channel."""
-    import multiprocessing.spawn
-
-    _follow_script(functools.partial(_wait_for_process, script_id))
-    channel = Channel(os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb"))
-    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
-    preparation, stdout = pickle.loads(channel.recv_bytes())
-    os.dup2(stdout, 1)
-    worker, process = _LocalWorker(channel, {}), multiprocessing.current_process()
-    vars(process)["_inheriting"] = True
-    multiprocessing.spawn.prepare(preparation)
-    del vars(process)["_inheriting"]
-    vars(sys.modules["__main__"]).setdefault("__file__", preparation["file"])
-    worker.serve()
-
-
-def _wait_for_process(id: int) -> None:
-    if sys.platform == "win32":
-        import _winapi
-
-        handle = _winapi.OpenProcess(_winapi.SYNCHRONIZE, False, id)
-        _winapi.WaitForSingleObject(handle, _winapi.INFINITE)
-    else:
-        while os.getppid() == id:
-            time.sleep(_PARENT_POLL_SECONDS)

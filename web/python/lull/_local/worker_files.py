@@ -59,7 +59,7 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
 
     def hook(event: str, arguments: tuple[Any, ...]) -> None:
         if event in _WATCHED_EVENTS and not getattr(_observing, "is_busy", False):
-            with _unobserved():
+            with observing_uses(False):
                 for use in _audited_uses(event, arguments, sys._getframe().f_back):
                     report(use)
 
@@ -78,8 +78,9 @@ def unseen_readers() -> list[FileUse]:
 
 
 @contextlib.contextmanager
-def _unobserved() -> Iterator[None]:
-    was_busy, _observing.is_busy = getattr(_observing, "is_busy", False), True
+def observing_uses(is_on: bool) -> Iterator[None]:
+    """What Lull itself reads in a worker is no part of a call."""
+    was_busy, _observing.is_busy = getattr(_observing, "is_busy", False), not is_on
     try:
         yield
     finally:
@@ -230,7 +231,7 @@ class _WatchedStat:
     def __call__(self, path: Any, **options: Any) -> os.stat_result:
         is_named = isinstance(path, (str, bytes, os.PathLike)) and options.get("dir_fd") is None
         if is_named and not getattr(_observing, "is_busy", False):
-            with _unobserved():
+            with observing_uses(False):
                 _note_test(path, sys._getframe().f_back)
         return self.__wrapped__(path, **options)
 

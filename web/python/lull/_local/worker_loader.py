@@ -42,6 +42,7 @@ class NativeLoader(Loader):
         if code.is_new:
             vars(warnings)["filters"][:] = [one for one in warnings.filters if one[0] != "error"]
         self._paths, self._importable = code.paths, code.importable
+        sys.modules.update(self.modules)
         self.extend(code.sources, code.pickles, code.first_lines)
         if code.warning_filters:
             import_filters(code.warning_filters)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 import operator
 import os
@@ -31,6 +32,9 @@ _CALL_MS_DEFAULT = 24 * 3_600_000
 
 class Options:
     """A misspelt name may be meant as a parameter of `owner`."""
+
+    is_launched = False
+    """They come from the flags of `python -m lull`."""
 
     def __init__(self, front_end: FrontEnd, raw: dict[str, Any], owner: type | None = None) -> None:
         _refuse_unknown_names(front_end, raw, owner)
@@ -69,6 +73,23 @@ class Options:
             self.semantics.append(("streams", False))
         self._validate()
 
+    @property
+    def is_explicit(self) -> bool:
+        """Whether a local pool has all of Lull's layers. An unchanged program gets only a few."""
+        return self.has_streams or not self.is_launched
+
+    @functools.cached_property
+    def donor_view(self) -> str:
+        """It is equal for two pools if donors would fare the same with their calls."""
+        files = self.files.shared, self.files.outputs, self.files.mirrors
+        wheels = list(self.packages) if isinstance(self.packages, dict) else self.packages
+        return ascii([files, self.semantics, self.limits, self.unpickles, wheels])
+
+    def for_worker(self) -> Options:
+        """A local worker encodes calls with these, and so has no files to read or to list."""
+        raw = {"local": True, "mirror": self.files.mirrors, "streams": self.has_streams}
+        return Options(self.front_end, raw)
+
     def _validate(self) -> None:
         reduces, redundancy = "reduce" in self.forwarded, self.forwarded.get("redundancy", 1)
         if not isinstance(self.cross_checks, bool):
@@ -90,6 +111,9 @@ class Options:
             raise LullError("streams= must be True or False.")
         if not self.has_streams and self.seed is not None:
             raise LullError("seed= gives each call its own streams, so omit it or streams=False.")
+        if not self.has_streams and self.is_local and self.resume:
+            # A saved call is skipped, so a generator that went on from call to call would repeat.
+            raise LullError("With local=True, resume= needs streams, so omit streams=False.")
         if not self.has_streams and not self.front_end.is_pool:
             raise LullError("streams=False is for pools, and for lull.map with local=True.")
 

@@ -66,11 +66,15 @@ class CallStreams:
     def select(self, digests: list[str]) -> None:
         """Places the generators by the digests of a `CallContext`."""
         end = digests.index(UNNAMED_FOLLOW) if UNNAMED_FOLLOW in digests else len(digests)
-        named, unnamed = digests[:end], digests[end + 1 :]
+        places = reversed(list(enumerate(digests[:end])))
+        named, unnamed = (
+            {one: at for at, both in places for one in both.split()},
+            digests[end + 1 :],
+        )
         captured, others = [], list[tuple[str, int, Any]]()
         for generator in self._shared:
             if (digest := self._loaded[id(generator)][1]) in named:
-                captured.append((CAPTURED, named.index(digest), generator))
+                captured.append((CAPTURED, named[digest], generator))
             elif digest in unnamed:
                 others.append((ENTROPY, unnamed.index(digest), generator))
             elif end == len(digests):
@@ -85,7 +89,8 @@ class CallStreams:
         for source, position, generator in self.generators:
             if (digests := places.get(source)) is not None:
                 digests += [""] * (position + 1 - len(digests))
-                digests[position] = generator_digest(generator)
+                # A generator and its copy share a position, but a call may have drawn from one.
+                digests[position] = f"{digests[position]} {generator_digest(generator)}".strip()
         return [*places[CAPTURED], UNNAMED_FOLLOW, *places[ENTROPY]]
 
     def begin_call(self, digests: list[str], chunk: PackedKeys) -> None:

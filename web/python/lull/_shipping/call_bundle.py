@@ -124,8 +124,6 @@ class CallBundle(Bundle):
         self.name = first.name
         self.warnings: list[str] = []
         """Those that wait until it is sent."""
-        self.searched_calls = 0
-        """With `local=True`, those whose arguments were searched for names when they were made."""
         self._is_damaged = False
         self._inherited_states = {} if session.options.has_streams else inherited_states()
         is_stable = session.options.resume is not None
@@ -178,23 +176,6 @@ class CallBundle(Bundle):
         fits = not capture.is_outdated and sum(len(data) for data in capture.changes) <= bytes_max
         return (item, capture) if fits or is_first else None
 
-    def encode_captured(self, call: Invocation, uncopied: Collection[int]) -> bytes:
-        """A call whose code and variables were added earlier."""
-        if self._is_damaged:
-            raise LullError("Another function of this pool cannot be sent.")
-        item = self._encode(call, uncopied)
-        size, sources = self.job.output.tell(), len(self.job.sources)
-        named = self._dynamic_count()
-        try:
-            self._define(call)
-            if self._dynamic_count() != named:
-                raise LullError("An argument names a variable that may have changed since.")
-            self.variables.record({})
-        except Exception:
-            self._roll_back(size, sources)
-            raise
-        return item
-
     def _dynamic_count(self) -> int:
         """The number of globals that only strings have named, as for `eval`."""
         return len(self.job.namespaces.reached.get(None, ()))
@@ -207,22 +188,10 @@ class CallBundle(Bundle):
         self._is_damaged = True
 
     def prelude(self, calls_max: int | None) -> str:
-        """Precedes `code`."""
-        files, is_local = self._session.files, self._session.options.is_local
-        code = revision_check(11 if is_local else 10)
-        # Donors who view the code should know that there may be more.
-        code += "# Items may bring further functions, which run in the same sandbox.\n"
-        code += worker_call("take_contexts") + self._session.result_code()
-        if calls_max is not None:
-            code += f"_calls_max = {calls_max:d}\n"
-        if is_local:
-            code += worker_call("refuse_differences")
-        elif not self._session.options.has_streams:
+        """Precedes `code`, in a pool without `local=True`."""
+        code = self._session.prelude(calls_max)
+        if not self._session.options.has_streams:
             code += revision_check(12) + worker_call("keep_generators", self._inherited_states)
-        if files.is_strict:
-            code += worker_call("refuse_programs")
-        if (settings := files.recorder_settings()) is not None:
-            code += worker_call("record_effects", **settings)
         return code
 
     def update_code(self) -> None:

@@ -21,17 +21,23 @@ class Inheritance:
     """Created when such a pool would fork."""
 
     def __init__(self, free_seconds: float) -> None:
-        main = vars(sys.modules["__main__"]).copy().values()
-        self._defined = {id(one): one for one in main if issubclass(type(one), DEFINITION_TYPES)}
+        main = vars(sys.modules["__main__"]).copy()
+        self._names = {k: one for k, one in main.items() if issubclass(type(one), DEFINITION_TYPES)}
+        self._defined = {id(one) for one in self._names.values()}
         self._called: dict[tuple[str, str], Any] = {}
         self._has_ended = False
         self._reported: dict[str, str] = {}
         self._recent: dict[object, Capture] = {}
-        self._remembered: dict[object, Any] = {}
         self._next_look_at = time.monotonic() - free_seconds / _LOOK_TIME_SHARE
 
     def has_code(self, roots: list[Any]) -> bool:
         return not self._has_ended and all(self._has_name(root) for root in roots if callable(root))
+
+    def note_redefinitions(self) -> None:
+        """Finds those of the script's own top level, without capturing any variables."""
+        main = vars(sys.modules["__main__"])
+        changed = ((main.get(name, old), old) for name, old in self._names.items())
+        self._has_ended |= any(new is not old and _redefines(new, old) for new, old in changed)
 
     def capture(self, key: object, roots: list[Any], take: Callable[[], Capture]) -> Capture | None:
         """None if such a pool would refuse the call, since it sends code only by name."""
@@ -39,23 +45,11 @@ class Inheritance:
             return None
         if (began := time.monotonic()) > self._next_look_at:
             self._recent.clear()
-            self._remembered.clear()
         elif (recent := self._recent.get(key)) and not recent.changes and _is_still_bound(recent):
             return recent
         capture = self._recent[key] = take()
         self._next_look_at += (time.monotonic() - began) / _LOOK_TIME_SHARE
         return capture if self._survives(capture) else None
-
-    def remember(self, key: object, value: Any) -> None:
-        """What was derived from the last capture."""
-        self._remembered[key] = value
-
-    def recall(self, key: object) -> Any:
-        """None once the variables are due to be read again."""
-        captures = self._recent.values()
-        is_current = all(not one.changes and _is_still_bound(one) for one in captures)
-        is_due = time.monotonic() > self._next_look_at or not is_current
-        return None if is_due else self._remembered.get(key)
 
     def report(self, name: str, verb: str, advice: str, version: str = "") -> None:
         if self._reported.get(name) != version:
@@ -107,4 +101,4 @@ def _redefines(new: Any, old: Any) -> bool:
     if not all(issubclass(type(one), DEFINITION_TYPES) and callable(one) for one in (new, old)):
         return False
     codes = {id(getattr(inspect.unwrap(one), "__code__", one)) for one in (new, old)}
-    return new.__qualname__ == old.__qualname__ and len(codes) == 2
+    return getattr(new, "__qualname__", 0) == getattr(old, "__qualname__", 1) and len(codes) == 2

@@ -106,6 +106,20 @@ class Session:
                 code += worker_call("track_draws")
         return code
 
+    def prelude(self, calls_max: int | None = None) -> str:
+        """Precedes the code of a job whose items are calls."""
+        code = revision_check(10)
+        # Donors who view the code should know that there may be more.
+        code += "# Items may bring further functions, which run in the same sandbox.\n"
+        code += worker_call("take_contexts") + self.result_code()
+        if calls_max is not None:
+            code += f"_calls_max = {calls_max:d}\n"
+        if self.files.is_strict:
+            code += worker_call("refuse_programs")
+        if (settings := self.files.recorder_settings()) is not None:
+            code += worker_call("record_effects", **settings)
+        return code
+
     def spec(self, name: str, needs: JobNeeds, code: str, shared: dict[str, Any]) -> dict[str, Any]:
         """All of a job but its input."""
         wheels = self.wheels_for(needs.libraries, " ".join((code, *needs.imported)))

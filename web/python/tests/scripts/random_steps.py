@@ -6,7 +6,6 @@ It is killed before its `kill`th write to any file, and interrupted at its `inte
 import contextlib
 import itertools
 import json
-import math
 import os
 import pathlib
 import random
@@ -14,9 +13,10 @@ import signal
 import sys
 import threading
 
+from eager_donors import ask_eagerly
 from front_ends import FRONT_ENDS
 
-from lull._local import dispatcher, offers, payoff, verification
+from lull._local.sender import Sender
 
 seed, mode, *faults = sys.argv[1:]
 kill_at, interrupt_at = map(int, faults or (-1, -1))
@@ -42,30 +42,14 @@ def interrupt(*_):
 
 
 def mix_sides(chance):
-    """Any work repays donors. Most local calls wait for them, and some leave without a result."""
-    payoff.Payoff.repays_start = offers.is_worth_sending = lambda *_: True
-    payoff.Payoff.allowance = lambda *_: math.inf
-    deliver, on_result = dispatcher.LocalDispatcher._deliver, verification.Verifier.on_result
-    returned = set()
+    """Any work repays donors, from the first call on. Some of them leave without a result."""
+    keep = Sender._keep
 
-    def is_awaited(call):
-        has_failed = call.offer and call.offer.future.done() and call.offer.future.exception()
-        return call.prepared and not (call in returned or has_failed or call.workload.is_local_only)
+    def keep_or_lose(self, relay, span, job, line):
+        keep(self, relay, span, job, line if chance.random() < 0.8 else {"error": {}})
 
-    def deliver_late(self, call, *outcome):
-        with self._changed:
-            waits = not call.is_accepted and chance.random() < 0.8
-            while waits and (self._holds or any(map(is_awaited, [*self._backlog.queue][1:]))):
-                self._changed.wait(0.02)
-        deliver(self, call, *outcome)
-
-    def return_or_leave(self, call, outcome):
-        if chance.random() < 0.8:
-            on_result(self, call, outcome)
-        returned.add(call)
-
-    dispatcher.LocalDispatcher._deliver = deliver_late
-    verification.Verifier.on_result = return_or_leave
+    Sender._keep = keep_or_lose
+    ask_eagerly(setattr, 3, needs_warm_worker=False)
 
 
 class Model:

@@ -1,0 +1,116 @@
+"""Runs the calls of `lull.map`, Dask and joblib with `local=True`, in workers that are kept.
+
+Those workers start without the script, and each loop or graph brings its code and values anew.
+"""
+
+from __future__ import annotations
+
+import concurrent.futures
+import os
+import threading
+from collections.abc import Iterable
+from typing import Any
+
+from lull._base.interruptible import wait_interruptibly
+from lull._jobs.call_encoder import NO_SETUP, WorkerSetup
+from lull._jobs.dispatcher import Dispatcher
+from lull._local.calls import Calls
+from lull._local.local_side import LocalSide, end_side
+from lull._local.request import LocalRequest
+from lull._local.roster import Roster
+from lull._local.task import Task
+from lull._local.task_executor import open_task_executor, usable_processes
+from lull._local.worker_start import WorkerStart, script_setting
+from lull._options.options import Options
+from lull._shipping.call_bundle import Invocation
+
+_THREAD_VARIABLES = (
+    *(f"{name}_NUM_THREADS" for name in ("OMP", "OPENBLAS", "MKL", "BLIS", "NUMBA", "NUMEXPR")),
+    "VECLIB_MAXIMUM_THREADS",
+)
+
+_kept_executors: dict[str, Any] = {}
+
+
+class LocalDispatcher(LocalSide):
+    """`open_workers` takes a number of processes. By default, they are a standard executor's."""
+
+    def __init__(
+        self, options: Options, setup: WorkerSetup = NO_SETUP, open_workers: Any = None
+    ) -> None:
+        count = usable_processes(options.processes or setup.processes)
+        super().__init__(options, setup._replace(processes=count))
+        self._workers = open_workers(count) if open_workers else _kept_executor(count)
+        self.relay.kill = self._workers.kill
+        self._futures: set[concurrent.futures.Future[Any]] = set()
+        self._owner = threading.current_thread()
+
+    def request(self, *inputs: Iterable[Any]) -> LocalSubmitter:  # type: ignore[override]
+        request = super().request(None, (), *inputs)
+        assert request
+        return LocalSubmitter(self, request)
+
+    def start(self, task: Task) -> concurrent.futures.Future[Any]:
+        if task.failure:
+            future = concurrent.futures.Future[Any]()
+            future.set_exception(task.failure)
+        else:
+            future = self._workers.start(task)
+        self._futures.add(future)
+        self.follow(task, future)
+        future.add_done_callback(self._futures.discard)
+        return future
+
+    def end(self) -> None:
+        """Follows a loop or a graph, however that has ended."""
+        self.relay.cancel()
+        self.leave()
+        # A callback would wait for its own thread.
+        if threading.current_thread() is self._owner:
+            running = [future for future in list(self._futures) if not future.done()]
+            wait_interruptibly(lambda s: not concurrent.futures.wait(running, s).not_done)
+            self.relay.close()
+        getattr(self._workers, "release", int)()
+        end_side(self)
+
+
+class LocalSubmitter:
+    """It has the methods of a request whose calls all go to donors."""
+
+    def __init__(self, dispatcher: LocalDispatcher, request: LocalRequest) -> None:
+        self._dispatcher, self.request, self.declare = dispatcher, request, request.declare
+
+    def submit(self, call: Invocation, position: int = 0) -> concurrent.futures.Future[Any]:
+        task = self._dispatcher.task(self.request, Calls.single(*call), position)
+        return self._dispatcher.start(task)
+
+
+def open_dispatcher(
+    options: Options, setup: WorkerSetup, open_workers: Any = None
+) -> Dispatcher | LocalDispatcher:
+    return (
+        LocalDispatcher(options, setup, open_workers)
+        if options.is_local
+        else Dispatcher(options, setup)
+    )
+
+
+def _kept_executor(processes: int) -> Any:
+    """It is replaced if new processes would start with other variables, folders or arguments."""
+    import multiprocessing.util
+
+    threads = str(max(usable_processes(None) // processes, 1))
+    # As joblib's own processes do, they share the cores, and run its nested loops in threads.
+    defaults = {**dict.fromkeys(_THREAD_VARIABLES, threads), "JOBLIB_MULTIPROCESSING": "0"}
+    variables = {name: value for name, value in defaults.items() if name not in os.environ}
+    file, setting = script_setting()
+    start = WorkerStart(True, False, False, None, (), None, None, variables, file)
+    key = ascii([processes, start, setting])
+    if key not in _kept_executors or _kept_executors[key]._broken:
+        _kept_executors.clear()
+        roster = Roster(multiprocessing.get_context("spawn"), start, imports_script=False)
+        executor = _kept_executors[key] = open_task_executor(roster, processes)
+        # A child of multiprocessing waits for its own children before its executors end.
+        multiprocessing.util.Finalize(None, _kept_executors.clear, exitpriority=20)
+        return executor
+    return _kept_executors[key]

@@ -1,0 +1,135 @@
+"""A standard `ProcessPoolExecutor`, whose waiting calls donors may compute ahead of their turn."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import functools
+import itertools
+import operator
+import weakref
+from collections.abc import Iterable, Iterator
+from typing import Any, Callable
+
+from lull._jobs.call_encoder import WorkerSetup
+from lull._local.calls import STARMAP_CHUNK, Calls
+from lull._local.guarded_results import guard_result
+from lull._local.local_side import LocalSide, end_side
+from lull._local.task import Task
+from lull._local.task_executor import TaskExecutor, usable_processes
+from lull._options.options import Options
+
+
+class LocalExecutor(TaskExecutor):
+    """It is mixed into the standard class."""
+
+    _options: Options
+
+    def __init__(
+        self,
+        max_workers: int | None = None,
+        mp_context: Any = None,
+        initializer: Callable[..., Any] | None = None,
+        initargs: Iterable[Any] = (),
+        **limits: Any,
+    ) -> None:
+        from multiprocessing import get_context, reduction
+
+        options, tasks_max = self._options, None
+        if options.is_explicit:
+            # Its workers count their tasks themselves, with any start method and any Python.
+            tasks_max = limits.pop("max_tasks_per_child", None)
+            max_workers = usable_processes(options.processes or max_workers)
+        else:
+            super().__init__(max_workers, mp_context, initializer, initargs, **limits)
+            max_workers, mp_context = self._max_workers, self._mp_context
+        setup = WorkerSetup(
+            initializer, initargs, None, max_workers, (mp_context or get_context()).get_context()
+        )
+        self._side = side = LocalSide(options, setup, reduction.ForkingPickler)
+        if options.is_explicit:
+            self.roster = side.open_roster(tasks_max)
+            super().__init__(max_workers, self.roster, initializer, initargs, **limits)
+            side.relay.on_disconnect = self.roster.break_if_torn
+        weakref.finalize(self, end_side, side)
+
+    def submit(self, fn: Any, /, *args: Any, **kwargs: Any) -> concurrent.futures.Future[Any]:
+        side = self._side
+        if fn is not _submitted_task:
+            self._start_workers()
+            args = (side.task(side.request(fn, args), Calls.single(fn, args, kwargs)),)
+        task: Task = args[0]
+        try:
+            future = self.start(task)
+        except BaseException:
+            side.relay.finish(task)
+            raise
+        side.follow(task, future)
+        if task.group and self._options.is_explicit:
+            guard_result(future, task.group)
+        return future
+
+    def map(self, fn: Any, *iterables: Iterable[Any], **options: Any) -> Iterator[Any]:
+        if (size := options.pop("chunksize", 1)) < 1:
+            raise ValueError("chunksize must be >= 1.")
+        self._start_workers()
+        side, rows = self._side, zip(*iterables)
+        request = side.request(fn, (), *iterables)
+        if size == 1:
+            batches = (Calls.single(fn, row, {}) for row in rows)
+        else:
+            chunks = iter(lambda: tuple(itertools.islice(rows, size)), ())
+            batches = (Calls(STARMAP_CHUNK, fn, chunk) for chunk in chunks)
+        # With `buffersize`, the input is read only as results are used.
+        count = (
+            0 if options.get("buffersize") else min(map(operator.length_hint, iterables), default=0)
+        )
+        tasks = side.tasks(request, fn, batches, count, is_lazy=False)
+        values: Iterator[Any] = concurrent.futures.Executor.map(
+            self, _submitted_task, tasks, **options
+        )
+        chain = concurrent.futures.process._chain_from_iterable_of_lists
+        return values if size == 1 else chain(values)
+
+    def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        with self._side.blocking():
+            super().shutdown(wait, cancel_futures=cancel_futures)
+        if wait:
+            end_side(self._side)
+
+    def __exit__(self, kind: type[BaseException] | None, *_: Any) -> None:
+        # The workers of an explicit pool leave it to the script what Ctrl-C means.
+        if kind and issubclass(kind, KeyboardInterrupt) and self._options.is_explicit:
+            self._side.relay.cancel()
+        self.shutdown(wait=True)
+        if kind:
+            self._side.leave()
+
+    def _start_workers(self) -> None:
+        """The choice of a route may need the state with which a worker starts."""
+        if self._side.router.awaits_origin and not self._processes:
+            super().submit(int)
+
+
+class ExplicitExecutor(LocalExecutor):
+    """It has these two methods on every version of Python."""
+
+    def terminate_workers(self) -> None:
+        self._side.relay.cancel()
+        self.shutdown(wait=False, cancel_futures=True)
+
+    kill_workers = terminate_workers
+
+
+def _submitted_task(task: Task) -> None:
+    """It marks the tasks of a map on their way through the standard `map` to `submit`."""
+
+
+@functools.cache
+def local_executor_class(*interfaces: type) -> Any:
+    standard, own = (
+        concurrent.futures.ProcessPoolExecutor,
+        ExplicitExecutor if interfaces else LocalExecutor,
+    )
+    return type(
+        standard.__name__, (own, standard, *interfaces), {"__module__": standard.__module__}
+    )

@@ -1,0 +1,239 @@
+"""A standard `Pool`, whose waiting tasks donors may compute ahead of their turn."""
+
+from __future__ import annotations
+
+import functools
+import importlib
+import math
+import operator
+import sys
+import threading
+from collections.abc import Hashable, Iterable, Iterator
+from typing import Any, Callable, NamedTuple
+
+from lull._checking.sample_check import function_key
+from lull._jobs.call import CallGroup
+from lull._jobs.call_encoder import WorkerSetup
+from lull._local.calls import MAP_CHUNK, ONE_ITEM, STARMAP_CHUNK, Calls
+from lull._local.guarded_results import guard_result
+from lull._local.local_side import LocalSide
+from lull._local.pool_pipes import PoolPipes
+from lull._local.request import LocalRequest
+from lull._local.task import Task
+from lull._local.worker import cancellation
+from lull._options.options import Options
+
+CALLS_PER_MAP_MAX = 4096
+
+_StandardPool: Any = object
+
+
+class _Mapping(NamedTuple):
+    """It passes through the standard methods in place of a function, to where tasks are made."""
+
+    request: LocalRequest | None
+    function: Callable[..., Any]
+    shape: int
+    rows: int
+    is_lazy: bool
+
+
+class LocalPool(_StandardPool):  # type: ignore[misc]
+    """It is mixed into the `Pool` of multiprocessing, or of its copy `multiprocess`."""
+
+    _options: Options
+    _package: Any
+
+    def __init__(
+        self,
+        processes: int | None = None,
+        initializer: Callable[..., Any] | None = None,
+        initargs: Iterable[Any] = (),
+        maxtasksperchild: int | None = None,
+        context: Any = None,
+    ) -> None:
+        # The standard `__del__` reads this, also after an error in the following lines.
+        self._state = "INIT"
+        context = (context or self._package).get_context()
+        setup = WorkerSetup(initializer, initargs, None, processes, context)
+        pickler = self._package.reduction.ForkingPickler
+        self._side = side = LocalSide(self._options, setup, pickler)
+        self._roster = roster = side.open_roster()
+        self.Process = lambda _context, **arguments: roster.Process(**arguments)
+        self._iterations: dict[int, _Mapping] = {}
+        """By thread. A chunked `imap` hands its function on only with the first chunk."""
+        self._latest_iteration: tuple[Hashable, CallGroup] | None = None
+        side.router.note_start()
+        try:
+            count = self._options.processes or processes
+            super().__init__(count, initializer, initargs, maxtasksperchild, context)
+        except BaseException:
+            side.relay.close()
+            raise
+        side.relay.processes, self._pipes.cache = self._processes, self._cache
+
+    def _setup_queues(self) -> None:
+        super()._setup_queues()
+        self._pipes = pipes = PoolPipes(
+            self._side.relay, self._roster, self._inqueue, self._outqueue
+        )
+        self._quick_put, self._quick_get = pipes.put, pipes.get
+        self._roster.on_vacancy = pipes.report_losses
+        # The pool may be gone by the time that it is terminated, but its queues are not.
+        self._inqueue.lull = self._side, self._roster, pipes
+
+    def apply_async(
+        self,
+        func: Callable[..., Any],
+        args: Iterable[Any] = (),
+        kwds: Any = {},  # noqa: B006
+        callback: Any = None,
+        error_callback: Any = None,
+    ) -> Any:
+        self._check_running()
+        request = self._side.request(func, args if type(args) in (list, tuple) else ())
+        calls = (
+            Calls.single(func, tuple(args), dict(kwds or {}))
+            if request
+            else Calls.single(func, args, kwds)
+        )
+        task = self._side.task(request, calls)
+        result = super().apply_async(task, task.body, {}, callback, error_callback)
+        self._side.relay.listen()
+        if request and self._options.is_explicit:
+            guard_result(result, request.calls)
+        return result
+
+    def map(self, func: Any, iterable: Iterable[Any], chunksize: int | None = None) -> Any:
+        return self._start_map(func, iterable, MAP_CHUNK, chunksize, True).get()
+
+    def starmap(self, func: Any, iterable: Iterable[Any], chunksize: int | None = None) -> Any:
+        return self._start_map(func, iterable, STARMAP_CHUNK, chunksize, True).get()
+
+    def _map_async(
+        self,
+        func: Any,
+        iterable: Iterable[Any],
+        mapper: Any,
+        chunksize: Any = None,
+        *args: Any,
+        **kwargs: Any,
+    ) -> Any:
+        shape = STARMAP_CHUNK if mapper is self._package.pool.starmapstar else MAP_CHUNK
+        return self._start_map(func, iterable, shape, chunksize, False, *args, **kwargs)
+
+    def imap(self, func: Any, iterable: Iterable[Any], chunksize: int = 1, **options: Any) -> Any:
+        return super().imap(
+            self._iteration(func, iterable, chunksize), iterable, chunksize, **options
+        )
+
+    def imap_unordered(
+        self, func: Any, iterable: Iterable[Any], chunksize: int = 1, **options: Any
+    ) -> Any:
+        mapping = self._iteration(func, iterable, chunksize)
+        return super().imap_unordered(mapping, iterable, chunksize, **options)
+
+    def terminate(self) -> None:
+        super().terminate()
+        self._side.leave()
+
+    def join(self) -> None:
+        if not self._pipes.damage:
+            with self._side.blocking():
+                super().join()
+        self._side.relay.close()
+        self._side.report()
+
+    def _start_map(
+        self,
+        function: Any,
+        items: Any,
+        shape: int,
+        size: int | None,
+        is_waited_for: bool,
+        *args: Any,
+        **kwargs: Any,
+    ) -> Any:
+        self._check_running()
+        items = items if hasattr(items, "__len__") else list(items)
+        first = items[:1] if type(items) in (list, tuple) else ()
+        request = self._side.request(function, first, items)
+        if self._side.receiver.saved:
+            # A saved chunk is found only if the next run makes the same one.
+            limit = size if self._maxtasksperchild else None
+            size = min(math.ceil(len(items) / CALLS_PER_MAP_MAX) or 1, limit or sys.maxsize)
+        mapping = _Mapping(request, function, shape, len(items), is_waited_for)
+        return super()._map_async(function, items, mapping, size, *args, **kwargs)
+
+    def _iteration(self, function: Any, items: Iterable[Any], size: int) -> _Mapping:
+        self._check_running()
+        latest, key = self._latest_iteration, function_key(function)
+        # With `resume=`, a loop that an error has ended gives way to its next attempt.
+        if latest and latest[0] == key and latest[1].has_just_raised and latest[1].identities:
+            latest[1].interrupt()
+        request = self._side.request(function, (), items)
+        self._latest_iteration = (key, request.calls) if request else None
+        shape = ONE_ITEM if size == 1 else MAP_CHUNK
+        mapping = _Mapping(request, function, shape, operator.length_hint(items), True)
+        self._iterations[threading.get_ident()] = mapping
+        return mapping
+
+    def _guarded_task_generation(self, job: int, func: Any, iterable: Any, *more: Any) -> Any:
+        iteration = self._iterations.pop(threading.get_ident(), None)
+        mapping: Any = func if type(func) is _Mapping else iteration
+        request, function, _, rows, is_lazy = mapping
+        if request and self._options.is_explicit and job in self._cache:
+            guard_result(self._cache[job], request.calls)
+        try:
+            batches = (_calls_of(mapping, one) for one in iterable)
+            tasks = self._side.tasks(request, function, batches, rows, is_lazy)
+        except BaseException:
+            # The pool would wait for its result before it ends.
+            self._cache.pop(job, None)
+            raise
+        return _pool_messages(super()._guarded_task_generation(job, None, tasks, *more), self._side)
+
+    @classmethod
+    def _terminate_pool(cls, taskqueue: Any, inqueue: Any, *more: Any) -> None:
+        side, roster, pipes = inqueue.lull
+        pipes.stop()
+        # A worker that has just died may have held the lock that the next step takes.
+        if pipes.damage or any(loss.has_torn_pipe for loss in roster.losses()):
+            vars(more[3])["_state"] = "TERMINATE"
+            roster.kill()
+        else:
+            super()._terminate_pool(taskqueue, inqueue, *more)
+        if side.options.is_explicit:
+            pipes.fail_unfinished(cancellation(), calls_back=False)
+        side.relay.close()
+        side.report()
+
+    @classmethod
+    def _help_stuff_finish(cls, inqueue: Any, *more: Any) -> None:
+        super()._help_stuff_finish(inqueue, *more)
+        inqueue.lull[2].drain()
+
+
+def _calls_of(mapping: _Mapping, task: Any) -> Calls:
+    """A `task` with a chunk is a pair of the function and the items."""
+    items = (task,) if mapping.shape == ONE_ITEM else task[1]
+    if mapping.request and mapping.shape == STARMAP_CHUNK:
+        items = [tuple(row) for row in items]
+    return Calls(mapping.shape, mapping.function, items)
+
+
+def _pool_messages(messages: Iterator[Any], side: LocalSide) -> Iterator[Any]:
+    """The standard ones have each task as their only argument."""
+    for job, index, function, args, kwargs in messages:
+        if type(task := args[0]) is Task:
+            function, args = task, task.body
+            side.relay.listen()
+        yield job, index, function, args, kwargs
+
+
+@functools.cache
+def local_pool_class(package: str, *interfaces: type) -> Any:
+    """`package` is "multiprocessing" or "multiprocess"."""
+    standard = importlib.import_module(f"{package}.pool").Pool
+    members = {"__module__": standard.__module__, "_package": sys.modules[package]}
+    return type("Pool", (LocalPool, standard, *interfaces), members)

@@ -1,0 +1,70 @@
+"""Encodes the calls of one pool, with a bundle that grows by the code that they bring."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Iterable
+from typing import Any, Callable, NamedTuple
+
+from lull._jobs.pieces import ItemSplitter
+from lull._options.options import Options
+from lull._receiving.receiver import Receiver
+from lull._shipping.call_bundle import CallBundle, Invocation, Moment
+from lull._shipping.call_seeds import Seed
+from lull._shipping.captures import Capture
+from lull._shipping.inheritance import Inheritance
+from lull._shipping.session import Session
+from lull._transport.gateway import current_gateway
+
+
+class WorkerSetup(NamedTuple):
+    """The parameters of a process pool."""
+
+    initializer: Callable[..., Any] | None = None
+    initargs: Iterable[Any] = ()
+    calls_max: int | None = None
+    """An interpreter is replaced after this many calls or chunks."""
+    processes: int | None = None
+    context: Any = None
+    """One of multiprocessing's."""
+
+
+NO_SETUP = WorkerSetup()
+
+
+class CallEncoder:
+    def __init__(self, options: Options, setup: WorkerSetup) -> None:
+        if (start := setup.initializer) is not None and not callable(start):
+            raise TypeError("initializer must be a callable")
+        self.initializer = None if start is None else Invocation(start, tuple(setup.initargs), {})
+        self.options, self._session = options, Session(options, gateway := current_gateway())
+        self.receiver = Receiver(self._session)
+        self.seed = None if options.seed is None else Seed(options.seed)
+
+        self.encoding = threading.RLock()
+        """Guards the bundles."""
+        self._bundle: CallBundle | None = None
+        self._inheritance: Inheritance | None = None
+        self.splitter = ItemSplitter(lambda: options.is_local or gateway.has("itemPieces"))
+
+    def inherit(self) -> Inheritance | None:
+        """First called when a process pool would fork."""
+        if self._inheritance is None and self.options.front_end.inherits_globals:
+            # With local processes, that time delays calls that could already run.
+            self._inheritance = Inheritance(0.1 if self.options.is_local else 1)
+        return self._inheritance
+
+    def encode(self, invocation: Invocation, moment: Moment) -> tuple[CallBundle, bytes, Capture]:
+        bundle = moment.pinned[0] if moment.pinned else self._bundle
+        while bundle is None or (added := bundle.add(invocation, moment, self.inherit())) is None:
+            # The key of a saved result covers the modules that only calls import.
+            is_passive = self.options.is_local and not self.options.resume
+            bundle = CallBundle(invocation, self._session, self.initializer, is_passive)
+            self._bundle = bundle
+            moment.pinned = None
+        return bundle, *added
+
+    def renew(self) -> None:
+        """Later calls get the current values of globals."""
+        with self.encoding:
+            self._bundle = None

@@ -1,0 +1,64 @@
+"""A request whose calls all go to donors."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable, Iterator
+from typing import Any, Callable
+
+from lull._base.errors import LullError
+from lull._jobs.call import Call, CallFuture
+from lull._jobs.request import Request, chunks_of
+from lull._shipping.call_bundle import Invocation
+
+
+class DonorRequest(Request):
+    def __init__(self, dispatcher: Any, *inputs: Iterable[Any]) -> None:
+        super().__init__(dispatcher, *inputs)
+        self._dispatcher = dispatcher
+
+    def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
+        """Captures the code and variables of a function that will be called later."""
+        with contextlib.suppress(LullError), self._dispatcher.encoding:
+            bundle, _, capture = self._dispatcher.encode(Invocation(function, (), {}), self._moment)
+            seeds = self._prepare(bundle, capture).seeds
+            if is_only:
+                self._moment.pinned, self._seeds = (bundle, capture), seeds
+
+    @contextlib.contextmanager
+    def mapping(self) -> Iterator[None]:
+        """Surrounds submitting all calls of a map, whose results the script takes in order."""
+        with self._dispatcher.batching(), self.calls.blocking():
+            yield
+
+    def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
+        """`position` tells equal calls apart if their order may vary."""
+        if self.calls.is_interrupted:
+            raise LullError("The calls were cancelled by an interrupt.", "job-ended")
+        dispatcher = self._dispatcher
+        future: CallFuture = dispatcher.create_future(self.calls)
+        with dispatcher.batching():
+            try:
+                with dispatcher.encoding:
+                    call = self._encode(invocation, position, future)
+            except LullError as error:
+                future.fail(error)
+            else:
+                dispatcher.submit(call)
+        return future
+
+    def submit_chunks(
+        self, function: Callable[..., Any], rows: Iterable[tuple[Any, ...]], size: int
+    ) -> Iterator[CallFuture]:
+        for chunk in chunks_of(function, rows, size):
+            yield self.submit(Invocation(function, chunk, None))
+
+    def _encode(self, invocation: Invocation, position: int, future: CallFuture) -> Call:
+        bundle, item, capture = self._dispatcher.encode(invocation, self._moment)
+        prepared = self._prepare(bundle, capture)
+        streams = self._streams(invocation, position, prepared.seeds, prepared)
+        split = self._dispatcher.splitter.split(item, prepared.changes, prepared.pack(streams))
+        call = Call(invocation, future, bundle, split, prepared.decoder)
+        call.on_draws = streams.on_draws
+        call.identity = self._identify(invocation, item, prepared, streams)
+        return call

@@ -1,0 +1,49 @@
+"""The calls of one task of a pool, in the form in which the user's pool has them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, Callable, NamedTuple
+
+from lull._shipping.call_bundle import Invocation
+
+ONE_CALL, CALL_BATCH, STARMAP_CHUNK, MAP_CHUNK, ONE_ITEM = range(5)
+"""The shapes of tasks. The result of the first and the last is a value, not a list of them."""
+
+
+class Calls(NamedTuple):
+    shape: int
+    function: Callable[..., Any]
+    rows: Sequence[Any]
+    """The items of a chunk. Otherwise each is a function with its `args` and `kwargs`."""
+
+    @staticmethod
+    def single(function: Any, args: Any, kwargs: Any, shape: int = ONE_CALL) -> Calls:
+        return Calls(shape, function, [(function, args, kwargs)])
+
+    @property
+    def is_chunk(self) -> bool:
+        return self.shape >= STARMAP_CHUNK
+
+    def part(self, start: int, end: int) -> Calls:
+        function = self.function if self.is_chunk else self.rows[start][0]
+        return Calls(self.shape, function, self.rows[start:end])
+
+    def invocation(self) -> Invocation:
+        """The form in which donors get them. Only a chunk may have several rows."""
+        if not self.is_chunk:
+            [(function, args, kwargs)] = self.rows
+            return Invocation(function, tuple(args), dict(kwargs))
+        rows = zip(self.rows) if self.shape >= MAP_CHUNK else map(tuple, self.rows)
+        return Invocation(self.function, tuple(rows), None)
+
+    def run(self, start: int, end: int) -> list[Any]:
+        function, rows = self.function, self.rows[start:end]
+        if self.shape >= MAP_CHUNK:
+            return [function(item) for item in rows]
+        if self.shape == STARMAP_CHUNK:
+            return [function(*args) for args in rows]
+        return [each(*args, **kwargs) for each, args, kwargs in rows]
+
+    def result(self, values: list[Any]) -> Any:
+        return values[0] if self.shape in (ONE_CALL, ONE_ITEM) else values

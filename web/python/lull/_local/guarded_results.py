@@ -1,0 +1,75 @@
+"""Has Ctrl-C in a wait for a result cancel the calls of its step, since the pool may live on.
+
+These classes are mixed into the standard ones, after a pool has created its result.
+"""
+
+from __future__ import annotations
+
+import concurrent.futures
+import contextlib
+import functools
+from typing import Any
+
+from lull._base.interruptible import wait_interruptibly
+from lull._jobs.call import CallGroup
+
+_StandardResult: Any = object
+
+
+def guard_result(result: Any, group: CallGroup) -> None:
+    standard: type = type(result)
+    result._group, result.__class__ = group, _guarded_class(standard)
+
+
+class _GuardedAsyncResult(_StandardResult):  # type: ignore[misc]
+    def wait(self, timeout: float | None = None) -> None:
+        with self._group.blocking():
+            wait_interruptibly(self._event.wait, timeout)
+
+    def get(self, timeout: float | None = None) -> Any:
+        self.wait(timeout)
+        if self.ready() and not self.successful():
+            self._group.on_raise()
+        return super().get(0)
+
+
+class _GuardedIterator(_StandardResult):  # type: ignore[misc]
+    def next(self, timeout: float | None = None) -> Any:
+        def has_news(seconds: float) -> Any:
+            with self._cond:
+                return self._cond.wait_for(
+                    lambda: self._items or self._index == self._length, seconds
+                )
+
+        if not self._items:
+            with self._group.blocking():
+                wait_interruptibly(has_news, timeout)
+        self._group.has_just_raised = bool(self._items) and not self._items[0][0]
+        return super().next(0)
+
+    __next__ = next
+
+
+class _GuardedFuture(_StandardResult):  # type: ignore[misc]
+    def exception(self, timeout: float | None = None) -> Any:
+        def has_ended(seconds: float) -> bool:
+            with contextlib.suppress(concurrent.futures.TimeoutError):
+                concurrent.futures.Future.exception(self, seconds)
+            return bool(self.done())
+
+        if not self.done():
+            with self._group.blocking():
+                wait_interruptibly(has_ended, timeout)
+        return super().exception(0)
+
+    def result(self, timeout: float | None = None) -> Any:
+        if self.exception(timeout) is not None:
+            self._group.on_raise()
+        return super().result(0)
+
+
+@functools.cache
+def _guarded_class(standard: type) -> type:
+    kinds = {"get": _GuardedAsyncResult, "next": _GuardedIterator, "result": _GuardedFuture}
+    guard = next(kind for method, kind in kinds.items() if hasattr(standard, method))
+    return type(standard.__name__, (guard, standard), {"__module__": standard.__module__})

@@ -1,0 +1,128 @@
+"""Lets the workers of a pool call the script while they run a task.
+
+Each worker has a connection of its own, so the death of one blocks no other.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import os
+import pickle
+import threading
+import weakref
+from typing import Any, Callable, NamedTuple
+
+from lull._jobs.call import CallThread
+
+_WAITING_CONNECTIONS_MAX = 128
+_THREAD_EXIT_SECONDS_MAX = 5
+
+# A fork must not keep these open, or nobody would notice when their owner dies.
+_uninherited: weakref.WeakSet[Any] = weakref.WeakSet()
+
+
+class Endpoint(NamedTuple):
+    address: str
+    key: bytes
+
+
+class LinkServer:
+    """Calls the methods of one `open_session()` for each worker, each in a thread of its own."""
+
+    def __init__(self, open_session: Callable[[], contextlib.AbstractContextManager[Any]]) -> None:
+        from multiprocessing.connection import Listener, Pipe
+
+        self._open_session = open_session
+        self._listener = Listener(backlog=_WAITING_CONNECTIONS_MAX)
+        self.endpoint = Endpoint(str(self._listener.address), os.urandom(32))
+        self._stop_reader, self._stop_writer = Pipe(duplex=False)
+        self._threads: list[threading.Thread] = []
+        _uninherited.add(self._listener)
+
+    def start(self) -> None:
+        """Is separate from creating it, because a pool should fork before it has threads."""
+        if not self._threads:
+            self._start_thread(self._accept)
+
+    def close(self) -> None:
+        from multiprocessing.connection import Client
+
+        self._stop_writer.send_bytes(b"stop")
+        # Nothing else ends a wait for connections on every platform.
+        with contextlib.suppress(OSError):
+            Client(self.endpoint.address).close()
+        for thread in self._threads:
+            if thread is not threading.current_thread():
+                thread.join(_THREAD_EXIT_SECONDS_MAX)
+        self._listener.close()
+
+    def _start_thread(self, target: Callable[[], None]) -> None:
+        thread = CallThread(target=target, name="lull-link", daemon=True)
+        thread.start()
+        self._threads = [*(one for one in self._threads if one.is_alive()), thread]
+
+    def _accept(self) -> None:
+        while True:
+            connection = self._listener.accept()
+            if self._stop_reader.poll():
+                return connection.close()
+            _uninherited.add(connection)
+            self._start_thread(functools.partial(self._serve, connection))
+
+    def _serve(self, connection: Any) -> None:
+        from multiprocessing import AuthenticationError
+        from multiprocessing.connection import answer_challenge, deliver_challenge, wait
+
+        with connection, contextlib.suppress(AuthenticationError, EOFError, OSError):
+            deliver_challenge(connection, self.endpoint.key)
+            answer_challenge(connection, self.endpoint.key)
+            with self._open_session() as session:
+                while connection in wait([connection, self._stop_reader]):
+                    name, arguments = connection.recv()
+                    connection.send_bytes(_reply(getattr(session, name), arguments))
+
+
+def _reply(method: Callable[..., Any], arguments: tuple[Any, ...]) -> bytes:
+    try:
+        return pickle.dumps((method(*arguments), None))
+    except Exception as error:
+        return pickle.dumps((None, error))
+
+
+class Link:
+    """Stands for the worker's session in the script. It connects when it is first used."""
+
+    def __init__(self, endpoint: Endpoint) -> None:
+        self.endpoint, self._lock = endpoint, threading.RLock()
+        self._connection: Any = None
+
+    def __getattr__(self, name: str) -> Callable[..., Any]:
+        return functools.partial(self._call, name)
+
+    def _call(self, name: str, *arguments: Any) -> Any:
+        from multiprocessing.connection import Client
+
+        request = pickle.dumps((name, arguments))
+        with self._lock:
+            # After an exception from a signal handler, its next reply would be the wrong one.
+            connection, self._connection = self._connection, None
+            if connection is None:
+                connection = Client(self.endpoint.address, authkey=self.endpoint.key)
+                _uninherited.add(connection)
+            connection.send_bytes(request)
+            value, error = connection.recv()
+            self._connection = connection
+        if error is not None:
+            raise error
+        return value
+
+
+def _close_uninherited() -> None:
+    for one in list(_uninherited):
+        with contextlib.suppress(OSError):
+            one.close()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_uninherited)

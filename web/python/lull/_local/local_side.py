@@ -1,0 +1,252 @@
+"""What Lull adds to one standard pool: it makes the pool's tasks, and answers its workers."""
+
+from __future__ import annotations
+
+import ast
+import atexit
+import contextlib
+import functools
+import linecache
+import os
+import pickle
+import sys
+import threading
+import types
+import weakref
+from collections.abc import Iterable, Iterator
+from typing import Any, Callable
+
+from lull._base.interruptible import is_interrupted
+from lull._jobs.call import CallGroup, CallThread
+from lull._jobs.call_encoder import CallEncoder, WorkerSetup
+from lull._local.calls import Calls
+from lull._local.offers import script_offers
+from lull._local.relay import Relay
+from lull._local.request import LocalRequest
+from lull._local.roster import Roster
+from lull._local.router import FORKED, SCRIPTLESS, SPAWNED, Router
+from lull._local.spool import Spool
+from lull._local.tally import Tally
+from lull._local.task import Task
+from lull._local.task_executor import open_task_executor
+from lull._local.worker_session import WorkerSession
+from lull._local.worker_start import WorkerStart
+from lull._options.options import Options
+from lull._shipping.definition import parse_if_valid
+from lull._shipping.local_limits import LocalLimits
+
+_WAITING_FORKS_MAX = 16
+
+
+class LocalSide(CallEncoder):
+    """Without a context in `setup`, the workers are Lull's to choose, and start without the script.
+
+    `pickler` is the class with which the pool pickles its tasks.
+    """
+
+    def __init__(self, options: Options, setup: WorkerSetup, pickler: Any = pickle.Pickler) -> None:
+        super().__init__(options, setup)
+        self.process_id = os.getpid()
+        self._setup, self._offers, self._spool = setup, script_offers(), Spool()
+        if options.is_launched:
+            self._tally = launch_tally()
+            self._tally.seed_remedy = options.front_end.seed_remedy * (not options.has_streams)
+        else:
+            self._tally = Tally(is_quiet=not options.shows_links)
+            # A mistyped path raises here.
+            _ = self._session.files
+        self.relay = relay = Relay(
+            self.receiver, setup.processes or 1, self._tally, self._offers.lock, pickler
+        )
+        self._kind, can_fork = _kind_of_workers(setup.context, options), _can_fork(setup)
+        self._session.local_limits = LocalLimits(can_fork)
+        self._pickles_code = pickler.__module__.partition(".")[0] not in (
+            "_pickle",
+            "multiprocessing",
+        )
+        self.router = Router(self, self._kind, self._open_forks if can_fork else None)
+        relay.open_session = functools.partial(WorkerSession, relay, self._offers, self.router)
+        relay.on_idle = self._offers.sender.wake
+
+    def open_roster(self, tasks_max: int | None = None) -> Roster:
+        """Returns the context for a pool whose deaths are to fail only their own tasks."""
+        context, start = self._setup.context, self._worker_start()._replace(tasks_max=tasks_max)
+        if self._kind == SCRIPTLESS:
+            context, start = (
+                context.get_context("spawn"),
+                start._replace(initargs=(), initializer=None),
+            )
+        elif self._kind == SPAWNED and self.options.is_explicit:
+            start = start._replace(endpoint=self.relay.endpoint)
+            if callable(function := start.initializer):
+                is_named = self._can_name(function, start.initargs)
+                pickled = bytes(self.relay.pickler.dumps(function)) if is_named else None
+                start = start._replace(initializer=pickled, initargs=start.initargs * is_named)
+            self.relay.listen()
+        roster = Roster(context, start, imports_script=self._kind != SCRIPTLESS)
+        self.relay.kill, self.router.has_failed_start = roster.kill, roster.has_failed_start
+        return roster
+
+    def request(self, function: Any, arguments: Any, *inputs: Iterable[Any]) -> LocalRequest | None:
+        """Begins a step of the script. Returns None if its calls need no packing."""
+        self.router.note_start()
+        if not self.options.is_explicit and self._can_name(function, arguments):
+            return None
+        self.wait_for_undoing()
+        request = LocalRequest(self, self.router, *inputs)
+        request.calls.cancel = functools.partial(
+            _cancel_group, self.relay, weakref.ref(request.calls)
+        )
+        return request
+
+    def task(self, request: LocalRequest | None, calls: Calls, position: int = 0) -> Task:
+        """Returns the task for a single submission."""
+        task = Task(self._offers.workload_of(calls.function, self.options), calls)
+        return self.relay.add(request.pack(task, self._spool, position) if request else task)
+
+    def tasks(
+        self,
+        request: LocalRequest | None,
+        function: Any,
+        batches: Iterable[Calls],
+        rows: int,
+        is_lazy: bool,
+    ) -> Iterable[Task]:
+        """Returns those of a map. Unless it `is_lazy`, packing copies its arguments at once.
+
+        `rows` is 0 if their number is unknown.
+        """
+        workload = self._offers.workload_of(function, self.options)
+        # If `resume=` may refuse one of its calls, none starts before all are looked up.
+        looks_ahead = bool(request and rows and self.receiver.saved)
+        spool = None if is_lazy and not looks_ahead else self._spool
+
+        def made() -> Iterator[Task]:
+            for calls in batches:
+                task = Task(workload, calls)
+                task.is_announced = rows > 0
+                yield request.pack(task, spool) if request else task
+
+        if not (request and spool):
+            if request:
+                request.declare(function, is_only=True)
+            return self.relay.add_all(workload, made(), rows)
+        with request.calls.blocking():
+            tasks = list(made()) if rows else made()
+        for task in tasks if rows and request.refusal else ():
+            task.failure = request.refusal
+        return self.relay.add_all(workload, tasks, rows)
+
+    def follow(self, task: Task, future: Any) -> None:
+        """Follows giving the task to an executor."""
+        task.cancel_in_pool = future.cancel
+        self.relay.listen()
+        future.add_done_callback(functools.partial(_finish_future, self.relay, task))
+
+    @contextlib.contextmanager
+    def blocking(self) -> Iterator[None]:
+        """Surrounds a wait for all calls. Ctrl-C cancels them if the workers ignore it."""
+        try:
+            yield
+        except KeyboardInterrupt:
+            if self.options.is_explicit:
+                self.relay.cancel()
+                self.leave()
+            raise
+
+    def leave(self) -> None:
+        """The script may be leaving the pool by an exception, and may then try again."""
+        has_error = isinstance(sys.exc_info()[1], Exception) and self.relay.has_failure
+        if is_interrupted() or has_error:
+            self.receiver.abandon()
+
+    def wait_for_undoing(self) -> None:
+        """What cancelled calls wrote is undone before the script exits or tries again."""
+        if self.receiver.saved and not isinstance(threading.current_thread(), CallThread):
+            self.receiver.saved.ledger.wait_for_cancelled()
+
+    def report(self) -> None:
+        """Follows the end of the pool."""
+        if not self.options.is_launched and sys.exc_info()[1] is None:
+            self._tally.report()
+        self._tally = Tally(is_quiet=True)
+
+    def _can_name(self, function: Any, arguments: Iterable[Any]) -> bool:
+        """Whether the pool's own pickler can send this, as far as a glance tells."""
+        parts = [function, *arguments]
+        for part in () if self._pickles_code else parts:
+            if type(part) is functools.partial:
+                parts += [part.func, *part.args, *part.keywords.values()]
+            elif type(part) is types.MethodType:
+                parts.append(part.__self__)
+            elif not self.router.can_find(
+                part if isinstance(part, (type, types.FunctionType)) else type(part)
+            ):
+                return False
+        return True
+
+    def _worker_start(self) -> WorkerStart:
+        options, setup = self.options, self._setup
+        layers = options.is_explicit, options.has_streams, bool(options.resume)
+        initargs = self.initializer.args if self.initializer else ()
+        return WorkerStart(*layers, setup.initializer, initargs)
+
+    def _open_forks(self, objects: dict[int, Any], calls: int) -> Any:
+        import multiprocessing
+
+        start = self._worker_start()._replace(inherited=objects, is_explicit=True)
+        roster = Roster(multiprocessing.get_context("fork"), start)
+        # A `Parallel` or a graph is one step, but does not say how many calls it has.
+        count = calls if self.options.front_end.inherits_globals else self.relay.processes
+        self.relay.wait_for_fewer_routes(self.relay.processes + _WAITING_FORKS_MAX)
+        return open_task_executor(roster, min(count, self.relay.processes), is_for_route=True)
+
+
+def end_side(side: LocalSide) -> None:
+    """Its executor takes no more tasks, but may still be running some."""
+    # A fork may collect its copy of the executor, whose locks another thread held at that moment.
+    if os.getpid() != side.process_id:
+        return
+    side.relay.close_when_idle()
+    side.report()
+
+
+def _finish_future(relay: Relay, task: Task, future: Any) -> None:
+    relay.has_failure |= future._exception is not None
+    relay.finish(task)
+
+
+def _cancel_group(relay: Relay, find_group: Callable[[], CallGroup | None]) -> None:
+    relay.cancel(find_group())
+
+
+@functools.cache
+def launch_tally() -> Tally:
+    """The pools of a launched program have one account, which is reported when it exits."""
+    tally = Tally(is_quiet=False, is_launched=True)
+    atexit.register(tally.report)
+    return tally
+
+
+def _kind_of_workers(context: Any, options: Options) -> int:
+    if context is None:
+        return SCRIPTLESS
+    if context.get_start_method() == "fork":
+        return FORKED
+    return SPAWNED if not options.is_explicit or _has_guard() else SCRIPTLESS
+
+
+def _can_fork(setup: WorkerSetup) -> bool:
+    """Since Python 3.14, Linux has another default, but forks still work there."""
+    import multiprocessing
+
+    method = (setup.context or multiprocessing).get_start_method(allow_none=True)
+    default = multiprocessing.get_all_start_methods()[0]
+    return method == "fork" or (method in (None, default) and default != "spawn")
+
+
+def _has_guard() -> bool:
+    """Whether other processes can import the script without running its pool again."""
+    source = linecache.getlines(getattr(sys.modules["__main__"], "__file__", None) or "")
+    ifs = (node for node in ast.walk(parse_if_valid("".join(source))) if isinstance(node, ast.If))
+    return any("'__main__'" in ast.unparse(node.test) for node in ifs)

@@ -1,0 +1,128 @@
+"""Stands at the script's ends of a `Pool`'s two pipes, through which tasks and results pass."""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import threading
+from typing import Any, NamedTuple
+
+from lull._local.messages import Parcel
+from lull._local.relay import Relay
+from lull._local.roster import Roster
+from lull._local.task import Task
+
+_HELD_TASKS_MAX = 4096
+_HELD_BYTES_MAX = 64 * 2**20
+
+
+class _LostTask(NamedTuple):
+    id: int
+    error: Exception
+
+
+class PoolPipes:
+    """A pool reads its input only as far as its pipe has room. For donors, this reads further."""
+
+    def __init__(self, relay: Relay, roster: Roster, tasks: Any, results: Any) -> None:
+        self._relay, self._roster, self._tasks, self._results = relay, roster, tasks, results
+        self._sent: dict[tuple[int, int], Task] = {}
+        self._held: collections.deque[bytes] = collections.deque()
+        self._held_bytes, self._changed = 0, threading.Condition()
+        self._feeder: threading.Thread | None = None
+        self._is_stopped = False
+        self.cache: dict[int, Any] = {}
+        """The pool's unfinished results."""
+        self.damage: Exception | None = None
+        """It is set if the pipes are of no more use."""
+
+    def put(self, message: Any) -> None:
+        if message and type(task := message[2]) is Task:
+            self._sent[message[:2]] = task
+        try:
+            if self.damage and message:
+                raise self.damage
+            if self._held or self._relay.wants_more:
+                self._hold(bytes(self._relay.pickler.dumps(message)))
+            else:
+                self._tasks._writer.send(message)
+        except Exception:
+            if message and (unsent := self._sent.pop(message[:2], None)):
+                self._relay.finish(unsent)
+            raise
+
+    def get(self) -> Any:
+        while type(message := self._results._reader.recv()) is _LostTask:
+            if keys := [key for key, task in list(self._sent.items()) if task.id == message.id]:
+                message = *keys[0], (False, message.error)
+                break
+        if message and (task := self._sent.pop(message[:2], None)):
+            if type(parcel := message[2][1]) is Parcel:
+                value, error = task.open(parcel)
+                message = *message[:2], (True, value) if error is None else (False, error)
+            self._relay.has_failure |= not message[2][0]
+            self._relay.finish(task)
+        return message
+
+    def report_losses(self) -> None:
+        """Runs in the thread that replaces dead workers. A standard pool would wait for ever."""
+        for loss in self._roster.losses():
+            if loss.has_torn_pipe:
+                self.damage = loss.error
+                vars(threading.current_thread())["_state"] = "TERMINATE"
+            if loss.has_torn_pipe or not loss.has_started:
+                self.fail_unfinished(loss.error)
+            elif loss.task:
+                # It must follow any result that the worker has sent.
+                self._results.put(_LostTask(loss.task, loss.error))
+
+    def fail_unfinished(self, error: Exception, calls_back: bool = True) -> None:
+        for job, result in list(self.cache.items()):
+            if hasattr(result, "_event"):
+                result._success, result._value = False, error
+                if calls_back and result._error_callback:
+                    result._error_callback(error)
+                result._event.set()
+            else:
+                with result._cond:
+                    result._items.append((False, error))
+                    result._length = result._index
+                    result._cond.notify_all()
+            with contextlib.suppress(KeyError):
+                del self.cache[job]
+
+    def stop(self) -> None:
+        with self._changed:
+            self._is_stopped = True
+            # The first is on its way, and the pool will drain it.
+            while len(self._held) > 1:
+                self._held.pop()
+            self._changed.notify_all()
+
+    def drain(self) -> None:
+        """The caller must have stopped the workers from reading."""
+        while self._feeder and self._feeder.is_alive():
+            if self._tasks._reader.poll(0.01):
+                self._tasks._reader.recv_bytes()
+
+    def _hold(self, data: bytes) -> None:
+        with self._changed:
+            self._held.append(data)
+            self._held_bytes += len(data)
+            if len(self._held) == 1:
+                self._feeder = threading.Thread(target=self._feed, name="lull-input", daemon=True)
+                self._feeder.start()
+            self._changed.wait_for(self._has_room)
+
+    def _has_room(self) -> bool:
+        is_small = len(self._held) < _HELD_TASKS_MAX and self._held_bytes < _HELD_BYTES_MAX
+        return self._is_stopped or not self._held or (is_small and self._relay.wants_more)
+
+    def _feed(self) -> None:
+        while True:
+            self._tasks._writer.send_bytes(self._held[0])
+            with self._changed:
+                self._held_bytes -= len(self._held.popleft())
+                self._changed.notify_all()
+                if not self._held:
+                    return

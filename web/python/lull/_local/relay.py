@@ -1,0 +1,171 @@
+"""Keeps track of the unfinished tasks of one pool. The pool itself runs them, in its own order."""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import os
+import threading
+from collections.abc import Container, Iterable, Iterator
+from typing import Any, Callable
+
+from lull._local.link import Endpoint, LinkServer
+from lull._local.tally import Tally
+from lull._local.task import Task
+from lull._local.workload import Workload
+from lull._receiving.receiver import Receiver
+
+_FORK_WAIT_SECONDS_MAX = 1
+
+
+class Relay:
+    """`lock` is that of the script's offers. `pickler` is the class that the pool pickles with."""
+
+    open_session: Callable[[], contextlib.AbstractContextManager[Any]]
+
+    def __init__(
+        self, receiver: Receiver, processes: int, tally: Tally, lock: threading.RLock, pickler: Any
+    ) -> None:
+        self.receiver, self.session, self.processes = receiver, receiver.session, processes
+        self.tally, self.lock, self.pickler = tally, lock, pickler
+        self.tasks: dict[int, Task] = {}
+        """By id, in the order of their submission."""
+        self.waiting_rows: collections.Counter[Workload] = collections.Counter()
+        """The rows that have not begun, including the announced ones that are no task yet."""
+        self.span_count = self.cancelled_count = 0
+        self.wants_more = False
+        """Whether the pool should read further ahead in its input than it otherwise would."""
+        self.kill: Callable[[Container[int]], None] = lambda _: None
+        """Kills the workers that run these tasks."""
+        self.on_idle: Callable[[], None] = lambda: None
+        self.on_disconnect: Callable[[], None] = lambda: None
+        self.has_failure = False
+        self._finished = threading.Condition(lock)
+        self._server: LinkServer | None = None
+        self._owner, self._is_closing = os.getpid(), False
+
+    @property
+    def endpoint(self) -> Endpoint:
+        with self.lock:
+            self._server = self._server or LinkServer(self.open_session)
+            return self._server.endpoint
+
+    def listen(self) -> None:
+        """Must follow the pool's forks."""
+        with self.lock:
+            if self._server:
+                self._server.start()
+
+    def add(self, task: Task) -> Task:
+        with self.lock:
+            if not self.tasks:
+                self._begin_stage()
+            task.endpoint, self.tasks[task.id] = self.endpoint, task
+            self.waiting_rows[task.workload] += task.rows
+            self.tally.submitted += task.rows
+            if task.group and task.group.is_interrupted:
+                self._mark_cancelled([task])
+        return task
+
+    def add_all(self, workload: Workload, tasks: Iterable[Task], rows: int) -> Iterator[Task]:
+        """A pool reads its input lazily, so the number of `rows` is announced ahead."""
+        self._announce(workload, rows)
+        try:
+            for task in tasks:
+                self.add(task)
+                if rows:
+                    rows -= (taken := min(rows, task.rows))
+                    self._announce(workload, -taken)
+                yield task
+        finally:
+            self._announce(workload, -rows)
+
+    def advance(self, task: Task, row: int) -> None:
+        """The rows before this one need no donor any more."""
+        with self.lock:
+            if row > task.next_row:
+                self.waiting_rows[task.workload] -= row - task.next_row
+                self.tally.finished += row - task.next_row
+                task.next_row = row
+                self.drop_spans(task, row)
+
+    def drop_spans(self, task: Task, before_row: int) -> None:
+        for start in [start for start in task.spans if start < before_row] if task.spans else ():
+            task.spans.pop(start).answer = None
+            self.span_count -= 1
+
+    def finish(self, task: Task, *_: object) -> None:
+        with self.lock:
+            if self.tasks.pop(task.id, None) is None:
+                return
+            self.advance(task, task.rows)
+            self.cancelled_count -= task.is_cancelled
+            # A future that the script keeps must not keep the arguments alive.
+            if task.route and task.route.forks:
+                self._finished.notify_all()
+            task.body, task.route, task.cancel_in_pool = (), None, None
+            is_idle = not self.tasks
+        if is_idle:
+            self.tally.end_bar()
+            self.on_idle()
+            if self._is_closing:
+                self.close()
+
+    def cancel(self, group: object = None) -> None:
+        """Cancels the tasks of a group, or all. Those that are running lose their worker."""
+        with self.lock:
+            tasks = [task for task in self.tasks.values() if group in (None, task.group)]
+            self._mark_cancelled(tasks)
+        for task in tasks:
+            if cancel_in_pool := task.cancel_in_pool:
+                cancel_in_pool()
+        for route in {task.route for task in tasks}:
+            if route and route.forks:
+                route.forks.kill({task.id for task in tasks})
+        if tasks:
+            self.kill({task.id for task in tasks})
+
+    def wait_for_fewer_routes(self, limit: int) -> None:
+        """A route's forks live until its tasks have run. But those may wait for the script."""
+        with self._finished:
+            self._finished.wait_for(lambda: self._forked_routes() <= limit, _FORK_WAIT_SECONDS_MAX)
+
+    def _forked_routes(self) -> int:
+        return len({task.route for task in self.tasks.values() if task.route and task.route.forks})
+
+    def close_when_idle(self) -> None:
+        self._is_closing = True
+        if not self.tasks:
+            self.close()
+
+    def close(self) -> None:
+        """No worker will run any of its tasks."""
+        if os.getpid() != self._owner:
+            return
+        with self.lock:
+            server, self._server, self._is_closing = self._server, None, False
+            abandoned = list(self.tasks.values())
+            self._mark_cancelled(abandoned)
+            for task in abandoned:
+                self.tally.finished -= task.rows - task.next_row
+        if server:
+            server.close()
+        for task in abandoned:
+            self.finish(task)
+
+    def _mark_cancelled(self, tasks: list[Task]) -> None:
+        for task in tasks:
+            self.cancelled_count += not task.is_cancelled
+            task.is_cancelled = True
+
+    def _announce(self, workload: Workload, rows: int) -> None:
+        with self.lock:
+            self.waiting_rows[workload] += rows
+            self.tally.submitted += rows
+
+    def _begin_stage(self) -> None:
+        """Later calls see the files as they are now."""
+        if "files" in vars(self.session):
+            self.session.files.begin_stage()
+        if self.session.options.has_bar:
+            self.tally.begin_bar()

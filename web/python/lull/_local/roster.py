@@ -1,0 +1,149 @@
+"""Creates the processes of a standard pool, and finds out what those that have died were doing."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import importlib
+import threading
+from collections.abc import Container, Iterator
+from typing import Any, Callable, NamedTuple
+
+from lull._local.seat import AWAITING_TASK, READING_TASK, STARTING, WRITING_RESULT, Seat
+from lull._local.worker import broken_pool
+from lull._local.worker_start import WorkerStart, start_worker
+
+_EXIT_SECONDS_MAX = 1
+
+_scriptless_starts: set[int] = set()
+"""The threads that are starting a process which must not import the script."""
+
+
+class Loss(NamedTuple):
+    error: Exception
+    task: int
+    """The id of the task that it has taken with it, or 0."""
+    has_started: bool
+    has_torn_pipe: bool
+    """It left half of a message in one of the pool's pipes, which are then of no use."""
+
+
+class Roster:
+    """It stands in for a `context` of multiprocessing, whose processes it creates."""
+
+    def __init__(self, context: Any, start: WorkerStart, imports_script: bool = True) -> None:
+        self._context, self._start, self._imports_script = context, start, imports_script
+        self._heap = importlib.import_module(f"{type(context).__module__.partition('.')[0]}.heap")
+        self._seats: dict[Any, Seat] = {}
+        self._lock = threading.RLock()
+        self.on_vacancy: Callable[[], None] = lambda: None
+        """Precedes the creation of each process."""
+        self._has_failed_start = False
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._context, name)
+
+    def Process(self, target: Any, args: tuple[Any, ...]) -> Any:
+        """Both standard pools pass their two queues, the initializer, its arguments and more."""
+        self.on_vacancy()
+        self._queues, self._last = args[:2], (target, args)
+        arguments = self._start, (seat := Seat(self._heap)), target, self._queues, *args[4:]
+        process = self._context.Process(target=start_worker, args=arguments)
+        if not self._imports_script:
+            process.start = functools.partial(_start_without_script, process)
+        with self._lock:
+            self._seats[process] = seat
+        return process
+
+    def replacement(self) -> Any:
+        (process := self.Process(*self._last)).start()
+        return process
+
+    def has_failed_start(self) -> bool:
+        with self._lock:
+            starting = (p for p, seat in self._seats.items() if seat.read()[0] == STARTING)
+            return any(process.exitcode for process in starting) or self._has_failed_start
+
+    def losses(self, dead: list[Any] | None = None) -> list[Loss]:
+        """Reports each dead process once, and releases the lock that it held."""
+        with self._lock:
+            if dead is None:
+                dead = [process for process in self._seats if process.exitcode is not None]
+            return [
+                self._loss(process.exitcode, *self._seats.pop(process).read()) for process in dead
+            ]
+
+    def kill(self, tasks: Container[int] | None = None) -> None:
+        """Kills the workers that run these tasks, or all of them."""
+        with self._lock:
+            for process, seat in self._seats.items():
+                with contextlib.suppress(AttributeError, OSError), self._quiet_results(tasks):
+                    if tasks is None or seat.read()[1] in tasks:
+                        process.kill()
+
+    def break_if_torn(self) -> None:
+        """An executor that reads half of a result notices no death, until that pipe ends."""
+        from multiprocessing.connection import wait
+
+        with self._lock:
+            writers = {
+                p: seat for p, seat in self._seats.items() if seat.read()[0] == WRITING_RESULT
+            }
+        dead = (seat for p, seat in writers.items() if wait([p.sentinel], _EXIT_SECONDS_MAX))
+        if any(seat.read()[0] == WRITING_RESULT for seat in dead):
+            self.kill()
+            self._queues[1]._writer.close()
+
+    @contextlib.contextmanager
+    def _quiet_results(self, tasks: Container[int] | None) -> Iterator[None]:
+        """A pool that is to live on must not get half of a result."""
+        lock = None if tasks is None else self._queues[1]._wlock
+        is_held = lock is not None and lock.acquire(timeout=_EXIT_SECONDS_MAX)
+        try:
+            yield
+        finally:
+            if lock is not None and is_held:
+                lock.release()
+
+    def _loss(self, code: int, phase: int, task: int) -> Loss:
+        if phase in (AWAITING_TASK, READING_TASK):
+            self._queues[0]._rlock.release()
+        cause = f"signal {-code}" if code < 0 else f"exit code {code}"
+        has_started = phase != STARTING or code < 0
+        self._has_failed_start |= not has_started
+        what = "ended abruptly" if has_started else "could not start, and ended"
+        error = broken_pool(f"A local process {what}, with {cause}.")
+        return Loss(error, task, has_started, phase in (READING_TASK, WRITING_RESULT))
+
+
+def _start_without_script(process: Any) -> None:
+    """A spawned process would run the script's top level, which may have no guard."""
+    import multiprocessing
+
+    _omit_script_on_request()
+    del process.start
+    # Like those of joblib, such workers may also be started by a worker of a `Pool`.
+    config = vars(multiprocessing.current_process())["_config"]
+    is_daemon = config.pop("daemon", False)
+    # Starting a process also fixes the default start method, which the script may yet choose.
+    method = multiprocessing.get_start_method(allow_none=True)
+    _scriptless_starts.add(threading.get_ident())
+    try:
+        process.start()
+    finally:
+        _scriptless_starts.discard(threading.get_ident())
+        config["daemon"] = is_daemon
+        multiprocessing.set_start_method(method, force=True)
+
+
+@functools.cache
+def _omit_script_on_request() -> None:
+    from multiprocessing import spawn
+
+    standard = spawn.get_preparation_data
+
+    def preparation(name: str) -> dict[str, Any]:
+        is_omitted = threading.get_ident() in _scriptless_starts
+        return {k: v for k, v in standard(name).items() if not (is_omitted and "_main_" in k)}
+
+    vars(spawn)["get_preparation_data"] = preparation

@@ -1,0 +1,209 @@
+"""Chooses how workers get the code of packed calls.
+
+1. By name, as in a standard pool, if the workers have that code and the script's values for it.
+2. From a bundle, if that has all that the code needs.
+3. In new forks, which have everything.
+4. Without forks, by name or by cloudpickle.
+"""
+
+from __future__ import annotations
+
+import pickle
+import sys
+import threading
+import types
+import weakref
+from collections.abc import Hashable
+from typing import Any, Callable
+
+from lull._base.errors import LullError, held_warnings
+from lull._base.modules import is_own_module
+from lull._jobs.call_encoder import CallEncoder
+from lull._jobs.request import Prepared
+from lull._local.messages import CodeUpdate, Scope
+from lull._local.pickles import dump_local, find_cloudpickle
+from lull._local.route import Route
+from lull._random.discovery import find_generators
+from lull._shipping.call_bundle import CallBundle
+from lull._shipping.logging_config import export_logging
+from lull._shipping.pickler import is_importable
+from lull._traces.state import StateReader, changed_name
+from lull._traces.variables import short_name
+
+_ORIGIN_POLL_SECONDS = 0.1
+
+FORKED, SPAWNED, SCRIPTLESS = range(3)
+"""How the pool's workers start: as forks, by importing the script, or without it."""
+
+
+class Router:
+    """`open_forks` returns an executor of new forks that know these objects, where that can be."""
+
+    def __init__(
+        self,
+        encoder: CallEncoder,
+        kind: int,
+        open_forks: Callable[[dict[int, Any], int], Any] | None,
+    ) -> None:
+        self._encoder, self._kind, self._open_forks = encoder, kind, open_forks
+        self._origin: dict[str, bytes] = {}
+        """The state with which the workers have started, where it is needed."""
+        self._has_origin = threading.Event()
+        self.has_failed_start: Callable[[], bool] = bool
+        self._script_names: set[str] | None = None
+        self._verdicts: dict[Hashable, tuple[Any, bool]] = {}
+        self._routes: weakref.WeakValueDictionary[Hashable, Route] = weakref.WeakValueDictionary()
+        self._last_route: Route | None = None
+        """A script that waits for each call should not make workers follow a new route for each."""
+
+    @property
+    def awaits_origin(self) -> bool:
+        is_asked = self._kind == SPAWNED and self._encoder.options.is_explicit
+        return is_asked and not self._has_origin.is_set()
+
+    def note_start(self) -> None:
+        """Precedes the start of the pool's workers."""
+        if self._script_names is None:
+            self._script_names = set(vars(sys.modules["__main__"]))
+            self._encoder.inherit()
+            if self._kind == FORKED and self._encoder.options.resume:
+                self._origin = StateReader().read_all()
+
+    def note_origin(self, state: dict[str, bytes]) -> None:
+        self._origin = state
+        self._has_origin.set()
+
+    def can_find(self, definition: Any) -> bool:
+        """Whether the standard pool's workers would find this function or class by its name."""
+        if definition.__module__ == "__main__":
+            outer = definition.__qualname__.partition(".")[0]
+            is_late = self._kind == FORKED and outer not in (self._script_names or ())
+            if is_late or self._kind == SCRIPTLESS:
+                return False
+        return not is_own_module(str(definition.__module__)) or is_importable(definition)
+
+    def is_named(self, roots: list[Any]) -> bool:
+        """Whether the workers have this code, and the values that the script has for it."""
+        inheritance = self._encoder.inherit()
+        if not inheritance or self._kind == SCRIPTLESS:
+            return False
+        inheritance.note_redefinitions()
+        if any(type(root) is types.ModuleType for root in roots) or not inheritance.has_code(roots):
+            return False
+        return self._kind == FORKED or self._verdict(self._fits_origin, roots)
+
+    def has_generators(self, roots: list[Any]) -> bool:
+        return self._verdict(self._reaches_generators, roots)
+
+    def require_unchanged(self, roots: list[Any]) -> None:
+        """A key for `resume=` has the script's values, whereas forks keep their first ones."""
+        if self._kind == FORKED:
+            self._verdict(self._is_as_forked, roots)
+
+    def route(
+        self, roots: list[Any], scope: Scope, prepared: Prepared | None, is_named: bool, calls: int
+    ) -> tuple[Route, bytes]:
+        """Also returns the pickled roots. `prepared` is None if the code cannot be bundled."""
+        if is_named:
+            return self._shared(scope, None), dump_local(roots, {})
+        is_doubtful = prepared and self._open_forks and prepared.bundle.warnings
+        if prepared and not (prepared.bundle.job.substitutes or is_doubtful):
+            return self._through_bundle(roots, scope, prepared)
+        if self._open_forks:
+            known = filter(None, prepared.capture.definitions if prepared else ())
+            objects = dict(enumerate([*roots, *known]))
+            forks = self._open_forks(objects, calls)
+            numbers = {id(one): number for number, one in objects.items()}
+            return Route(scope._replace(needs_fork=True), objects, None, forks), dump_local(
+                roots, numbers
+            )
+        try:
+            return self._shared(scope, None), self._pickled(roots)
+        except Exception:
+            if prepared is None:
+                raise
+            return self._through_bundle(roots, scope, prepared)
+
+    def code_update(
+        self, bundle: CallBundle, loaded: tuple[object, int, int]
+    ) -> tuple[CodeUpdate, tuple[object, int, int]]:
+        """Returns what a worker lacks of the bundle, and what it has then."""
+        job, is_new = bundle.job, loaded[0] is not bundle
+        size, count = (0, 0) if is_new else loaded[1:]
+        with self._encoder.encoding:
+            now = bundle, job.output.tell(), len(job.sources)
+            with job.output.getbuffer() as pickles:
+                code = job.sources[count:], bytes(pickles[size:]), job.first_lines[count:]
+            paths = {alias: path for path, alias in job.file_aliases.items()}
+        with held_warnings([]):
+            logs = export_logging() if is_new and "logging" in job.requirements.modules else {}
+        setup = bundle.initializer_number, bundle.filters, logs
+        return CodeUpdate(is_new, now[1], *code, paths, _loaded_modules(), *setup), now
+
+    def _through_bundle(
+        self, roots: list[Any], scope: Scope, prepared: Prepared
+    ) -> tuple[Route, bytes]:
+        streams = scope.streams._replace(digests={})
+        scope = scope._replace(streams=streams, changes=prepared.capture.changes)
+        return self._shared(scope, prepared.bundle), dump_local(roots, prepared.bundle.job.numbers)
+
+    def _shared(self, scope: Scope, bundle: CallBundle | None) -> Route:
+        """Workers keep their state from task to task while the route stays the same."""
+        key = bundle, repr(scope.streams), *scope.changes
+        objects = bundle.job.objects if bundle else {}
+        self._last_route = self._routes.get(key) or Route(scope, objects, bundle)
+        return self._routes.setdefault(key, self._last_route)
+
+    def _pickled(self, roots: list[Any]) -> bytes:
+        code = [root for root in roots if hasattr(root, "__qualname__")]
+        if self._kind == SPAWNED and all(self.can_find(one) for one in code):
+            return dump_local(roots, {})
+        cloudpickle = find_cloudpickle()
+        is_of_script = any(one.__module__ == "__main__" for one in code)
+        if self._encoder.initializer is not None or (is_of_script and not cloudpickle):
+            raise pickle.PicklingError("Other processes cannot import it. Move it to a module.")
+        return bytes((cloudpickle or pickle).dumps(roots))
+
+    def _verdict(self, judge: Callable[[list[Any]], bool], roots: list[Any]) -> bool:
+        """Named code keeps its first values, so it is judged only once."""
+        if not all(callable(root) for root in roots):
+            return judge(roots)
+        if (key := (judge, *(id(root) for root in roots))) not in self._verdicts:
+            self._verdicts[key] = roots, judge(roots)
+        return self._verdicts[key][1]
+
+    def _with_initializer(self, roots: list[Any]) -> list[Any]:
+        initializer = self._encoder.initializer
+        return [*roots, initializer.function] if initializer else roots
+
+    def _reaches_generators(self, roots: list[Any]) -> bool:
+        initializer = self._encoder.initializer
+        return any(find_generators([*roots, *(initializer or ())], ()))
+
+    def _fits_origin(self, roots: list[Any]) -> bool:
+        while not self._has_origin.wait(_ORIGIN_POLL_SECONDS):
+            if self.has_failed_start():
+                return True
+        code = [one for one in self._with_initializer(roots) if callable(one)]
+        state = (reader := StateReader()).read(None, code)
+        names = (
+            short_name(f"{one.__module__}.{one.__qualname__.partition('.')[0]}")
+            for one in code
+            if is_own_module(str(one.__module__)) and hasattr(one, "__qualname__")
+        )
+        return all(name in self._origin for name in names) and reader.fits(state, self._origin)
+
+    def _is_as_forked(self, roots: list[Any]) -> bool:
+        state = StateReader().read(None, self._with_initializer(roots))
+        variables = {k: v for k, v in state.variables.items() if "random generator" not in k}
+        if name := changed_name(self._origin, variables):
+            raise LullError(f"{name} has changed since the pool's processes started.")
+        return True
+
+
+def _loaded_modules() -> set[str]:
+    """One that is still loading has made this call, and would make it again."""
+    modules = {name: one for name, one in sys.modules.copy().items() if type(one) is type(sys)}
+    specs = {name: vars(module).get("__spec__") for name, module in modules.items()}
+    loading = tuple(f"{k}." for k, spec in specs.items() if getattr(spec, "_initializing", False))
+    return {name for name, spec in specs.items() if spec and not f"{name}.".startswith(loading)}

@@ -1,0 +1,219 @@
+"""Sends encoded calls to donors, keeps their answers, and withdraws what no longer waits.
+
+All of it happens in a thread that nothing depends on, so a slow or absent site delays no call.
+"""
+
+from __future__ import annotations
+
+import atexit
+import collections
+import contextlib
+import functools
+import threading
+import time
+from typing import Any, Callable
+
+from lull._base.errors import LullError, describe_failure, held_warnings, printable
+from lull._jobs.call import CallFuture, CallGroup, CallThread, JobCall
+from lull._jobs.dispatcher import BATCH_BYTES_MAX
+from lull._jobs.job_code import BundleCode, job_key
+from lull._jobs.open_job import OpenJob, send_calls
+from lull._local.payoff import (
+    GATEWAY_SECONDS,
+    JOB_SECONDS,
+    OPEN_JOB_SHARE,
+    Payoff,
+    receiving_cost,
+    rows_per_item,
+)
+from lull._local.relay import Relay
+from lull._local.task import Span
+from lull._local.worker_streams import donor_prelude
+from lull._local.workload import Workload
+from lull._progress.job_links import show_link
+from lull._protocol.effects import TraceError
+from lull._protocol.revision import worker_call
+from lull._values.decoder import ENCODED_VALUE
+
+# Each report is a signed event, which costs the gateway about as much as a result.
+_REPORT_EVERY_SECONDS = 3
+_FLUSH_SECONDS_MAX = 1
+
+_Complaint = Callable[[Relay, Workload, str], None]
+
+
+class Sender:
+    def __init__(
+        self, lock: threading.RLock, payoff: Payoff, keep_local: _Complaint, on_failure: _Complaint
+    ) -> None:
+        self._lock, self._payoff = lock, payoff
+        self._keep_local, self._on_failure = keep_local, on_failure
+        self._queue: collections.deque[tuple[Relay, BundleCode, list[Span]]] = collections.deque()
+        self._out: dict[Span, Relay] = {}
+        """The spans that have been sent, and that their job has not been told the end of."""
+        self._jobs: list[OpenJob] = []
+        self._current: OpenJob | None = None
+        self._local_items, self._reported_at = 0.0, 0.0
+        self.has_asked = self._is_due = self._retires_job = False
+        self.pending = self.answer_bytes = 0
+        """The number of spans that await an answer, and the size of the answers that wait."""
+        self._is_idle = threading.Event()
+        self._is_idle.set()
+
+    def send(self, relay: Relay, code: BundleCode, spans: list[Span]) -> None:
+        self.pending += len(spans)
+        self._queue.append((relay, code, spans))
+        self.wake()
+
+    def note_work(self, workload: Workload, rows: int) -> None:
+        """The job's page counts local work in items of the size that donors get."""
+        self._local_items += rows / rows_per_item(workload.seconds_per_row)
+        if time.monotonic() - self._reported_at > _REPORT_EVERY_SECONDS:
+            self.wake()
+
+    def retire_job(self) -> None:
+        """Its donors may have kept what went wrong, so later calls get a new one."""
+        self._retires_job = True
+        self.wake()
+
+    def wake(self) -> None:
+        """Returns at once."""
+        with self._lock:
+            self._is_due = bool(self._queue or self._jobs)
+            if self._is_due and self._is_idle.is_set():
+                # Python 3.12 may refuse threads at exit.
+                with contextlib.suppress(RuntimeError):
+                    CallThread(target=self._run, name="lull-offers", daemon=True).start()
+                    self._is_idle.clear()
+
+    def flush(self) -> None:
+        """Gives the job's page a chance to get the last counts."""
+        if self._jobs:
+            self._is_idle.wait(_FLUSH_SECONDS_MAX)
+
+    def _run(self) -> None:
+        while True:
+            with self._lock:
+                if not (self._is_due or self._queue):
+                    return self._is_idle.set()
+                self._is_due, batch = False, self._queue and self._queue.popleft()
+            self._withdraw()
+            if isinstance(batch, tuple):
+                relay, code, spans = batch
+                try:
+                    self._offer(relay, code, spans)
+                except Exception as error:
+                    self._keep_local(relay, spans[0].task.workload, str(error))
+
+    def _ask(self, relay: Relay) -> None:
+        session, tally = relay.session, relay.tally
+        if not self.has_asked:
+            cost = JOB_SECONDS if session.gateway.is_connected else GATEWAY_SECONDS
+            tally.saved_seconds -= cost / relay.processes
+            tally.reason = "The site did not answer in time."
+        session.gateway.connect_to_site()
+        if not session.gateway.has("withdrawals"):
+            raise LullError("The gateway or the site is too old for local=True. Update it.")
+        session.check_trust()
+        site = session.gateway.origin()
+        tally.say(f"asking the donors of {site} for help. They can read the code and its data.")
+        if session.files.workspace.files:
+            tally.say(session.files.workspace.describe())
+        if not self.has_asked:
+            tally.reason, self.has_asked = "No donor returned a result in time.", True
+
+    def _offer(self, relay: Relay, code: BundleCode, spans: list[Span]) -> None:
+        self._ask(relay)
+        session, options = relay.session, relay.session.options
+        workspace = session.files.current_workspace()
+        prelude = donor_prelude(options.has_streams, options.seed is not None)
+        prelude = worker_call("refuse_differences").join([prelude, session.prelude()])
+        # A call that needs what is missing fails on its donor, which tells more than these do.
+        with held_warnings([]):
+            key = job_key(session, prelude + worker_call("refuse_traces"), code, None)
+        for batch in _batches([span for span in spans if span.is_awaited]):
+            for span in batch:
+                span.workspace, span.on_result = workspace, functools.partial(self._keep, relay)
+                span.future = CallFuture(CallGroup(id), functools.partial(self._lose, relay, span))  # type: ignore[arg-type]
+            self._out.update(dict.fromkeys(batch, relay))
+            self._current, is_new = send_calls(key, batch, self._current, is_optional=True)
+            self._jobs += [] if self._current in self._jobs else [self._current]
+            if is_new and options.shows_links:
+                show_link(session.gateway, self._current.id, relay.tally.show)
+            # Exit handlers run in reverse order, and the one that ends jobs has just been added.
+            atexit.unregister(self.flush)
+            atexit.register(self.flush)
+
+    def _keep(self, relay: Relay, span: Span, job: str, line: dict[str, Any]) -> None:
+        """A worker will decode it, when its turn comes."""
+        workload, rows = span.task.workload, span.end - span.start
+        with self._lock:
+            if not span.is_awaited:
+                return
+            self.pending -= 1
+            if "error" in line:
+                texts = {key: printable(line["error"].get(key, "")) for key in ("name", "message")}
+                return self._fail(relay, span, _reason_of({"stack": "", **texts}))
+            value = line.get("value")
+            span.answer = job, line
+            span.answer_bytes = len(value.get(ENCODED_VALUE, "")) if type(value) is dict else 0
+            self.answer_bytes += span.answer_bytes
+            workload.answers += 1
+            workload.result_bytes = span.answer_bytes / rows
+            seconds = rows * workload.seconds_per_row
+            self._payoff.donated += seconds - receiving_cost(seconds)
+
+    def _lose(self, relay: Relay, span: Span, future: CallFuture) -> None:
+        """Its job has ended."""
+        with self._lock:
+            if span.is_awaited:
+                self._fail(relay, span, str(future.exception()))
+
+    def _fail(self, relay: Relay, span: Span, reason: str) -> None:
+        del span.task.spans[span.start]
+        relay.span_count -= 1
+        self._on_failure(relay, span.task.workload, reason)
+
+    def _withdraw(self) -> None:
+        now, is_used = time.monotonic(), dict[JobCall, bool]()
+        with self._lock:
+            relays = set(self._out.values())
+            for relay in relays:
+                share = OPEN_JOB_SHARE * min(now - self._reported_at, 2 * _REPORT_EVERY_SECONDS)
+                relay.tally.saved_seconds -= share / relay.processes
+            for span in [span for span in self._out if not span.is_awaited]:
+                del self._out[span]
+                is_used[span] = span.is_used
+            waiting = sum(len(spans) for *_, spans in self._queue)
+            self.pending = waiting + sum(span.answer is None for span in self._out)
+            self.answer_bytes = sum(span.answer_bytes for span in self._out)
+            count, self._local_items = divmod(self._local_items, 1)
+            retires, self._retires_job, self._reported_at = self._retires_job, False, now
+        for job in self._jobs:
+            job.conclude(is_used, int(count) if job is self._current else 0)
+        if self._current:
+            for relay in relays:
+                self._current.report_reuse(relay.receiver.reused)
+            if retires:
+                self._current.close()
+                self._current = None
+        self._jobs = [job for job in self._jobs if job.has_undecided or job is self._current]
+
+
+def _reason_of(error: dict[str, str]) -> str:
+    is_refusal = error["name"] == TraceError.__name__
+    return (
+        error["message"]
+        if is_refusal
+        else f"On donors, calls failed with {describe_failure(error)}"
+    )
+
+
+def _batches(spans: list[Span]) -> list[list[Span]]:
+    batches, size = [list[Span]()], 0
+    for span in spans:
+        if batches[-1] and size + span.item.weight > BATCH_BYTES_MAX:
+            batches, size = [*batches, []], 0
+        batches[-1].append(span)
+        size += span.item.weight
+    return [batch for batch in batches if batch]

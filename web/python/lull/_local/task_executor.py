@@ -1,0 +1,116 @@
+"""A standard `ProcessPoolExecutor` that opens parcels, and with a roster survives a death."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import functools
+import os
+import sys
+import weakref
+from collections.abc import Container
+from typing import Any
+
+from lull._local.messages import Parcel
+from lull._local.roster import Roster
+from lull._local.task import Task
+
+_WINDOWS_PROCESSES_MAX = 61
+
+_StandardClass: Any = object
+
+
+class TaskExecutor(_StandardClass):  # type: ignore[misc]
+    """It is mixed into the standard class, which is slow to import."""
+
+    roster: Roster | None = None
+    opens_parcels = True
+
+    def kill(self, tasks: Container[int]) -> None:
+        if self.roster:
+            self.roster.kill(tasks)
+
+    def start(self, task: Task) -> concurrent.futures.Future[Any]:
+        return super().submit(task, *task.body)  # type: ignore[no-any-return]
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        """Every version of Python stores the manager thread here just before it starts it."""
+        if name == "_executor_manager_thread" and value is not None:
+            value.wait_result_broken_or_wakeup = _ResultWaiter(
+                value, self.roster, self.opens_parcels
+            )
+        super().__setattr__(name, value)
+
+
+class _ResultWaiter:
+    """It takes the place of the manager thread's wait for its next event."""
+
+    def __init__(self, manager: Any, roster: Roster | None, opens_parcels: bool) -> None:
+        # A cycle would keep an ended thread and its queues until the next garbage collection.
+        self._manager = weakref.proxy(manager)
+        self._roster, self._opens_parcels = roster, opens_parcels
+        self._lost: list[Any] = []
+        self._standard = type(manager).wait_result_broken_or_wakeup
+
+    def __call__(self) -> tuple[Any, bool, Any]:
+        if not self._lost:
+            item, is_broken, cause = self._standard(self._manager)
+            is_parcel = self._opens_parcels and type(getattr(item, "result", None)) is Parcel
+            if is_parcel and (work := self._manager.pending_work_items.get(item.work_id)):
+                item.result, item.exception = work.fn.open(item.result)
+            if not (is_broken and cause is None and self._replaces_dead_workers()):
+                return item, is_broken, cause
+        return self._lost.pop() if self._lost else None, False, None
+
+    def _replaces_dead_workers(self) -> bool:
+        from concurrent.futures.process import _ResultItem
+
+        manager, roster = self._manager, self._roster
+        if roster is None:
+            return False
+        dead = [process for process in list(manager.processes.values()) if _has_ended(process)]
+        # A worker's last result comes before the news of its death.
+        if manager.result_queue._reader.poll():
+            return True
+        losses = roster.losses(dead)
+        if any(loss.has_torn_pipe or not loss.has_started for loss in losses):
+            return False
+        errors = {loss.task: loss.error for loss in losses}
+        for work_id, work in list(manager.pending_work_items.items()):
+            if error := errors.get(getattr(work.fn, "id", None) or -1):
+                self._lost.append(_ResultItem(work_id, exception=error))
+        for process in dead:
+            del manager.processes[process.pid]
+            replacement = roster.replacement()
+            manager.processes[replacement.pid] = replacement
+        return True
+
+
+def _has_ended(process: Any) -> bool:
+    from multiprocessing.connection import wait
+
+    # Its sentinel is ready a moment before it has an exit code.
+    if has_ended := bool(wait([process.sentinel], 0)):
+        process.join()
+    return has_ended
+
+
+def open_task_executor(roster: Roster, processes: int, is_for_route: bool = False) -> Any:
+    """Returns one that belongs to Lull alone. The forks of a route work for another pool."""
+    executor = _task_executor_class()(processes, roster)
+    executor.roster, executor.opens_parcels = roster, not is_for_route
+    # Python 3.9 starts a process only for a call that finds none idle.
+    for _ in range(processes if is_for_route else 0):
+        executor.submit(int)
+    return executor
+
+
+def usable_processes(wanted: int | None) -> int:
+    """By default, there is one for each core that this process may use."""
+    affinity = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else None
+    count = wanted or getattr(os, "process_cpu_count", lambda: affinity)() or os.cpu_count() or 1
+    return min(count, _WINDOWS_PROCESSES_MAX) if sys.platform == "win32" else count
+
+
+@functools.cache
+def _task_executor_class() -> Any:
+    return type("TaskExecutor", (TaskExecutor, concurrent.futures.ProcessPoolExecutor), {})

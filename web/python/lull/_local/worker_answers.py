@@ -1,0 +1,165 @@
+"""The rule by which a worker uses a donor's answer in place of running the calls.
+
+The donor began with the state that this worker has now, and its calls left no trace but their
+results, their printed text and their outputs. The donor has observed the latter. For a sample, the
+worker runs the calls after all, observes them too, and compares.
+"""
+
+from __future__ import annotations
+
+import pickle
+import sys
+import time
+import types
+from typing import Any, Callable
+
+from lull._base.errors import ItemError, LullError, printable
+from lull._base.modules import is_own_module
+from lull._checking.call_check import compare_call
+from lull._local.calls import Calls
+from lull._local.messages import Answer
+from lull._local.worker_streams import LocalStreams
+from lull._progress.display import Display
+from lull._receiving.outcomes import OutcomeDecoder
+from lull._receiving.result_decoder import Outcome
+from lull._traces.state import State, StateReader, changed_name
+from lull._traces.watch import Watch
+from lull._values.instances import attributes_of
+
+USE_ANSWER, CHECK_ANSWER, DROP_ANSWER = range(3)
+_UNPICKLING_HOOKS = ("__reduce__", "__reduce_ex__", "__setstate__", "__getnewargs__")
+
+
+def premise_of(state: State) -> tuple[dict[str, bytes], bytes]:
+    """Returns the first two fields of a `Premise`."""
+    return {**state.variables, **state.settings}, state.function + state.arguments
+
+
+class AnswerJudge:
+    """It judges the answers for one task. `script` is the worker's link."""
+
+    def __init__(self, script: Any, task: int, calls: Calls, streams: LocalStreams) -> None:
+        self._script, self._task, self._calls, self._streams = script, task, calls, streams
+
+    def settle(
+        self, answer: Answer, start: int, reader: StateReader, run: Callable[[], list[Any]]
+    ) -> list[Any] | None:
+        """Returns the values of the answer's rows, or None if they have yet to run."""
+        part, began_at = self._calls.part(start, answer.end), time.perf_counter()
+        try:
+            state = reader.read(part.function, part.rows)
+            outcome = self._outcome(answer, part, state)
+            if outcome.effects.changed_arguments:
+                self._require_own_arguments(start, answer.end, state, reader)
+        except Exception as error:
+            self._script.refuse(self._task, start, reason_for(error))
+            return None
+        seconds = time.perf_counter() - began_at
+        verdict = self._script.accept(self._task, start, outcome.effects, seconds)
+        if verdict == CHECK_ANSWER:
+            self._streams.begin_row(start)
+            return self._check(answer, outcome, state, reader, run)
+        if verdict == DROP_ANSWER:
+            return None
+        self._streams.adopt(outcome.effects)
+        self._print(outcome)
+        return list(outcome.value) if part.is_chunk else [outcome.value]
+
+    def _outcome(self, answer: Answer, part: Calls, state: State) -> Outcome:
+        """Raises if the answer does not count."""
+        premise, (variables, arguments) = answer.premise, premise_of(state)
+        if name := changed_name(premise.variables, variables):
+            raise LullError(f"Donors got another value of {name} than this worker has.")
+        if arguments != premise.arguments or len(state.definitions) != len(premise.numbers):
+            raise LullError("Its arguments changed after donors got them.")
+        objects = {n: one for n, one in zip(premise.numbers, state.definitions) if n is not None}
+        known: Any = types.SimpleNamespace(objects=objects, file_aliases=premise.file_aliases)
+        decoder = OutcomeDecoder(known, {}, (lambda: True) if answer.may_unpickle else None)
+        rows = len(part.rows) if part.is_chunk else None
+        outcome = decoder.outcome("", answer.line, part.invocation().name, rows)
+        if outcome.error is not None:
+            raise outcome.error
+        if refusal := self._streams.refusal(outcome.effects):
+            raise LullError(refusal)
+        if not answer.may_unpickle:
+            _PicklingHookFinder().dump(outcome.value)
+        return outcome
+
+    def _require_own_arguments(self, start: int, end: int, own: State, reader: StateReader) -> None:
+        """Each task has copies of its arguments, but its rows may share them."""
+        later = reader.read(None, self._calls.rows[end:])
+        earlier = reader.read(None, self._calls.rows[:start])
+        if own.argument_ids & (later.argument_ids | earlier.argument_ids):
+            raise LullError("It changes an argument that other calls of its chunk get too.")
+
+    def _check(
+        self,
+        answer: Answer,
+        donated: Outcome,
+        before: State,
+        reader: StateReader,
+        run: Callable[[], list[Any]],
+    ) -> list[Any]:
+        try:
+            with self._streams.checking(answer.premise.context), Watch(answer.outputs) as watch:
+                values = run()
+        except Exception as error:
+            self._script.report_check(
+                self._task, f"a call returns there, but raises {error!r:.200} here."
+            )
+            raise
+        reader.forget()
+        part = self._calls.part(answer.end - len(values), answer.end)
+        after = reader.read(part.function, part.rows)
+        changed = changed_name(premise_of(before)[0], premise_of(after)[0])
+        changed = changed or "the state of its function" * (before.function != after.function)
+        if trace := watch.trace or (changed and f"changed {changed}"):
+            self._script.report_trace(self._task, f"A call {trace}.")
+            return values
+        local = values if part.is_chunk else values[0]
+        verdict = compare_call(donated.value, donated.effects, local, watch, answer.outputs)
+        self._script.report_check(self._task, *verdict)
+        return values
+
+    def _print(self, outcome: Outcome) -> None:
+        """It goes wherever this worker's own text would."""
+        for text in outcome.line.get("logs", ()):
+            if text.startswith("Lull: "):
+                self._script.say(f"a donor reports: {printable(text.removeprefix('Lull: '))}")
+            else:
+                print(printable(text), file=sys.stderr)
+        Display(None, progress=False).write_output(outcome.effects.stdout)
+
+
+class _PicklingHookFinder(pickle.Pickler):
+    """The pool will pickle the result, which must not run the user's code on a stranger's data."""
+
+    def __init__(self) -> None:
+        super().__init__(types.SimpleNamespace(write=len))
+
+    def reducer_override(self, value: Any) -> Any:
+        kind = type(value)
+        if issubclass(kind, (type, types.FunctionType)):
+            return NotImplemented if value is int else (int, ())
+        own = (vars(base) for base in kind.__mro__ if is_own_module(str(base.__module__)))
+        is_tuple = issubclass(kind, tuple) and hasattr(kind, "_fields")
+        has_hook = not is_tuple and any(
+            name in members for members in own for name in _UNPICKLING_HOOKS
+        )
+        if has_hook or any(name.endswith("__") for name in attributes_of(value)):
+            raise LullError(
+                f"Its result has a {kind.__name__}, whose pickling would run on a donor's data. "
+                "On your own cores or in a private network, unpickle=True allows that."
+            )
+        return NotImplemented
+
+
+def reason_for(error: BaseException) -> str:
+    """Explains to the user why a donor's answer is of no use."""
+    if type(error) is LullError:
+        return str(error)
+    return (
+        f"On donors, {error}"
+        if isinstance(error, ItemError)
+        else f"On donors, calls raised {error!r}."
+    )

@@ -1,0 +1,180 @@
+"""Unpacks packed calls in a worker, and packs their outcomes."""
+
+from __future__ import annotations
+
+import collections
+import functools
+import pickle
+import sys
+import traceback
+import types
+from collections.abc import Mapping
+from typing import Any, Callable
+
+from lull._base.errors import LullError, is_lull_module
+from lull._checking.cross_check import LocalTask
+from lull._local.calls import MAP_CHUNK, STARMAP_CHUNK, Calls
+from lull._local.messages import CodeUpdate, Packed, Parcel, Scope
+from lull._local.pickles import dump_local, find_cloudpickle, load_local, numbered_roots
+from lull._local.worker_loader import NativeLoader
+from lull._protocol.call_context import lacks_task, with_item_task
+from lull._protocol.row_failure import RowFailure
+from lull._shipping.changed_variables import ChangedVariables
+
+
+class WorkerCode:
+    """`inherited` has the objects of a route for which this process was forked."""
+
+    scope: Scope
+
+    def __init__(self, inherited: Mapping[int, Any], initialize: Callable[[Any], None]) -> None:
+        self._inherited, self._initialize = inherited, initialize
+        self._loader = NativeLoader()
+        self._changes = ChangedVariables(self._loader)
+        self._known: Mapping[int, Any] = {}
+        self._route = self._extent = 0
+        self._roots_pickle: bytes | None = None
+        self._load_error: Exception | None = None
+        self.roots: dict[int, Any] = {}
+        self._objects: dict[int, Any] = {}
+
+    @property
+    def others(self) -> list[Any]:
+        return list(self._known.values())
+
+    def lacks(self, packed: Packed) -> bool:
+        return packed.route != self._route or packed.extent > self._extent
+
+    def leave(self) -> None:
+        """Calls that name their code find the worker's own modules again."""
+        self._route, self._roots_pickle = 0, None
+        self._loader.unload()
+
+    def follow(self, route: int, scope: Scope, code: CodeUpdate | None) -> None:
+        self.leave()
+        self.scope, self._known = scope, self._inherited
+        if code:
+            self._load(code)
+            self._changes.apply(scope.changes)
+            self._known = self._loader.objects
+        self._route = route
+
+    def enter(self, packed: Packed) -> bool:
+        """Returns whether it has other roots than the last task."""
+        if packed.roots == self._roots_pickle:
+            return False
+        self.roots = numbered_roots(load_local(packed.roots, self._known))
+        self._objects, self._roots_pickle = {**self._known, **self.roots}, packed.roots
+        self._numbers = {id(one): number for number, one in self._objects.items()}
+        return True
+
+    def unpack(self, packed: Packed) -> Calls:
+        """It must be of the current route, but need not have been entered."""
+        objects = self._objects
+        if packed.roots != self._roots_pickle:
+            objects = {**self._known, **numbered_roots(load_local(packed.roots, self._known))}
+        arrays = {
+            f"array {at}": array.view(sys.modules["numpy"].ndarray)
+            for at, array in enumerate(packed.arrays)
+        }
+        return Calls(*load_local(packed.calls, collections.ChainMap[Any, Any](arrays, objects)))
+
+    def runner(self, calls: Calls) -> Callable[[int, int], list[Any]]:
+        """Like `calls.run`, but gives functions their task, and awaits what they return."""
+        if not calls.is_chunk:
+            rows = [
+                (_with_task(one, args, kwargs), args, kwargs) for one, args, kwargs in calls.rows
+            ]
+            calls = calls._replace(rows=rows)
+        elif calls.rows:
+            first = calls.rows[:1] if calls.shape == MAP_CHUNK else calls.rows[0]
+            calls = calls._replace(function=_with_task(calls.function, first, {}))
+        if self.scope.catches_errors:
+            assert calls.shape in (MAP_CHUNK, STARMAP_CHUNK)
+            return calls._replace(function=functools.partial(_caught, calls.function)).run
+
+        def run(start: int, end: int) -> list[Any]:
+            values = calls.run(start, end)
+            is_async = types.CoroutineType in map(type, values)
+            return [_awaited(value) for value in values] if is_async else values
+
+        return run
+
+    def parcel(self, value: Any) -> Parcel:
+        try:
+            return Parcel(self._dump(value))
+        except Exception:
+            if not self.scope.catches_errors:
+                raise
+        for at, row in enumerate(value):
+            try:
+                self._dump(row)
+            except Exception as error:
+                value[at] = RowFailure("ResultError", str(error), "")
+        return Parcel(self._dump(value))
+
+    def error_parcel(self, error: BaseException) -> Parcel:
+        """`error` is the exception that is being handled."""
+        text = _own_traceback()
+        try:
+            return Parcel(self._dump(error), text)
+        except Exception as failure:
+            return Parcel(self._dump(LullError(f"{error!r} cannot be returned: {failure}")), text)
+
+    def _dump(self, value: Any) -> bytes:
+        numbers = self._numbers if self._roots_pickle else {}
+        try:
+            return dump_local(value, numbers)
+        except (AttributeError, TypeError, pickle.PicklingError):
+            if (cloudpickle := find_cloudpickle()) is None:
+                raise
+            return dump_local(value, numbers, cloudpickle.Pickler)
+
+    def _load(self, code: CodeUpdate) -> None:
+        # Code loads on top of the variables as the bundle has them.
+        self._changes.apply([])
+        if code.is_new:
+            self._loader, self._load_error = NativeLoader(), None
+            self._changes = ChangedVariables(self._loader)
+        try:
+            if self._load_error is None:
+                self._loader.update(code)
+                if code.is_new and code.initializer is not None:
+                    initializer = self._loader.objects[code.initializer]
+                    self._changes.initialize(functools.partial(self._initialize, initializer))
+        except Exception as error:
+            self._load_error = error
+        if self._load_error:
+            raise self._load_error
+        self._extent = code.extent
+
+
+def _with_task(function: Any, args: Any, kwargs: Any) -> Any:
+    if lacks_task(function, args, kwargs):
+        function = functools.partial(function, task=LocalTask(0, None))
+    return with_item_task(function, args, LocalTask)
+
+
+def _caught(function: Any, *args: Any) -> Any:
+    try:
+        return _awaited(function(*args))
+    except Exception as error:
+        return RowFailure(type(error).__name__, str(error), _own_traceback())
+
+
+def _awaited(value: Any) -> Any:
+    if type(value) is not types.CoroutineType:
+        return value
+    import asyncio
+
+    return asyncio.run(value)
+
+
+def _own_traceback() -> str:
+    """That of the current exception, from the user's first frame on."""
+    kind, error, frames = sys.exc_info()
+    while (
+        frames and frames.tb_next and is_lull_module(frames.tb_frame.f_globals.get("__name__", ""))
+    ):
+        frames = frames.tb_next
+    return "".join(traceback.format_exception(kind, error, frames))

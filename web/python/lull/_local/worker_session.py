@@ -1,0 +1,207 @@
+"""The script's end of one worker's link. The worker calls these methods by name."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import threading
+from collections.abc import Collection, Iterable
+
+from lull._local.messages import (
+    Answer,
+    CodeUpdate,
+    Directions,
+    EncodedCalls,
+    Parcel,
+    Printed,
+    Scope,
+)
+from lull._local.offers import Offers
+from lull._local.relay import Relay
+from lull._local.router import Router
+from lull._local.task import Span, Task
+from lull._local.worker import broken_pool, cancellation
+from lull._local.worker_answers import CHECK_ANSWER, DROP_ANSWER, USE_ANSWER
+from lull._local.worker_files import FileUse
+from lull._local.workload import Workload
+from lull._protocol.effects import Effects
+
+# It makes checking the files of an answer and writing its outputs one step.
+_applying = threading.Lock()
+
+
+class WorkerSession:
+    def __init__(self, relay: Relay, offers: Offers, router: Router) -> None:
+        self._relay, self._offers, self._router, self._tally = relay, offers, router, relay.tally
+        self._warm: set[Workload] = set()
+        """The worker has run these, and so has imported and cached what they need."""
+        self._ordered: list[Span] = []
+        self._loaded: tuple[object, int, int] = (None, 0, 0)
+        """A bundle, and how much of its pickles and sources the worker has."""
+        self._id = os.urandom(16).hex()
+        self._saving: Task | None = None
+        self._unsaved = contextlib.ExitStack()
+
+    def __enter__(self) -> WorkerSession:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        """The worker may have died."""
+        self.offer(None)
+        self._relay.on_disconnect()
+        if self._saving:
+            error = broken_pool("A local process ended abruptly.")
+            self._unsaved.__exit__(type(error), error, None)
+
+    def check_in(self, id: int, row: int) -> Directions:
+        relay, answer = self._relay, None
+        with relay.lock:
+            task = relay.tasks.get(id)
+            if task is None or task.is_cancelled:
+                return Directions(is_cancelled=True, wants_next_task=True)
+            relay.advance(task, row)
+            if (span := task.spans.get(row)) and span.answer:
+                outputs, may_unpickle = span.workspace.outputs, relay.session.options.unpickles
+                answer = Answer(span.end, span.answer[1], span.premise, may_unpickle, outputs)
+            else:
+                relay.advance(task, row + 1)
+        ordered = self._offers.order(relay, task) if task.workload in self._warm else None
+        order, self._ordered = ordered or (None, [])
+        with relay.lock:
+            stop = min((start for start in task.spans if start > row), default=None)
+            return Directions(
+                False, stop, bool(relay.span_count or relay.cancelled_count), answer, order
+            )
+
+    def report_work(self, id: int, rows: int, seconds: float) -> None:
+        with self._relay.lock:
+            if task := self._relay.tasks.get(id):
+                self._warm.add(task.workload)
+                task.workload.record(rows, seconds)
+                self._offers.payoff.computed += seconds
+                self._offers.sender.note_work(task.workload, rows)
+
+    def offer(self, encoded: EncodedCalls | None) -> None:
+        spans, self._ordered = self._ordered, []
+        if spans:
+            self._offers.take(self._relay, spans, encoded)
+
+    def refuse(self, id: int, start: int, reason: str) -> None:
+        """The worker cannot use the answer that begins at this row."""
+        task = self._task(id)
+        self._relay.advance(task, start + 1)
+        self._offers.note_failure(self._relay, task.workload, reason)
+
+    def accept(self, id: int, start: int, effects: Effects, seconds: float) -> int:
+        """The worker took `seconds` to find that it can use that answer.
+
+        Its outputs are written, unless it is to be checked.
+        """
+        task, files = self._task(id), self._relay.session.files
+        with _applying:
+            if not ((span := task.spans.get(start)) and (answer := span.answer)):
+                return DROP_ANSWER
+            try:
+                files.effects.require_exact(effects, span.workspace, "A call")
+            except Exception as refusal:
+                files.detect_conflict(effects, span.workspace)
+                self.refuse(id, start, str(refusal))
+                return DROP_ANSWER
+            if task.workload.needs_check and self._relay.session.options.verifies_donors:
+                self._relay.advance(task, span.end)
+                return CHECK_ANSWER
+            if task.saved:
+                task.saved.note_donated(answer[0], effects, span.workspace)
+            files.effects.write(effects, span.workspace)
+        self._offers.note_use(self._relay, span, seconds)
+        return USE_ANSWER
+
+    def report_check(
+        self, id: int, difference: str, has_compared: bool = True, omissions: Iterable[str] = ()
+    ) -> None:
+        workload = self._task(id).workload
+        for reason in omissions:
+            self.say(f"a part of {workload.name}()'s result is not compared: {reason}.")
+        if difference:
+            workload.has_differed = True
+            used = f" {workload.used_rows:,} of theirs were already used." * bool(
+                workload.used_rows
+            )
+            self.report_trace(id, f"Donors give other results: {difference}{used}")
+        elif has_compared:
+            workload.checks += 1
+        else:
+            reason = "Its calls return, write and print nothing by which donors could be checked."
+            self._offers.note_failure(self._relay, workload, reason)
+
+    def report_trace(self, id: int, reason: str) -> None:
+        """The function's calls must stay on this machine."""
+        self.offer(None)
+        self._offers.keep_local(self._relay, self._task(id).workload, reason)
+
+    def say(self, line: str) -> None:
+        self._tally.say(line)
+
+    def print(self, printed: Printed) -> None:
+        self._tally.display.write_own(*printed)
+        if self._saving and self._saving.saved:
+            self._saving.saved.printed.append((printed.stream, printed.data))
+
+    def report_origin(self, variables: dict[str, bytes]) -> None:
+        self._router.note_origin(variables)
+
+    def route(self, id: int) -> tuple[Scope, CodeUpdate | None]:
+        route = self._task(id).route
+        assert route
+        if route.bundle is None:
+            return route.scope, None
+        update, self._loaded = self._router.code_update(route.bundle, self._loaded)
+        return route.scope, update
+
+    def run_in_fork(self, id: int) -> Parcel:
+        task = self._task(id)
+        assert task.route
+        parcel: Parcel = task.route.forks.start(task).result()
+        return parcel
+
+    def begin_saved(self, id: int) -> bool:
+        """Returns whether the worker is to compute the task. Otherwise it has been replayed."""
+        task = self._task(id)
+        assert task.saved
+        with contextlib.ExitStack() as running:
+            running.enter_context(task.saved.running())
+            if not task.saved.is_saved:
+                task.saved.begin_in(self._id)
+                self._saving, self._unsaved = task, running.pop_all()
+                return True
+            outcome = task.saved.replay()
+        self._relay.receiver.reused.add(outcome.job)
+        for printed in task.saved.printed:
+            self._tally.display.write_own(*printed)
+        self._tally.display.write_output(outcome.effects.stdout)
+        task.outcome = outcome.value, outcome.error
+        with self._relay.lock:
+            self._tally.submitted -= task.rows
+            self._tally.finished -= task.rows
+        return False
+
+    def permit(self, use: FileUse) -> str | None:
+        """Returns why a use of a file is refused, or None if no task is being saved."""
+        return self._saving.saved.permit(use) if self._saving and self._saving.saved else None
+
+    def end_saved(self, parcel: Parcel, drawn: Collection[str], uses: Iterable[FileUse]) -> None:
+        task, self._saving = self._saving, None
+        assert task and task.saved
+        with self._unsaved:
+            for use in uses:
+                task.saved.permit(use)
+            task.saved.drawn = {*task.saved.drawn, *drawn}
+            task.outcome = task.load(parcel)
+            if not task.saved.save_local(*task.outcome):
+                self._relay.has_failure = True
+
+    def _task(self, id: int) -> Task:
+        task = self._relay.tasks.get(id)
+        if task is None or task.is_cancelled:
+            raise cancellation()
+        return task

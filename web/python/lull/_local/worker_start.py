@@ -1,0 +1,125 @@
+"""What a worker does before the standard pool's own loop takes over."""
+
+from __future__ import annotations
+
+import _thread
+import contextlib
+import functools
+import os
+import pickle
+import signal
+import sys
+import time
+from collections.abc import Mapping
+from typing import Any, Callable, NamedTuple
+
+from lull._base.digests import digest_of
+from lull._local.link import Endpoint
+from lull._local.seat import Seat
+from lull._local.worker import PoolWorker
+from lull._traces.state import StateReader
+
+_PARENT_POLL_SECONDS = 0.5
+
+
+class WorkerStart(NamedTuple):
+    is_explicit: bool
+    """The pool is Lull's by the user's choice, and so has all of its layers."""
+    has_streams: bool
+    resumes: bool
+    initializer: Callable[..., Any] | bytes | None
+    """A pickled one is left to the code's bundle if the worker cannot find it."""
+    initargs: tuple[Any, ...]
+    endpoint: Endpoint | None = None
+    """Where to report the variables that it starts with."""
+    tasks_max: int | None = None
+    """The limit of an executor, which the standard one enforces only for some start methods."""
+    variables: Mapping[str, str] = {}
+    """Environment variables."""
+    script_file: str | None = None
+    inherited: Mapping[int, Any] | None = None
+
+
+def start_worker(start: WorkerStart, seat: Seat, loop: Any, queues: Any, *more: Any) -> None:
+    """`loop` is the standard pool's. It takes the queues, an initializer and further arguments."""
+    os.environ.update(start.variables)
+    name_script(start.script_file)
+    if start.inherited is not None:
+        _avoid_openmp_hang()
+    worker = PoolWorker(seat, start.inherited)
+    if start.is_explicit:
+        _follow_script()
+    if start.endpoint:
+        worker.link_to(start.endpoint).report_origin(StateReader().read_all())
+    worker.prepare(start.has_streams, start.is_explicit, start.resumes)
+
+    def retire_if_due() -> None:
+        if worker.tasks_run == start.tasks_max:
+            sys.exit()
+
+    seat.take(queues[0], queues[1], retire_if_due)
+    loop(*queues, _initialize, (worker, start), *more)
+
+
+def name_script(file: str | None) -> None:
+    """A worker that has not imported the script still knows its file."""
+    if file:
+        vars(sys.modules["__main__"]).setdefault("__file__", file)
+
+
+def script_setting() -> tuple[str | None, str]:
+    """Returns the script's file, and a digest of what a new process would take over from it."""
+    setting = os.getpid(), dict(os.environ), os.getcwd(), sys.path, sys.argv
+    return getattr(sys.modules["__main__"], "__file__", None), digest_of(ascii(setting))
+
+
+def start_loky_worker(file: str | None, _setting: str) -> None:
+    """loky replaces its workers whenever these arguments change."""
+    name_script(file)
+    _follow_script()
+
+
+def _initialize(worker: PoolWorker, start: WorkerStart) -> None:
+    """A failure fails the worker's tasks. A standard `Pool` would start new workers for ever."""
+    initializer = start.initializer
+    if isinstance(initializer, bytes):
+        try:
+            initializer = pickle.loads(initializer)
+        except (AttributeError, ImportError):
+            return
+    if callable(initializer):
+        try:
+            worker.run_initializer(functools.partial(initializer, *start.initargs))
+        except Exception as error:
+            worker.failure = error
+
+
+def _follow_script() -> None:
+    """The script decides what Ctrl-C means, and the worker ends with it."""
+    # Unlike SIG_IGN, a handler is not inherited by the programs that calls start.
+    signal.signal(signal.SIGINT, lambda *_: None)
+    # A thread of `threading` would make libraries think that a fork is unsafe.
+    _thread.start_new_thread(_exit_with_script, ())
+
+
+def _exit_with_script() -> None:
+    import multiprocessing
+
+    script: Any = multiprocessing.parent_process()
+    if script and script._sentinel is not None:
+        script.join()
+    else:
+        # loky gives its workers nothing to wait on.
+        parent = os.getppid()
+        while os.getppid() == parent:
+            time.sleep(_PARENT_POLL_SECONDS)
+    os._exit(1)
+
+
+def _avoid_openmp_hang() -> None:
+    """In a fork, GNU OpenMP waits for threads that only the parent has, unless it needs none."""
+    import ctypes
+
+    with contextlib.suppress(OSError), open("/proc/self/maps", encoding="utf-8") as maps:
+        for library in {line.split(maxsplit=5)[-1].strip() for line in maps if "libgomp" in line}:
+            ctypes.CDLL(library).omp_set_num_threads(1)

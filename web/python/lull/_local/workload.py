@@ -1,0 +1,61 @@
+"""What is known of the calls of one function, over all pools of the script."""
+
+from __future__ import annotations
+
+# Older reports count this much for each newer one, so slow first calls are soon forgotten.
+_PACE_DECAY = 0.7
+_FIRST_CHECKS_MAX = 3
+# Each check wastes a donor's work, which matters if there are few calls.
+_ANSWERS_PER_FIRST_CHECK = 16
+_CHECK_SPACING = 4
+_FAILURES_TOLERATED = 8
+_PAUSE_SECONDS_MIN = 10
+_PAUSE_SECONDS_MAX = 3600
+
+
+class Workload:
+    def __init__(self, name: str) -> None:
+        self.name = name
+        self.seconds = 0.0
+        """The time for which workers have computed it."""
+        self.argument_bytes = self.result_bytes = 0.0
+        """Their sizes for one row, once donors have had some."""
+        self.answers = self.checks = self.used_rows = 0
+        self.has_differed = self.was_offered = False
+        self._recent_rows = self._recent_seconds = self._paused_until = 0.0
+        self._credit = _FAILURES_TOLERATED
+
+    @property
+    def seconds_per_row(self) -> float:
+        return self._recent_seconds / (self._recent_rows or 1)
+
+    @property
+    def is_local(self) -> bool:
+        return self.has_differed or self.seconds < self._paused_until
+
+    @property
+    def needs_check(self) -> bool:
+        """The more answers wait for their turn, the more are checked before any is used."""
+        due, step = 1, _ANSWERS_PER_FIRST_CHECK
+        while step <= self.answers:
+            due += 1
+            step *= 2 if due < _FIRST_CHECKS_MAX else _CHECK_SPACING
+        return self.checks < due
+
+    def record(self, rows: int, seconds: float) -> None:
+        self.seconds += seconds
+        self._recent_rows = self._recent_rows * _PACE_DECAY + rows
+        self._recent_seconds = self._recent_seconds * _PACE_DECAY + seconds
+
+    def note_gain(self) -> None:
+        self._credit += 2
+
+    def note_failure(self) -> bool:
+        """Returns whether too many have failed for those that were of use."""
+        self._credit -= 1
+        return self._credit <= 0
+
+    def pause(self) -> None:
+        """Most causes may pass: a site comes back, a cache fills, or a file is shared."""
+        pause = min(_PAUSE_SECONDS_MIN + self.seconds, _PAUSE_SECONDS_MAX)
+        self._paused_until, self._credit = self.seconds + pause, _FAILURES_TOLERATED

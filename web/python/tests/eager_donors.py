@@ -1,0 +1,66 @@
+"""Makes any work repay donors, and has workers wait for their answers instead of overtaking them.
+
+`python eager_donors.py ROWS flags script.py` is `python -m lull` with these rules.
+"""
+
+import sys
+import threading
+
+import lull
+from lull._local import offers, relay, sender, tally, worker_session
+from lull._local.payoff import Payoff
+
+
+def forget_accounts(patch):
+    offers._offers_of_process.cache_clear()
+    patch(tally, "_said_lines", set())
+
+
+def ask_eagerly(patch, rows, waits_for_answers=True, needs_warm_worker=True):
+    """Workers begin once a pool has `rows` calls. With one process, the first three run here."""
+    forget_accounts(patch)
+    patch(Payoff, "knows_pace", lambda *_: True)
+    patch(Payoff, "repays_start", lambda *_: True)
+    patch(Payoff, "allowance", lambda *_: 1e9)
+    patch(offers, "is_worth_sending", lambda *_: True)
+    for module in (offers, sender):
+        patch(module, "rows_per_item", lambda _: 1)
+    changed, check_in = threading.Condition(), worker_session.WorkerSession.check_in
+
+    def notify_after(owner, name):
+        def notifying(*args, method=getattr(owner, name)):  # noqa: B008
+            try:
+                return method(*args)
+            finally:
+                with changed:
+                    changed.notify_all()
+
+        patch(owner, name, notifying)
+
+    for name in ("add", "_announce", "drop_spans", "close"):
+        notify_after(relay.Relay, name)
+    for name in ("_keep", "_lose"):
+        notify_after(sender.Sender, name)
+
+    def is_ready(pool):
+        tasks = list(pool.tasks.values())
+        waiting = sum(task.rows - task.next_row for task in tasks)
+        has_all = pool.tally.finished + waiting >= rows and waiting == sum(
+            pool.waiting_rows.values()
+        )
+        answers = (span.answer for task in tasks for span in list(task.spans.values()))
+        return has_all and (all(answers) or not waits_for_answers)
+
+    def check_in_late(session, id, row):
+        with changed:
+            assert changed.wait_for(lambda: is_ready(session._relay), 120)
+        if not needs_warm_worker:
+            session.report_work(id, 1, 0.001)
+        return check_in(session, id, row)._replace(next_stop=row + 1, wants_next_task=True)
+
+    patch(worker_session.WorkerSession, "check_in", check_in_late)
+
+
+if __name__ == "__main__":
+    ask_eagerly(setattr, int(sys.argv.pop(1)))
+    lull.launch()
