@@ -3,6 +3,7 @@
 `python eager_donors.py ROWS flags script.py` is `python -m lull` with these rules.
 """
 
+import collections
 import sys
 import threading
 
@@ -37,6 +38,10 @@ def ask_eagerly(patch, rows, waits_for_answers=True, needs_warm_worker=True):
 
         patch(owner, name, notifying)
 
+    added, add = collections.Counter(), relay.Relay.add
+    patch(
+        relay.Relay, "add", lambda pool, task: (add(pool, task), added.update({pool: task.rows}))[0]
+    )
     for name in ("add", "_announce", "drop_spans", "close"):
         notify_after(relay.Relay, name)
     for name in ("_keep", "_lose"):
@@ -45,9 +50,7 @@ def ask_eagerly(patch, rows, waits_for_answers=True, needs_warm_worker=True):
     def is_ready(pool):
         tasks = list(pool.tasks.values())
         waiting = sum(task.rows - task.next_row for task in tasks)
-        has_all = pool.tally.finished + waiting >= rows and waiting == sum(
-            pool.waiting_rows.values()
-        )
+        has_all = added[pool] >= rows and waiting == sum(pool.waiting_rows.values())
         answers = (span.answer for task in tasks for span in list(task.spans.values()))
         return has_all and (all(answers) or not waits_for_answers)
 

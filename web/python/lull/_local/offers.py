@@ -150,7 +150,7 @@ class Offers:
         size = rows_per_item(workload.seconds_per_row) if current.is_divisible else 1
         cost = sending_cost(size, size * (workload.argument_bytes + workload.result_bytes))
         if not is_worth_sending(size * workload.seconds_per_row, cost):
-            tally.reason = "Each call is too quick to repay sending it, with its data."
+            tally.reason = "Its calls are too quick for the size of their data."
             return []
         waiting = relay.waiting_rows[workload] * workload.seconds_per_row
         is_due = self.sender.has_asked or payoff.repays_start(
@@ -169,7 +169,7 @@ class Offers:
         if self.sender.pending > relay.waiting_rows[workload] / size * 2 / 3:
             return []
         spans = list(itertools.islice(spans_for_donors(relay, current, size), count))
-        if not (spans or workload.was_offered):
+        if not (spans or workload.was_offered or tally.has_asked):
             tally.reason = "No calls were waiting for a process. Submit more at once."
         return spans
 

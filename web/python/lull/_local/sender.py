@@ -110,7 +110,8 @@ class Sender:
         if not self.has_asked:
             cost = JOB_SECONDS if session.gateway.is_connected else GATEWAY_SECONDS
             tally.saved_seconds -= cost / relay.processes
-            tally.reason = "The site did not answer in time."
+        if is_first := not tally.has_asked:
+            tally.reason, tally.has_asked = "The site did not answer in time.", True
         session.gateway.connect_to_site()
         if not session.gateway.has("withdrawals"):
             raise LullError("The gateway or the site is too old for local=True. Update it.")
@@ -119,8 +120,9 @@ class Sender:
         tally.say(f"asking the donors of {site} for help. They can read the code and its data.")
         if session.files.workspace.files:
             tally.say(session.files.workspace.describe())
-        if not self.has_asked:
-            tally.reason, self.has_asked = "No donor returned a result in time.", True
+        self.has_asked = True
+        if is_first:
+            tally.reason = "No donor returned a result in time."
 
     def _offer(self, relay: Relay, code: BundleCode, spans: list[Span]) -> None:
         self._ask(relay)

@@ -35,7 +35,7 @@ class Tally:
         self.saved_seconds = 0.0
         """The wall time that donors have saved, less what asking them has cost."""
         self.reason = "The work was too short to repay sending it."
-        self._is_explained = False
+        self._is_explained = self.has_asked = False
 
     def show(self, line: str) -> None:
         self.display.write_own("stderr", f"lull: {line}\n".encode(errors="replace"))
