@@ -66,23 +66,26 @@ def test_local_streams_have_the_numbers_of_0_5_0(run):
     ]
 
 
-def test_a_second_function_draws_new_numbers_from_each_items_generator(open_gateway, script):
+def test_later_maps_draw_new_numbers_from_each_items_generator(open_gateway, script):
     source = """
         import random
         generators = [random.Random(n) for n in range(40)]
         def burn_in(n): return generators[n].random()
         def sample(n): return generators[n].random()
+        def step(pair): return generators[pair[1]].random()
     """
 
     def numbers(processes, size, **options):
         main = script(source)
         with lull.Pool(processes, seed=1, **options) as pool:
-            maps = [(main.burn_in, 40), (main.sample, 40), (main.sample, 7)]
-            return [one for f, count in maps for one in pool.imap(f, range(count), size)]
+            maps = [(main.burn_in, range(20)), (main.burn_in, range(20, 40))]
+            maps += [(main.sample, range(40)), (main.sample, range(7))]
+            maps += [(main.step, [(turn, n) for n in range(5)]) for turn in range(2)]
+            return [one for function, items in maps for one in pool.imap(function, items, size)]
 
     expected = numbers(1, 1)
     assert expected[:40] == [random.Random(n).random() for n in range(40)]
-    assert len(set(expected)) == 87
+    assert len(set(expected)) == 97
     assert numbers(1, 5) == numbers(1, 3, local=True) == numbers(3, 1, local=True) == expected
 
 

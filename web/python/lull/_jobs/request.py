@@ -36,7 +36,7 @@ from lull._shipping.call_bundle import CallBundle, Invocation, Moment
 from lull._shipping.call_seeds import Seed, captured_seed, plain_outline, script_seeds
 from lull._shipping.captures import Capture
 from lull._shipping.fingerprint import StableFingerprint
-from lull._shipping.repetitions import LATER_FUNCTION_MIN, repetitions_of
+from lull._shipping.repetitions import DERIVED_REPETITION_MIN, Repetitions
 from lull._values.msgpack import pack
 
 _GENERATORS_NAMED_MAX = 32
@@ -55,6 +55,7 @@ class Request:
         self._seeds = {ENTROPY: encoder.seed} if encoder.seed else script_seeds()
         self._loops = enclosing_loops() if self._receiver.saved else ""
         self._prepared: dict[Capture, Prepared] = {}
+        self._repetitions = Repetitions(encoder.seed) if encoder.options.has_streams else None
         self.calls = CallGroup(self._receiver.abandon)
 
     def _streams(
@@ -67,7 +68,9 @@ class Request:
         if (source := CAPTURED if CAPTURED in keys else ENTROPY) in keys:
             on_draws = functools.partial(seeds[source].note_draws, keys[source])
         key_list = [all_keys.get(source, b"") for source in RANDOM_SOURCES]
-        counts = self._repetitions(call, prepared, undo) if prepared else []
+        counts: list[int] = []
+        if prepared and self._repetitions:
+            counts = self._repetitions.take(call, prepared.capture, prepared.bundle.variables, undo)
         if len(counts) > 1:
             key_list.append(b"".join(one.to_bytes(STREAM_KEY_BYTES, "little") for one in counts))
         return StreamKeys((key_list, max(counts, default=0)), keys, undo or [], on_draws)
@@ -96,7 +99,7 @@ class Request:
                 s: keys[ENTROPY] for s in RANDOM_SOURCES if s != CAPTURED or prepared.generators
             }
         code, arguments = prepared.version, describe_arguments(found, capture, is_local)
-        if (repetition := streams.for_context[1]) >= LATER_FUNCTION_MIN:
+        if (repetition := streams.for_context[1]) >= DERIVED_REPETITION_MIN:
             digest = digest_of(arguments.digest, repetition)
             arguments = arguments._replace(digest=digest, was_ambiguous=True)
         identity = CallIdentity(
@@ -107,12 +110,6 @@ class Request:
         )
         self.calls.identities.append(saved.number(identity))
         return identity
-
-    def _repetitions(self, call: Invocation, prepared: Prepared, undo: Undo | None) -> list[int]:
-        if not self._encoder.options.has_streams:
-            return []
-        variables, seed = prepared.bundle.variables, self._seeds.get(ENTROPY)
-        return repetitions_of(call, prepared.capture, variables, seed, undo)
 
     def _prepare(self, bundle: CallBundle, capture: Capture) -> Prepared:
         if capture not in self._prepared:

@@ -163,11 +163,8 @@ class LocalStreams:
     ) -> bytes:
         """The last two fields of a `CallContext`, for these rows and a bundle that is made now."""
         end, indexed = end or start + 1, self._calls.indexed
-        lists, part = (
-            streams[0] if streams else [],
-            slice(start * STREAM_KEY_BYTES, end * STREAM_KEY_BYTES),
-        )
-        keys = {source: own[part] for source, own in zip(RANDOM_SOURCES, lists)}
+        part = slice(start * STREAM_KEY_BYTES, end * STREAM_KEY_BYTES)
+        keys = {s: own[part] for s, own in zip(RANDOM_SOURCES, streams[0])} if streams else {}
         if not (streams and self._scope.has_seed):
             # A donor must not learn the key from which this worker's unseeded rows continue.
             keys[ENTROPY] = self._entropy.system(STREAM_KEY_BYTES)

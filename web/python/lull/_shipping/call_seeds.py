@@ -34,7 +34,7 @@ from lull._shipping.unseeded import is_unseeded
 from lull._values.instances import attributes_of
 
 # Bounds the memory of an endless `imap`.
-_CALLS_COUNTED_MAX = 2**20
+CALLS_COUNTED_MAX = 2**20
 _LABELLED_ELEMENTS_MAX = 32
 
 
@@ -44,7 +44,6 @@ class Seed:
     def __init__(self, state: str, *_origin: object) -> None:
         self._salt, self._calls = state, Occurrences()
         self._owners: dict[str, bytes] = {}
-        self._functions: dict[str, list[str]] = {}
 
     def note_draws(self, key: bytes, drawn: Sequence[str]) -> None:
         """`drawn` is what the call with this key has reported."""
@@ -58,16 +57,8 @@ class Seed:
     def repetition(self, label: str, undo: Undo | None) -> int:
         return self._calls.take(label, undo)
 
-    def rank(self, label: str, function: str) -> int:
-        """The number of other functions that had this label before this one first had it."""
-        if len(self._functions) >= _CALLS_COUNTED_MAX:
-            self._functions.clear()
-        if function not in (functions := self._functions.setdefault(label, [])):
-            functions.append(function)
-        return functions.index(function)
-
     def key_for(self, label: bytes, undo: Undo | None) -> bytes:
-        if len(self._calls.counts) >= _CALLS_COUNTED_MAX:
+        if len(self._calls.counts) >= CALLS_COUNTED_MAX:
             self._salt, self._calls = digest_of(self._salt), Occurrences()
         text = f"{self._salt} {label.hex()} {self._calls.take(label, undo)}"
         return hashlib.sha256(text.encode()).digest()[:STREAM_KEY_BYTES]

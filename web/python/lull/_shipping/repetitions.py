@@ -1,49 +1,104 @@
 """Tells a call from the earlier ones that may have drawn from the same `generators[n]`.
 
 The script cannot see which generator a call picks, so it goes by the calls alone. The result then
-depends neither on chunks nor on where they run. Repetition 0 draws what a loop draws.
+depends neither on chunks nor on where they run. Repetition 0 draws what a loop draws, and a call
+gets another one if:
+
+- an equal call came before it,
+- another function has had the same first argument, or
+- an earlier request has made a call for each generator of the collection.
 """
 
 from __future__ import annotations
 
+import collections
 import functools
+from collections.abc import Iterator
 
 from lull._base.digests import digest_of
 from lull._base.occurrences import Undo
+from lull._random.discovery import find_generators
 from lull._shipping.call_bundle import Invocation
-from lull._shipping.call_seeds import Seed, captured_seed, plain_outline
+from lull._shipping.call_seeds import CALLS_COUNTED_MAX, Seed, captured_seed, plain_outline
 from lull._shipping.captures import Capture, SentVariables
+from lull._shipping.fingerprint import Fingerprint
 
-LATER_FUNCTION_MIN = 2**52
-"""From this number on, a repetition says that another function has had the same item."""
+DERIVED_REPETITION_MIN = 2**52
+"""Smaller repetitions count equal calls. The others are digests of a call's history."""
 
 
-def repetitions_of(
-    call: Invocation, capture: Capture, sent: SentVariables, seed: Seed | None, undo: Undo | None
-) -> list[int]:
-    """One for each call of a chunk, or none if they reach no collection. `seed` is the option's."""
-    values = [variable.seen for variable in capture.variables]
-    firsts = [value.generators[0] for value in values if len(value.generators) > 1]
-    if not firsts:
-        return []
-    counter = seed or captured_seed([generator for generator, _ in firsts])
-    rankers = {state: seed or captured_seed([generator]) for generator, state in firsts}
-    code = [sent.outline(definition).digest for definition in capture.definitions]
-    function = digest_of(code, sent.fingerprint(_parts_of(call.function)).digest)
-    common = digest_of(function, [value.digest for value in values])
-    repetitions = []
-    for row in call.args if call.kwargs is None else [call.args]:
-        # A call that is equal in everything is certain to pick the same generator.
-        arguments = sent.fingerprint((row, call.kwargs or {})).digest
-        count = counter.repetition(digest_of(common, arguments), undo)
-        # Another function that gets the same item is likely to.
-        item = sent.fingerprint(row[:1] or call.kwargs).digest
-        ranks = [ranker.rank(state + item, function) for state, ranker in rankers.items()]
-        if any(ranks):
-            digest = digest_of(ascii(plain_outline(call.function)), ranks, count)
-            count = LATER_FUNCTION_MIN + int(digest, 16) % LATER_FUNCTION_MIN
-        repetitions.append(count)
-    return repetitions
+class _History:
+    """The calls that have reached one collection of generators."""
+
+    def __init__(self, *_identity: object) -> None:
+        self.turns = 0
+        """Counts the requests, from the first on that has made a call for each generator."""
+        self._functions: dict[str, list[str]] = {}
+        self._places: dict[str, tuple[int, int]] = {}
+
+    def place(self, call: str, function: str, item: str, turn: int) -> tuple[int, int]:
+        """Returns the function's rank for this item, and the turn of the first equal call."""
+        if len(self._places) >= CALLS_COUNTED_MAX:
+            self._functions, self._places = {}, {}
+        if function not in (functions := self._functions.setdefault(item, [])):
+            functions.append(function)
+        return self._places.setdefault(call, (functions.index(function), turn))
+
+
+_history_of = functools.lru_cache(1024)(_History)
+
+
+class Repetitions:
+    """Numbers the calls of one request. `seed` is that of the pool's option."""
+
+    def __init__(self, seed: Seed | None) -> None:
+        self._seed = seed
+        self._sizes: dict[Capture, dict[_History, int]] = {}
+        self._turns: dict[_History, int] = {}
+        self._calls: collections.Counter[_History] = collections.Counter()
+
+    def take(
+        self, chunk: Invocation, capture: Capture, sent: SentVariables, undo: Undo | None
+    ) -> list[int]:
+        """Returns one for each call of the chunk, or none if they reach no collection."""
+        values = [variable.seen for variable in capture.variables]
+        if not (groups := [value.generators for value in values if len(value.generators) > 1]):
+            return []
+        counter = self._seed or captured_seed([group[0][0] for group in groups])
+        if (sizes := self._sizes.get(capture)) is None:
+            sizes = self._sizes[capture] = dict(self._collections_in(values))
+        code = [sent.outline(definition).digest for definition in capture.definitions]
+        function = digest_of(code, sent.fingerprint(_parts_of(chunk.function)).digest)
+        common = digest_of(function, [value.digest for value in values])
+        repetitions = []
+        for row in chunk.args if chunk.kwargs is None else [chunk.args]:
+            call = digest_of(common, sent.fingerprint((row, chunk.kwargs or {})).digest)
+            item = sent.fingerprint(row[:1] or chunk.kwargs).digest
+            places = [one.place(call, function, item, self._turn(one, sizes[one])) for one in sizes]
+            count = counter.repetition(call, undo)
+            if any(rank or turn for rank, turn in places):
+                digest = digest_of(ascii(plain_outline(chunk.function)), places, count)
+                count = DERIVED_REPETITION_MIN + int(digest, 16) % DERIVED_REPETITION_MIN
+            repetitions.append(count)
+        return repetitions
+
+    def _collections_in(self, values: list[Fingerprint]) -> Iterator[tuple[_History, int]]:
+        """Yields the history and the size of each. An object's own generators get streams."""
+        for value in values:
+            if len(value.generators) > 1 and find_generators([value.value], ())[1]:
+                first, state = value.generators[0]
+                history = _history_of(self._seed or captured_seed([first]), state)
+                yield history, len(value.generators)
+
+    def _turn(self, history: _History, size: int) -> int:
+        """Counts a call that reaches a collection of this size."""
+        if history not in self._turns:
+            self._turns[history] = history.turns
+            history.turns += bool(history.turns)
+        self._calls[history] += 1
+        if self._calls[history] == size:
+            history.turns = history.turns or 1
+        return self._turns[history]
 
 
 def _parts_of(function: object) -> object:
