@@ -46,7 +46,7 @@ def import_for_reuse(modules: Iterable[str], entropy: Entropy) -> bool:
     try:
         for name in modules:
             _import_once(name)
-        entropy.draws -= sum(n for name, n in _HARMLESS_DRAWS.items() if name in sys.modules)
+        entropy.other_draws -= sum(n for name, n in _HARMLESS_DRAWS.items() if name in sys.modules)
         return not draws.take()
     finally:
         entropy.begin(None)

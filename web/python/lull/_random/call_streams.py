@@ -27,7 +27,7 @@ from lull._random.states import seeded_test
 
 REPLACEMENT_NOTICE = (
     "each call gets its own random stream in place of a generator that the program has seeded or "
-    "used. For the numbers of a standard pool, pass streams=False, or leave out the flag --seed."
+    "used. For a standard pool's numbers, pass streams=False, or leave out --seed and --resume."
 )
 
 

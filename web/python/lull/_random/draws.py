@@ -34,7 +34,7 @@ class Draws:
     def release_all(self) -> None:
         for _, generator, _ in list(self._watched.values()):
             self.release(generator)
-        if self._entropy.draws or self._entropy.system_draws:
+        if self._entropy.draws or self._entropy.other_draws:
             self._sources.add(ENTROPY)
 
     def take(self) -> list[str]:

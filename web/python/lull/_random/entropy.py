@@ -16,8 +16,8 @@ class Entropy:
     def __init__(self) -> None:
         self.key: bytes | None = None
         """Without one, the system's own source serves."""
-        self.draws = self.system_draws = 0
-        """The position in the key's stream, and the number of draws that have bypassed it."""
+        self.draws = self.other_draws = 0
+        """The position in the key's stream, and the number of draws beside it, as by imports."""
         self.only_seeds = False
         """The key serves only to seed generators, and not those that an import creates."""
         self.on_system_draw: Callable[[types.FrameType], None] | None = None
@@ -28,34 +28,41 @@ class Entropy:
         vars(random)["_urandom"] = self.urandom
 
     def begin(self, key: bytes | None) -> None:
-        self.key, self.draws, self.system_draws = key, 0, 0
+        self.key, self.draws, self.other_draws = key, 0, 0
 
     def urandom(self, size: int, /) -> bytes:
         if not self.only_seeds:
             return self._draw(size)
         if not _is_inside_import():
-            self.system_draws += 1
+            self.other_draws += 1
             if self.on_system_draw:
                 self.on_system_draw(sys._getframe(1))
         return self.system(size)
 
     def seed(self) -> bytes | None:
         """The seed of a `random.Random` that was given none."""
-        if self.only_seeds and _is_inside_import():
-            return None
-        self.draws += 1
+        if not _is_inside_import():
+            self.draws += 1
+        elif not self.only_seeds:
+            self.other_draws += 1
         return self.key and self._draw(16)
 
     def random_bits(self, count: int) -> int:
         """Replaces `randbits`, with which NumPy seeds a generator that was given no seed."""
-        draw = self.system if self.only_seeds and _is_inside_import() else self._draw
-        return int.from_bytes(draw((count + 7) // 8), "big") >> -count % 8
+        return int.from_bytes(self._draw((count + 7) // 8), "big") >> -count % 8
 
     def _draw(self, size: int) -> bytes:
-        self.draws += 1
+        if not _is_inside_import():
+            self.draws += 1
+            position = b"%d" % self.draws
+        elif self.only_seeds:
+            return self.system(size)
+        else:
+            self.other_draws += 1
+            position = b"import %d" % self.other_draws
         if self.key is None or size < 0:
             return self.system(size)
-        return hashlib.shake_256(b"%s %d" % (self.key, self.draws)).digest(size)
+        return hashlib.shake_256(b"%s %s" % (self.key, position)).digest(size)
 
 
 def task_random() -> float:
