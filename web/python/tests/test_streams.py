@@ -2,6 +2,7 @@
 
 import functools
 import math
+import multiprocessing
 import os
 import pathlib
 import random
@@ -28,10 +29,10 @@ NOTICE = "pass streams=False"
 def run(tmp_path):
     """A worker's hooks stay for good, so each script gets a process of its own."""
 
-    def run(*sources):
+    def run(*sources, launcher=()):
         (tmp_path / "main.py").write_text("".join(map(textwrap.dedent, sources)))
         env = {**os.environ, "PYTHONPATH": str(pathlib.Path(__file__).parents[1])}
-        command = [sys.executable, "-B", "main.py"]
+        command = [sys.executable, "-B", *launcher, "main.py"]
         done = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True)
         assert done.returncode == 0, done.stderr
         return done
@@ -64,6 +65,20 @@ def test_local_streams_have_the_numbers_of_0_5_0(run):
         "[0.1149, 0.1324, 0.5893, 'ce0b']",
         "[0.3293, 0.6204, 0.3534, '0d1e']",
     ]
+
+
+def test_an_import_does_not_shift_the_numbers_of_the_call_that_makes_it(run):
+    done = run("""
+        import lull
+        def draw(_):
+            import numpy as np
+            return np.random.rand(), np.random.default_rng().random()
+        if __name__ == "__main__":
+            for items in ([0, 1], [1]):
+                with lull.Pool(1, local=True, seed=1) as pool:
+                    print(pool.map(draw, items)[-1])
+    """)
+    assert len(set(done.stdout.splitlines())) == 1
 
 
 def test_later_maps_draw_new_numbers_from_each_items_generator(open_gateway, script):
@@ -119,6 +134,8 @@ def test_without_streams_donors_give_a_standard_pools_numbers(open_gateway, scri
     with lull.Executor(streams=False) as pool:
         assert [*pool.map(noisy, range(3))] == [n + random.Random(1).random() for n in range(3)]
         assert len({number for _, number in pool.map(main.draw, range(3))}) == 3
+    with lull.Pool(1, streams=False) as pool, multiprocessing.Pool(1) as standard:
+        assert pool.map(noisy, range(7)) == standard.map(noisy, range(7))
     with lull.Executor(initializer=random.seed, initargs=[3], streams=False) as pool:
         drawn = list(pool.map(main.draw, range(3)))
     random.seed(3)
@@ -265,3 +282,23 @@ def test_a_check_starts_from_the_donors_seeds_and_forgets_them(run):
         assert first[0] == second[0] and {*first[1]}.isdisjoint(second[1]) and not refused(worker)
         """,
     )
+
+
+@pytest.mark.parametrize(
+    ("call", "line"),
+    [
+        ("random.seed(n)", "donors took"),
+        ("n or random.seed(1)", "the random generator of `random`"),
+    ],
+)
+def test_donors_change_no_number_of_an_unchanged_program(open_gateway, run, call, line):
+    source = f"""
+        import multiprocessing, random
+        def work(n): return {call}, random.gauss(0, 1)
+        def draw(): return random.gauss(0, 1), random.random()
+        if __name__ == "__main__":
+            with multiprocessing.Pool(1) as pool:
+                print(pool.map(work, range(12), 1), pool.apply(draw))
+    """
+    helped = run(source, launcher=[pathlib.Path(__file__).with_name("eager_donors.py"), "12"])
+    assert helped.stdout == run(source).stdout and line in helped.stderr

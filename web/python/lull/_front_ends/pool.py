@@ -32,6 +32,7 @@ class Pool:
     outputs    the folders or files that calls write
     resume     a folder that saves results, so that another run computes only the missing ones
     seed       makes all random numbers repeatable
+    streams    False keeps the program's random generators, as a standard pool does
 
     `progress=True` shows a bar. The manual has the other options, such as limits and redundancy.
     """
@@ -120,6 +121,9 @@ class Pool:
         if self._maxtasksperchild is not None:
             size = min(size, chunksize or size)
         request = self._request(range(0, len(rows), size))
+        if request.copies_generator(func):
+            # The numbers then depend on the chunks, so those are the standard ones.
+            size = chunksize or math.ceil(len(rows) / (4 * self._processes)) or 1
         with request.mapping():
             futures = list(request.submit_chunks(func, self._guarded(rows), size))
         return AsyncResult(

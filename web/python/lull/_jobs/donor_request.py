@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import types
 from collections.abc import Iterable, Iterator
 from typing import Any, Callable
 
 from lull._base.errors import LullError
 from lull._jobs.call import Call, CallFuture
 from lull._jobs.request import Request, chunks_of
+from lull._random.discovery import generators_in
 from lull._shipping.call_bundle import Invocation
 
 
@@ -46,6 +48,11 @@ class DonorRequest(Request):
             else:
                 dispatcher.submit(call)
         return future
+
+    def copies_generator(self, function: Callable[..., Any]) -> bool:
+        """Whether each chunk gets a copy of a generator in this partial or bound method."""
+        is_plain = self._encoder.options.has_streams or type(function) is types.FunctionType
+        return not is_plain and bool(generators_in(function))
 
     def submit_chunks(
         self, function: Callable[..., Any], rows: Iterable[tuple[Any, ...]], size: int
