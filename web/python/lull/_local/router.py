@@ -90,7 +90,9 @@ class Router:
         inheritance.note_redefinitions()
         if any(type(root) is types.ModuleType for root in roots) or not inheritance.has_code(roots):
             return False
-        return self._kind == FORKED or self._verdict(self._fits_origin, roots)
+        # The workers of a launched program report no origin, and keep the standard pool's values.
+        is_standard = self._kind == FORKED or not self._encoder.options.is_explicit
+        return is_standard or self._verdict(self._fits_origin, roots)
 
     def has_generators(self, roots: list[Any]) -> bool:
         return self._verdict(self._reaches_generators, roots)
