@@ -42,8 +42,15 @@ class LinkServer:
 
     def start(self) -> None:
         """Is separate from creating it, because a pool should fork before it has threads."""
-        if not self._threads:
-            self._start_thread(self._accept)
+        try:
+            if not self._threads:
+                self._start_thread(self._accept)
+        except RuntimeError as error:
+            from concurrent.futures.process import BrokenProcessPool
+
+            # Workers must fail instead of waiting for an answer.
+            self._listener.close()
+            raise BrokenProcessPool(f"The pool cannot serve its workers: {error}") from error
 
     def close(self) -> None:
         from multiprocessing.connection import Client
