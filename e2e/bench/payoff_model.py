@@ -39,7 +39,11 @@ def finish_time(costs: list[float], speeds: list[float]) -> float:
                 end = max(end, now)
                 continue
             rules.computed, waiting = now * PROCESSES, sum(costs[front:]) if not asked_at else 0
-            if speeds and not asked_at and rules.repays_start(PROCESSES, waiting, payoff.GATEWAY_SECONDS):
+            if (
+                speeds
+                and not asked_at
+                and rules.repays_start(PROCESSES, waiting, payoff.GATEWAY_SECONDS)
+            ):
                 asked_at = now
                 owed += payoff.GATEWAY_SECONDS
                 owed += len(costs) * payoff.sending_cost(1, BYTES_PER_CALL)
