@@ -157,6 +157,8 @@ def refuse_traces() -> None:
     global _guard
     _guard = TraceGuard(_call_files, _worker.randomness.managed_ids)
     watch_platform_errors()
+    if _output is not None:
+        _output.remember_inputs()
 
 
 def unsent_handler(message: str) -> object:

@@ -161,6 +161,9 @@ class CallFiles:
         # sysconfig resolves this, which would be a path on the machine that built the site.
         sys.executable = "/bin/python"
 
+    def is_output(self, path: str) -> bool:
+        return self._output_of(os.path.realpath(path)) is not None
+
     def _output_of(self, path: str) -> tuple[int, str] | None:
         """Its index, and the path below it."""
         places = ((at, name_rules.below(path, output)) for at, output in self._outputs)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import itertools
 import os
 import sys
 from collections.abc import Container
@@ -15,6 +16,7 @@ from lull_worker.call_files import CallFiles
 
 # For each interpreter, since a part's log has room for only so much.
 _NOTICES_MAX = {MISSING_NOTICE: 20, LISTED_NOTICE: 1, LEFT_NOTICE: 1}
+_REMEMBERED_PATHS_MAX = 64
 
 
 class ResultWithEffects(NamedTuple):
@@ -33,7 +35,15 @@ class EffectRecorder:
     def __init__(self, files: CallFiles | None, input_folders: Container[str] = ()) -> None:
         self._files, self._input_folders = files, input_folders
         self._of_initializer = NO_EFFECTS
+        self._inputs: dict[str, dict[str, None]] | None = None
         self._noticed: dict[str, set[str]] = {notice: set() for notice in _NOTICES_MAX}
+
+    def remember_inputs(self) -> None:
+        """Each call then reports the first files that any has used, since it may have cached them.
+
+        A local worker judges each result by itself, and in another order than they were computed.
+        """
+        self._inputs = {field: {} for field in ("missing", "listed", "read")}
 
     def begin(self) -> None:
         if self._files is not None:
@@ -59,7 +69,19 @@ class EffectRecorder:
         self._log(self._take())
 
     def _take(self) -> Effects:
-        return self._files.end() if self._files else NO_EFFECTS
+        if self._files is None:
+            return NO_EFFECTS
+        effects = self._files.end()
+        for field, known in (self._inputs or {}).items():
+            own = getattr(effects, field)
+            inputs = (path for path in own if not self._files.is_output(path))
+            known.update(
+                dict.fromkeys(itertools.islice(inputs, _REMEMBERED_PATHS_MAX - len(known)))
+            )
+            if known:
+                paths: Any = [*{**known, **dict.fromkeys(own)}]
+                effects = effects._replace(**{field: paths})
+        return effects
 
     def _log(self, effects: Effects) -> None:
         if effects is NO_EFFECTS:

@@ -208,6 +208,18 @@ def test_an_answer_is_dropped_if_the_worker_has_changed_since(open_gateway, scri
     assert "another value of dose" in capsys.readouterr().err
 
 
+def test_a_missing_file_counts_for_the_calls_that_got_it_from_a_cache(open_gateway, script, capsys):
+    main = script("""
+        import functools, os
+        @functools.cache
+        def has_settings(): return os.path.exists("main.py")
+        def work(n): return has_settings()
+    """)
+    with pool(local=True, processes=1, cross_check=False) as map:
+        assert map(main.work, range(6)) == [True] * 6
+    assert "looked for main.py" in capsys.readouterr().err
+
+
 def test_results_keep_their_order(open_gateway, capsys):
     arrived = []
     with lull.Pool(1, local=True) as opened:
