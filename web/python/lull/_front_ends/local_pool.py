@@ -199,7 +199,8 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         pipes.stop()
         # A worker that has just died may have held the lock that the next step takes.
         if pipes.damage or any(loss.has_torn_pipe for loss in roster.losses()):
-            vars(more[3])["_state"] = "TERMINATE"
+            worker_handler = more[3]
+            worker_handler._state = "TERMINATE"
             roster.kill()
         else:
             super()._terminate_pool(taskqueue, inqueue, *more)

@@ -69,12 +69,14 @@ class PoolPipes:
         for loss in self._roster.losses():
             if loss.has_torn_pipe:
                 self.damage = loss.error
-                vars(threading.current_thread())["_state"] = "TERMINATE"
             if loss.has_torn_pipe or not loss.has_started:
                 self.fail_unfinished(loss.error)
             elif loss.task:
                 # It must follow any result that the worker has sent.
                 self._results.put(_LostTask(loss.task, loss.error))
+        if self.damage:
+            # This ends the thread, before it starts a worker that could get no task.
+            raise SystemExit
 
     def fail_unfinished(self, error: Exception, calls_back: bool = True) -> None:
         for job, result in list(self.cache.items()):
