@@ -63,9 +63,9 @@ class Tally:
         self.say(f"{name}() runs on this machine only. {self._for_user(reason)}")
 
     def say(self, line: str) -> None:
-        """Shows it once, since a script may open thousands of like pools."""
-        if line not in _said_lines:
-            _said_lines.add(line)
+        """Shows it once, whatever its numbers, since a script may open thousands of like pools."""
+        if (pattern := re.sub(r"\d+", "", line)) not in _said_lines:
+            _said_lines.add(pattern)
             self.show(line)
 
     def report(self) -> None:
