@@ -244,6 +244,54 @@ def test_an_unchanged_program_gets_such_pools(start, method):
     assert "Donors can then read" in first and "too short" in second
 
 
+def test_spawned_workers_get_what_only_the_script_has(start):
+    source = """
+        import multiprocessing, sys, threading, lull
+        class Guarded:
+            def __init__(self): self.lock, self.factor = threading.Lock(), 3
+            def __getstate__(self): return {"factor": self.factor}
+        offset = 1
+        def named(n): return n + offset, "spawn" in sys.modules[__name__].__dict__
+        def late(n): return n * guarded.factor
+        spawn = multiprocessing.get_context("spawn")
+        if __name__ == "__main__":
+            with lull.Pool(1, context=spawn, local=True) as pool:
+                guarded = Guarded()
+                print(pool.apply(named, [1]), pool.apply(late, [2]), pool.apply(lambda: offset))
+            offset = 2
+            with lull.Executor(1, spawn, local=True) as pool:
+                print(pool.submit(named, 1).result()[0])
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    assert printed == "(2, True) 6 1\n3\n", notices
+
+
+@pytest.mark.parametrize(
+    ("setup", "call", "message"),
+    [
+        ("__name__ == '__main__' or os._exit(3)", "abs", "could not start"),
+        ("start = lambda: 1 / 0", "abs", "initializer failed"),
+        ("", "os._exit", "exit code 1"),
+        ("", "die_in_reply", "signal 9"),
+    ],
+)
+def test_a_launched_pool_fails_where_a_standard_one_would_hang(start, setup, call, message):
+    source = f"""
+        import multiprocessing.connection, os
+        def die_in_reply(_):
+            def send_half(self, data): os.write(self.fileno(), data[:9]), os.kill(os.getpid(), 9)
+            multiprocessing.connection.Connection._send = send_half
+        start = int
+        {setup}
+        def begin(): start()
+        if __name__ == "__main__":
+            with multiprocessing.get_context("spawn").Pool(1, begin) as pool:
+                pool.map({call}, [1])
+    """
+    last_error = start(source, "-m", "lull").communicate(timeout=120)[1].split("Traceback")[-1]
+    assert "BrokenProcessPool" in last_error and message in last_error
+
+
 def test_the_pools_of_multiprocess_and_joblib_are_covered(start):
     source = """
         import joblib, multiprocess, lull

@@ -44,6 +44,8 @@ class CallEncoder:
         self.encoding = threading.RLock()
         """Guards the bundles."""
         self._bundle: CallBundle | None = None
+        # The key of a saved result covers the modules that only calls import.
+        self.is_passive = options.is_local and not options.resume
         self._inheritance: Inheritance | None = None
         self.splitter = ItemSplitter(lambda: options.is_local or gateway.has("itemPieces"))
 
@@ -57,9 +59,7 @@ class CallEncoder:
     def encode(self, invocation: Invocation, moment: Moment) -> tuple[CallBundle, bytes, Capture]:
         bundle = moment.pinned[0] if moment.pinned else self._bundle
         while bundle is None or (added := bundle.add(invocation, moment, self.inherit())) is None:
-            # The key of a saved result covers the modules that only calls import.
-            is_passive = self.options.is_local and not self.options.resume
-            bundle = CallBundle(invocation, self._session, self.initializer, is_passive)
+            bundle = CallBundle(invocation, self._session, self.initializer, self.is_passive)
             self._bundle = bundle
             moment.pinned = None
         return bundle, *added

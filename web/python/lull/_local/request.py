@@ -178,6 +178,11 @@ class LocalRequest(Request):
                     bundle, _, capture = self._encoder.encode(calls.invocation(), self._moment)
         except Exception as error:
             return None, self._refusals.setdefault(code, str(error))
+        if bundle.job.substitutes and self._encoder.is_passive and not self._router.can_fork:
+            # An object's own `__getstate__` may leave out the part that cannot travel.
+            self._encoder.is_passive = False
+            self._encoder.renew()
+            return self._capture(calls, roots)
         bundle.warnings += held
         return self._prepare(bundle, capture), ""
 

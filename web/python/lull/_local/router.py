@@ -61,6 +61,10 @@ class Router:
         is_asked = self._kind == SPAWNED and self._encoder.options.is_explicit
         return is_asked and not self._has_origin.is_set()
 
+    @property
+    def can_fork(self) -> bool:
+        return self._open_forks is not None
+
     def note_start(self) -> None:
         """Precedes the start of the pool's workers."""
         if self._script_names is None:
