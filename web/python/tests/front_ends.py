@@ -1,6 +1,8 @@
 """The five front ends behind one interface: a context manager that yields a `map`."""
 
+import concurrent.futures
 import contextlib
+import multiprocessing
 
 import lull
 
@@ -40,6 +42,31 @@ def dask_graphs(**options):
 
 
 FRONT_ENDS = [lull_map, pool, executor, joblib_loops, dask_graphs]
+
+
+@contextlib.contextmanager
+def loop():
+    yield lambda function, items: list(map(function, items))
+
+
+@contextlib.contextmanager
+def standard_pool():
+    with multiprocessing.Pool(1) as opened:
+        yield opened.map
+
+
+@contextlib.contextmanager
+def standard_executor():
+    with concurrent.futures.ProcessPoolExecutor(1) as opened:
+        yield lambda function, items: list(opened.map(function, items))
+
+
+# With one process, joblib and Dask run a plain loop.
+STANDARD_POOLS = {
+    **dict.fromkeys(FRONT_ENDS, loop),
+    pool: standard_pool,
+    executor: standard_executor,
+}
 
 
 def restart():

@@ -1,19 +1,33 @@
-"""One table of behaviours, run over all five front ends."""
+"""One table of behaviours, run over all five front ends, with and without local=True."""
 
+import functools
 import pathlib
 import random
 import signal
 import sys
+import tempfile
 import threading
 import traceback
 
 import pytest
-from front_ends import FRONT_ENDS, dask_graphs, executor, joblib_loops, lull_map, pool, restart
+from eager_donors import ask_eagerly
+from front_ends import (
+    FRONT_ENDS,
+    STANDARD_POOLS,
+    dask_graphs,
+    executor,
+    joblib_loops,
+    lull_map,
+    pool,
+    restart,
+)
 from open_gateway import sent
 
 import lull
 
 pytestmark = pytest.mark.parametrize("front_end", FRONT_ENDS)
+
+on_each_side = pytest.mark.parametrize("local", [False, True])
 
 RELEASED_DEFAULTS = {
     # an exception, printed text, hidden files, an undeclared output
@@ -23,6 +37,13 @@ RELEASED_DEFAULTS = {
     joblib_loops: (KeyError, "hello\n", "sent", "passes"),
     dask_graphs: (KeyError, "hello\n", "sent", "passes"),
 }
+
+
+@pytest.fixture
+def side(front_end, local, open_gateway, monkeypatch):
+    """The front end on donors alone, or with one local process that donors help."""
+    ask_eagerly(monkeypatch.setattr, 1, needs_warm_worker=False)
+    return functools.partial(front_end, local=True, processes=1) if local else front_end
 
 
 def error_of(map, function, items=(0,)):
@@ -47,7 +68,8 @@ def test_released_defaults(front_end, open_gateway, script, capsys, monkeypatch)
     )
 
 
-def test_a_call_sees_the_values_of_its_moment(front_end, open_gateway, script):
+@on_each_side
+def test_a_call_sees_the_values_of_its_moment(side, script):
     main = script(
         """
         import threading, config
@@ -64,8 +86,56 @@ def test_a_call_sees_the_values_of_its_moment(front_end, open_gateway, script):
         """,
         {"config.py": "BETA = 0"},
     )
-    with front_end() as remote:
+    with side() as remote:
         assert list(main.sweep(remote)) == list(main.sweep(map))
+
+
+PROGRAMS = """
+    import copy, functools, os, random, tempfile
+    TEMPLATE, seen = random.Random(5), []
+    def pure(n): return print(n), n * n
+    def seeded(n): return random.seed(n), random.random()
+    def copied(n): return copy.deepcopy(TEMPLATE).random() * n
+    def drawing(n): return TEMPLATE.random()
+    def counting(n): return seen.append(n), len(seen)
+    def writing(n):
+        with open(os.path.join(SCRATCH, "log"), "a") as log: print(n, file=log)
+        return os.path.getsize(log.name)
+    def failing(n): return 1 // (n - 5)
+"""
+
+
+@pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
+def test_local_calls_fare_as_in_the_standard_pool(
+    front_end, open_gateway, script, capfd, monkeypatch, tmp_path
+):
+    def outcome(open_map, name):
+        main = script(PROGRAMS)
+        main.SCRATCH = tempfile.mkdtemp(dir=tmp_path)
+        with open_map() as map:
+            try:
+                values = map(getattr(main, name), range(8))
+            except Exception as error:
+                values = getattr(error, "name", type(error).__name__)
+        printed, notices = capfd.readouterr()
+        # Dask runs independent tasks in any order.
+        is_ordered = front_end is not dask_graphs or type(values) is str
+        return (
+            values if is_ordered else sorted(values, key=repr),
+            sorted(printed.split()),
+        ), notices
+
+    ours = functools.partial(front_end, local=True, processes=1, streams=False)
+    helped = []
+    ask_eagerly(monkeypatch.setattr, 8)
+    for name in ("pure", "seeded", "copied", "drawing", "counting", "writing", "failing"):
+        (got, notices), (expected, _) = (
+            outcome(ours, name),
+            outcome(STANDARD_POOLS[front_end], name),
+        )
+        assert got == expected, name
+        helped += [name] * ("donors took" in notices)
+    assert {*helped} - {"failing"} == {"pure", "seeded", "copied"}
 
 
 DRAWS = """
@@ -77,13 +147,14 @@ DRAWS = """
 """
 
 
-def test_the_scripts_seeds_repeat_a_run(front_end, open_gateway, script):
+@on_each_side
+def test_the_scripts_seeds_repeat_a_run(side, script):
     main = script(DRAWS)
 
     def run(seed):
         random.seed(seed)
         main.rng = random.Random(seed)
-        with front_end() as map:
+        with side() as map:
             named = [*map(main.named, [0, 0]), *map(main.named, [0])]
             return [*sum(named, ()), *map(main.in_library, [0, 1])]
 
@@ -92,9 +163,10 @@ def test_the_scripts_seeds_repeat_a_run(front_end, open_gateway, script):
     assert len({*first, *run(None)}) == 16
 
 
-def test_the_option_seed_covers_all_sources(front_end, open_gateway, script):
+@on_each_side
+def test_the_option_seed_covers_all_sources(side, script):
     def run(seed):
-        with front_end(seed=seed) as map:
+        with side(seed=seed) as map:
             return sum(map(script(DRAWS).everything, [0, 0]), ())
 
     first = run(1)
@@ -202,12 +274,13 @@ def test_a_moved_project_resumes_and_a_change_is_named(
 
 
 @pytest.mark.parametrize("seeds", [range(3), [None] * 3])
-def test_replicates_differ_if_a_script_skips_the_finished(front_end, open_gateway, script, seeds):
+@on_each_side
+def test_replicates_differ_if_a_script_skips_the_finished(side, script, seeds):
     def run(replicates):
         restart()
         for replicate in replicates:
             random.seed(seeds[replicate])
-            with front_end(resume="saved") as map:
+            with side(resume="saved") as map:
                 yield map(lambda _: random.random(), [0])[0]
 
     first, second = list(run([0, 1])), list(run([1, 2]))
