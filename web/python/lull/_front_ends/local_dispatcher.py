@@ -40,7 +40,9 @@ class LocalDispatcher(LocalSide):
     ) -> None:
         count = usable_processes(options.processes or setup.processes)
         super().__init__(options, setup._replace(processes=count))
-        self._workers = open_workers(count) if open_workers else _kept_executor(count)
+        # loky starts no processes inside a worker of a `Pool`.
+        can_open = open_workers and not sys.modules["multiprocessing"].current_process().daemon
+        self._workers = open_workers(count) if can_open else _kept_executor(count)
         self.relay.kill = self._workers.kill
         self._futures: set[concurrent.futures.Future[Any]] = set()
         self._owner = threading.current_thread()

@@ -24,15 +24,19 @@ class LokyWorkers:
     """It runs packed tasks for one `Parallel` at a time. `options` are those of loky's backend."""
 
     def __init__(self, processes: int, parallel: Any, options: dict[str, Any]) -> None:
-        import joblib
+        import joblib.executor
 
         self._parallel, self._backend = parallel, joblib.parallel.LokyBackend(nesting_level=0)
         # The user's initializer comes with the code, since it must set up the same variables.
         own = {**options, "initializer": start_loky_worker, "initargs": script_setting()}
-        # Calls may change their arguments, and loky would refuse to start only one process.
-        self._backend.configure(max(processes, 2), parallel, **{**own, "mmap_mode": "c"})
-        self._executor = self._backend._workers
-        self._executor._resize(processes)
+        # Calls may change their arguments. The backend itself would refuse one process.
+        self._executor = self._backend._workers = joblib.executor.get_memmapping_executor(
+            processes,
+            env=self._backend._prepare_worker_env(n_jobs=processes),
+            context_id=parallel._id,
+            **{**own, "mmap_mode": "c"},
+        )
+        self._backend.parallel = parallel
 
     def start(self, task: Task) -> concurrent.futures.Future[Any]:
         from joblib.parallel import BatchedCalls
