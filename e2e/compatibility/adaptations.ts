@@ -2,6 +2,7 @@
 // program's behaviour from becoming exceptions, and none may change a program or its expected result.
 import { releases, type ReleaseName } from '../harness/past-releases.ts';
 import type { Adaptation } from './adaptations/adaptation.ts';
+import { forLocalPools } from './adaptations/local-pools.ts';
 import { forPython } from './adaptations/python.ts';
 import { forTypeScript } from './adaptations/typescript.ts';
 import { forWording } from './adaptations/wording.ts';
@@ -10,7 +11,9 @@ function adaptationsFor(commit: string): Adaptation[] {
   const names = Object.keys(releases) as ReleaseName[];
   return names
     .slice(names.findIndex((name) => releases[name] === commit))
-    .flatMap((name) => [forTypeScript, forPython, forWording].flatMap((upTo) => upTo[name] ?? []));
+    .flatMap((name) =>
+      [forTypeScript, forPython, forLocalPools, forWording].flatMap((upTo) => upTo[name] ?? []),
+    );
 }
 
 export const adapted = (source: string, path: string, commit: string): string =>
