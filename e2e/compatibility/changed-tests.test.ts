@@ -42,13 +42,20 @@ test('a Python test has changed if a file that it names has', () => {
 });
 
 test('only the changed tests remain of a TypeScript file', () => {
-  const past = `const sizes = [1, 2];
+  const past = `import { rows } from './all-cases.ts';
+    const sizes = [1, 2];
     describe('all', () => {
       test.each(sizes)('first', () => {});
-      test('second', () => {});
+      test('second', () => rows);
     });`;
-  expect(withOnlyChangedTests(past, `${past} test('third', () => {});`)).toBeUndefined();
-  expect(withOnlyChangedTests(past, '')).toBe(past);
-  const remaining = withOnlyChangedTests(past, past.replace('[1, 2]', '[1]'));
-  expect(remaining?.match(/first|second/g)).toEqual(['first']);
+  const file = (source: string, text = '4') => ({
+    source,
+    shared: [{ names: ['all-cases.ts'], text }],
+  });
+  const remaining = (...today: Parameters<typeof file>) =>
+    withOnlyChangedTests(file(past), file(...today))?.match(/first|second/g);
+  expect(remaining(`${past} test('third', () => {});`)).toBeUndefined();
+  expect(remaining('')).toEqual(['first', 'second']);
+  expect(remaining(past.replace('[1, 2]', '[1]'))).toEqual(['first']);
+  expect(remaining(past, '5')).toEqual(['second']);
 });

@@ -51,15 +51,15 @@ export function pythonDefinitions(source: string): Definition[] {
   });
 }
 
-export interface PythonTestFile {
+export interface TestSource {
   readonly source: string;
   /** What the tests' helper modules define, and their scripts and tables. */
   readonly shared: readonly Definition[];
 }
 
 /** Returns the names of the functions. */
-export function changedPythonTests(past: PythonTestFile, today: PythonTestFile): string[] {
-  function read({ source, shared }: PythonTestFile): TestFile<Definition> {
+export function changedPythonTests(past: TestSource, today: TestSource): string[] {
+  function read({ source, shared }: TestSource): TestFile<Definition> {
     const own = pythonDefinitions(source);
     const tests = own.filter(({ names }) => names[0]?.startsWith('test_'));
     return { tests, definitions: [...own, ...shared] };
@@ -71,15 +71,20 @@ export function changedPythonTests(past: PythonTestFile, today: PythonTestFile):
 const calledBy = (node: AnyNode): string =>
   node.type === 'CallExpression' ? calledBy(node.callee) : nameOf(node).split('.')[0]!;
 
-function readTypeScript(source: string): TestFile<Definition & { node: AnyNode }> {
+function readTypeScript({ source, shared }: TestSource): TestFile<Definition & { node: AnyNode }> {
   const tests: (Definition & { node: AnyNode })[] = [];
-  const definitions: Definition[] = [];
+  const definitions = [...shared];
   const identifiersIn = (pattern: AnyNode) =>
     Array.from(nodesOf(pattern), ([node]) => nameOf(node));
   function visit(node: AnyNode): void {
     const text = source.slice(node.start, node.end);
     if (node.type === 'ExpressionStatement' && /^(?:test|it)$/.test(calledBy(node.expression)))
       tests.push({ names: [], text, node });
+    else if (node.type === 'ImportDeclaration' && /-cases\./.test(text))
+      definitions.push({
+        names: node.specifiers.map(({ local }) => local.name),
+        text: /[\w-]+-cases\.\w+/.exec(text)![0],
+      });
     else if ('id' in node && node.id) definitions.push({ names: identifiersIn(node.id), text });
     else childrenOf(node).forEach(visit);
   }
@@ -88,10 +93,10 @@ function readTypeScript(source: string): TestFile<Definition & { node: AnyNode }
 }
 
 /** Returns the past source without the tests that are the same today, or nothing if all are. */
-export function withOnlyChangedTests(past: string, today: string): string | undefined {
+export function withOnlyChangedTests(past: TestSource, today: TestSource): string | undefined {
   const file = readTypeScript(past);
   const changed = changedIn(file, readTypeScript(today));
   const same = file.tests.filter((test) => !changed.includes(test));
   const removals = same.map(({ node }) => replace(node, ';'));
-  return changed.length === 0 ? undefined : applyEdits(past, removals);
+  return changed.length === 0 ? undefined : applyEdits(past.source, removals);
 }

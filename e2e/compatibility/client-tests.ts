@@ -57,24 +57,28 @@ export function runPythonTests(past: PastTree, folder: string, selection: Select
   ]);
 }
 
-/** Returns pytest's ids. */
-function changedPythonTestsIn(past: PastTree, files: readonly string[]): string[] {
-  const others = [...past.files(pythonFiles), ...past.files(cases)].filter(
-    (file) => !isPythonTest(file),
-  );
-  const sharedIn = (read: (file: string) => string): Definition[] =>
-    others.flatMap((file) =>
+/** The helper modules' definitions, and the scripts and tables, in the release and today. */
+function sharedDefinitions(past: PastTree, files: readonly string[]): [Definition[], Definition[]] {
+  const definitionsIn = (read: (file: string) => string) =>
+    files.flatMap((file) =>
       /\/tests\/\w+\.py$/.test(file)
         ? pythonDefinitions(read(file))
         : { names: [posix.basename(file)], text: read(file) },
     );
-  const readPast = (file: string) => String(past.read(file));
-  const readToday = (file: string) => past.currentText(file);
-  const [pastShared, currentShared] = [sharedIn(readPast), sharedIn(readToday)];
+  return [
+    definitionsIn((file) => adapted(String(past.read(file)), file, past.commit)),
+    definitionsIn((file) => past.currentText(file)),
+  ];
+}
+
+/** Returns pytest's ids. */
+function changedPythonTestsIn(past: PastTree, files: readonly string[]): string[] {
+  const helpers = past.files(pythonFiles).filter((file) => !isPythonTest(file));
+  const [pastShared, currentShared] = sharedDefinitions(past, [...helpers, ...past.files(cases)]);
   return files.flatMap((file) =>
     changedPythonTests(
-      { source: readPast(file), shared: pastShared },
-      { source: readToday(file), shared: currentShared },
+      { source: String(past.read(file)), shared: pastShared },
+      { source: past.currentText(file), shared: currentShared },
     ).map((name) => `${file}::${name}`),
   );
 }
@@ -85,10 +89,14 @@ export function runTypeScriptTests(
   selection: Selection,
 ): Outcome[] {
   const tests = new Map<string, string>();
+  const [pastShared, currentShared] = sharedDefinitions(past, past.files(cases));
   for (const file of past.files(typeScriptTests).filter((one) => selection.files.test(one))) {
     const whole = String(forToday(past, file));
     const source = selection.onlyChanged
-      ? withOnlyChangedTests(whole, past.currentText(file))
+      ? withOnlyChangedTests(
+          { source: whole, shared: pastShared },
+          { source: past.currentText(file), shared: currentShared },
+        )
       : whole;
     if (source !== undefined) tests.set(file, source);
   }

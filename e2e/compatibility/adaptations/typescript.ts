@@ -93,6 +93,12 @@ export const forTypeScript: Adaptations = {
     { file: /bundle-module\.test\.ts$/, from: /$/, to: "process.env.SCALE = '1000';" },
   ],
   '0.5.0': [
+    // These exports are no longer refused, so the table must know of them.
+    {
+      file: /module-cases\.ts$/,
+      from: 'argv cwd emitWarning env exitCode hrtime mainModule nextTick platform stderr stdout',
+      to: 'arch argv argv0 cwd debugPort emitWarning env execArgv execPath exitCode hrtime mainModule nextTick pid platform ppid sourceMapsEnabled stderr stdout title',
+    },
     // It is about an argument that the submitter has passed.
     { file: /node-modules\.full\.test\.ts$/, from: /$/, to: "process.argv.push('1000');" },
   ],
