@@ -86,5 +86,13 @@ from lull._local.worker_session import WorkerSession`,
       from: /load = saved_call.*\n.*\n +(assert run\(\) == first).*/,
       to: '$1',
     },
+    {
+      file: /scripts\/random_steps\.py$/,
+      from: /(?<=def mix_sides\(chance\):\n)[^]*?on_result = return_or_leave/,
+      to: `    from lull._local.sender import Sender
+    keep = Sender._keep
+    Sender._keep = lambda *args: keep(*args[:-1], args[-1] if chance.random() < 0.8 else {"error": {}})
+    __import__("eager_donors").ask_eagerly(setattr, 3, needs_warm_worker=False)`,
+    },
   ],
 };
