@@ -72,6 +72,8 @@ def node(program, deno=None):
             return json.loads(process.stdout.readline())
 
         yield request
+        # It would not see the end of its input while an idle forked worker has the pipe too.
+        process.terminate()
 
 
 @pytest.fixture(scope="session")
