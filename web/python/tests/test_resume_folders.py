@@ -10,6 +10,7 @@ from front_ends import executor, lull_map, pool, restart
 from past_clients import client_of
 
 import lull
+from lull._resume.saved_results import _resume_folders
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
 
@@ -148,3 +149,30 @@ def test_either_mode_continues_the_others_run(
     assert run(3, begins_locally) == second
     assert pathlib.Path("out/0").exists()
     assert sorted(pathlib.Path("out/log").read_text()) == [*"012"]
+
+
+@pytest.mark.parametrize("options", [{}, {"local": True, "processes": 1}])
+@pytest.mark.parametrize("mode", "aw")
+def test_what_another_script_has_written_is_new_input(open_gateway, script, options, mode):
+    main = script(
+        f"""
+        import functools, pathlib
+        def prepare(text):
+            with open("out/table", "{mode}") as table: table.write(text)
+        @functools.cache
+        def load(): return pathlib.Path("out/table").read_text()
+        def analyse(_): return load()[-1]
+        """,
+        {"out/table": ""},
+    )
+
+    def run(function, items):
+        for folder in _resume_folders.values():
+            folder.history.finish()
+        restart()
+        with pool(resume="saved", shared=["out"], outputs=["out"], **options) as map:
+            return map(function, items)
+
+    for text in "12":
+        run(main.prepare, [text])
+        assert run(main.analyse, [0, 1]) == [text, text]

@@ -31,7 +31,7 @@ class Expected:
     identity: CallIdentity | None = None
     saved: SavedCall | None = None
     compare: Callable[[Any], Exception | None] | None = None
-    """Set if this machine computes it too."""
+    """It is set if this machine computes it too."""
     workspace: Workspace = dataclasses.field(init=False)
     """The files that it was sent with."""
 
@@ -40,7 +40,7 @@ class Expected:
         return bool(self.saved and self.saved.is_saved)
 
     def compared(self, outcome: Outcome) -> Outcome:
-        """Of a chunk, only the last call is recomputed."""
+        """Only the last call of a chunk is recomputed."""
         # The files that a saved call has read may be its own outputs by now.
         is_unrepeatable = self.is_saved and outcome.effects.read and outcome.effects.written
         if self.compare is None or outcome.error is not None or is_unrepeatable:
@@ -81,11 +81,11 @@ class Receiver:
         return outcome
 
     def replay_order(self, call: Expected) -> tuple[Any, ...]:
-        """That of their arrival, since each may have updated the file of the one before."""
+        """Results are replayed as they arrived, since each may have updated another's file."""
         return (0, call.saved.position) if call.saved and call.is_saved else (1,)
 
     def replay(self, call: Expected) -> Outcome | None:
-        """None if the call must be computed."""
+        """Returns None if the call must be computed."""
         if not call.is_saved:
             return None
         outcome, files = self.reload(call), self.session.files

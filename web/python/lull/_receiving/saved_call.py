@@ -21,7 +21,7 @@ from lull._protocol.call_context import CAPTURED, ENTROPY, RANDOM_SOURCES
 from lull._protocol.effects import NO_EFFECTS, Effects
 from lull._protocol.row_failure import RowFailure
 from lull._receiving.result_decoder import Outcome, ResultDecoder
-from lull._resume.file_ledger import FileChange
+from lull._resume.file_changes import FileChange
 from lull._resume.former.adoption import adopt_former_result, refuse_former_repetition
 from lull._resume.history import COMMAND_LINE, as_clause
 from lull._resume.identity import CallIdentity
@@ -57,7 +57,7 @@ class SavedCall:
         self._trace, self._inputs = entry.trace, entry.inputs
         self._author = self._refusal = ""
         self._changes: dict[str, str] | None = None
-        """Those of the record that was loaded, as in `ResultRecord`."""
+        """The `changes` of the record that was loaded."""
         self.printed: list[Any] = []
         """Pairs of a stream's name and its data."""
         self.drawn: Collection[str] = ()
@@ -83,6 +83,7 @@ class SavedCall:
                 folder.history.announce_replay(call, entry.context, record)
             else:
                 reason = self._prepare_to_run(record, reason)
+            self._ledger.note_stage(self._trace)
             ingredients = entry.setting.ingredients
             folder.history.begin_stage(call, self._trace.context, ingredients, bool(record), reason)
 
@@ -186,7 +187,7 @@ class SavedCall:
         return self._refusal
 
     def note_donated(self, job: str, effects: Effects, workspace: Workspace) -> None:
-        """With `local=True`, precedes writing a donor's files."""
+        """Notes what a donor has used for a local call, before its files are written."""
         drawn = RANDOM_SOURCES if workspace.rules.is_checked else effects.drawn
         self.drawn = {*self.drawn, *drawn}
         with self._folder.lock:

@@ -17,8 +17,8 @@ from lull._files.file_effects import real_paths_of
 from lull._files.workspace import Workspace
 from lull._protocol.effects import Effects
 from lull._protocol.use_chain import CHAIN_START, link_digest
+from lull._resume.file_changes import CallTrace
 from lull._resume.file_copies import ABSENT
-from lull._resume.file_ledger import CallTrace
 from lull._resume.file_state import FOLDER_ENTRY, FileState
 from lull._resume.records import ResultRecord
 from lull._resume.resume_folder import ResumeFolder
@@ -129,7 +129,7 @@ class CallInputs:
         return [(log, lengths[log]) for log in sorted(self._logs) if lengths[log]]
 
     def note_database_writes(self) -> str:
-        """Follows a local call. Returns a database that calls write to."""
+        """Notes the tables that a local call has changed. Returns a database that has any."""
         databases, reads = self._folder.databases, self._trace.reads
         for kind, file in map(_split_input, reads):
             if kind == "database":
@@ -169,20 +169,20 @@ class CallInputs:
     def _holds(
         self, snapshot: FileState | None, is_exact: bool, is_cached: bool, entry: str, state: str
     ) -> bool:
-        (kind, name), ledger, contexts = _split_input(entry), self._ledger, self._trace.contexts
+        (kind, name), ledger, trace = _split_input(entry), self._ledger, self._trace
         if kind == "database":
             return not self._folder.databases.changed_tables(name, state)
         if kind:
-            is_output = kind in _FILE_TESTS and not is_exact and ledger.is_output(name, contexts)
+            is_output = kind in _FILE_TESTS and not is_exact and ledger.is_output(name, trace)
             return is_output or self._state_of(entry) == state
         if snapshot and snapshot.in_outputs.get(ledger.path_of(name), ABSENT) == state:
             return True
-        if is_cached and ledger.is_log(name):
+        if is_cached and ledger.is_log(name, trace):
             return True
         if is_exact and not (is_cached and name.endswith("/")):
             return ledger.state_of(name) == state
         # What a call's fellows write, in any order, is not its hidden input.
-        return ledger.could_read(name, state, contexts if is_cached else ())
+        return ledger.could_read(name, state, trace, includes_own=is_cached)
 
     def _state_of(self, entry: str) -> str:
         kind, name = _split_input(entry)
@@ -209,7 +209,7 @@ class CallInputs:
 
     def _cached_state(self, file: str) -> str:
         if file.endswith("/"):
-            return self._ledger.listing_without_outputs(file, self._trace.contexts)
+            return self._ledger.listing_without_outputs(file, self._trace, includes_own=True)
         return self._trace.reads[file]
 
     def _counts(self, variable: str) -> bool:

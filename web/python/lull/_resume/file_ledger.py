@@ -1,26 +1,26 @@
 """A write-ahead log of the changes that calls make to the user's files.
 
 A change is "ahead" if this run has not reached its call yet. A saved result may look past such
-changes, whereas a call that runs would see or repeat them, and is refused.
+changes, whereas a call that runs would see or repeat them, and is refused. But it never looks
+past the change of a run that had not begun its stage, such as that of another script.
 """
 
 from __future__ import annotations
 
 import collections
 import contextlib
-import dataclasses
 import functools
 import os
 import posixpath
 import time
-from collections.abc import Collection, Iterator
-from typing import Callable, NamedTuple
+from collections.abc import Iterator
 
 from lull._base.digests import content_digest, digest_of
 from lull._base.errors import LullError, printable
 from lull._base.interruptible import InterruptSafeCondition
 from lull._base.paths import is_within, relative_path
 from lull._files.output_writer import remove_partial_files
+from lull._resume.file_changes import CallTrace, FileChange
 from lull._resume.file_copies import (
     ABSENT,
     FileCopies,
@@ -37,54 +37,8 @@ from lull._resume.records import CONTEXT_KEY
 _CHANGE_PREFIX = "change:"
 
 
-class FileChange(NamedTuple):
-    id: str
-    file: str
-    run: str
-    command: str
-    function: str
-    context: str
-    place: str
-    is_lasting: bool
-    """An append or an update in place, which must not happen twice."""
-    before: str
-    start: int | None
-    """Set for an append. Up to `end`, the file may also have those of concurrent calls."""
-    end: int = 0
-    after: str | None = None
-    """The state of the file, or the digest of that range. None until the call ends."""
-    commit: str = ""
-    """The key of the record whose arrival completes it, so that a call's changes count together."""
-    turn: str | None = None
-    """That of its call. 0.5.0 did not note it."""
-    code: str = ""
-    is_planned: bool = False
-    """Lull makes it from a donor's result. It counts at once, since a replay can complete it."""
-
-
-@dataclasses.dataclass(eq=False)
-class CallTrace:
-    call: CallIdentity
-    contexts: tuple[str, ...]
-    """As in its `Setting`."""
-    place: str
-    """Tells it from the other calls of its context, whatever the seeds are."""
-    is_cancelled: Callable[[], bool]
-    is_local: bool
-    keys: Collection[str] = ()
-    """Those under which its record may be."""
-    reads: dict[str, str] = dataclasses.field(default_factory=dict)
-    changes: dict[str, FileChange] = dataclasses.field(default_factory=dict)
-    contended: set[str] = dataclasses.field(default_factory=set)
-    """The files that another call wrote at the same time."""
-
-    @property
-    def context(self) -> str:
-        return self.contexts[0]
-
-
 class FileLedger:
-    """Hold its `lock`. Files in the working folder have relative names, so that it can move."""
+    """Callers hold its `lock`. Names are relative to the working folder, so that it can move."""
 
     def __init__(self, journal: Journal, command: str) -> None:
         self._journal, self._command, self._root = journal, command, os.path.realpath(".")
@@ -92,11 +46,11 @@ class FileLedger:
         self.lock, self.running = InterruptSafeCondition(), set[CallTrace]()
         self._by_file: dict[str, dict[str, FileChange]] = collections.defaultdict(dict)
         self._lasting: dict[tuple[str, str], dict[str, list[FileChange]]] = {}
-        """By function and context, then by place. Some may have been forgotten."""
+        """The lasting changes by function and context, then by place. Some are forgotten."""
         contexts = filter(CONTEXT_KEY.fullmatch, journal.keys(""))
         self._last_runs = {context: journal.position(context)[0] for context in contexts}
         self._cleared_contexts: set[str] = set()
-        """Those that are known not to be an edit of an unfinished run's."""
+        """The contexts that are known not to be an edit of an unfinished run's."""
         self._half_done: list[FileChange] = []
         self._tidy_once = functools.cache(functools.partial(remove_partial_files, time.time()))
         self._reached: dict[str, CallIdentity] = {}
@@ -135,7 +89,7 @@ class FileLedger:
             self.lock.wait_for(lambda: not any(trace.is_cancelled() for trace in self.running))
 
     def recover(self) -> None:
-        """From a kill. Anyone may have written since, so it undoes only what is safe to."""
+        """Undoes a killed run's writes where that is safe. Anyone may have written since."""
         for change in self._half_done:
             self._tidy_once(os.path.dirname(self.path_of(change.file)))
         left = [change for change in self._half_done if not self._is_undone(change)]
@@ -151,22 +105,28 @@ class FileLedger:
     def has_changes(self, file: str) -> bool:
         return bool(self._by_file.get(file))
 
-    def is_log(self, file: str) -> bool:
-        return self._log_sizes.get(file, 0) > 0
+    def note_stage(self, trace: CallTrace) -> None:
+        """Marks that the calls of this context precede the changes that this run makes later."""
+        if (key := _begun_key(self._journal.writer, trace.context)) not in self._journal:
+            self._journal.put(key, True)
 
-    def is_output(self, file: str, contexts: Collection[str]) -> bool:
-        return bool(self._excused_changes(file, contexts))
+    def is_log(self, file: str, trace: CallTrace) -> bool:
+        changes = self._excused_changes(file, trace, includes_own=True)
+        return any(change.start is not None for change in changes)
+
+    def is_output(self, file: str, trace: CallTrace) -> bool:
+        return any(self._excused_changes(file, trace, includes_own=True))
 
     def has_lasting_change(self, trace: CallTrace) -> bool:
         return any(one.id in self._by_file[one.file] for one in self._lasting_changes_of(trace))
 
-    def could_read(self, file: str, state: str, contexts: Collection[str]) -> bool:
-        """Whether the file has that state, but for the changes that are ahead or of `contexts`."""
+    def could_read(self, file: str, state: str, trace: CallTrace, includes_own: bool) -> bool:
+        """Whether the file has that state, but for changes ahead, and maybe its context's own."""
         if (present := self.state_of(file)) == state:
             return True
         if file.endswith("/"):
-            return self.listing_without_outputs(file, contexts) == state
-        changes = self._excused_changes(file, contexts)
+            return self.listing_without_outputs(file, trace, includes_own) == state
+        changes = list(self._excused_changes(file, trace, includes_own))
         due, earlier = [present], collections.defaultdict(list)
         due += prefix_states(self.path_of(file), {one.start for one in changes if one.start})
         for change in changes:
@@ -174,17 +134,17 @@ class FileLedger:
                 earlier[change.after].append(change.before)
             elif change.start == 0:
                 due.append(change.before)
-            if change.context in contexts:
+            if includes_own and change.context in trace.contexts:
                 earlier[change.before].append(str(change.after))
         while due and state not in due:
             due += earlier.pop(due.pop(), ())
         return bool(due)
 
-    def listing_without_outputs(self, folder: str, contexts: Collection[str]) -> str:
-        """Returns its state without the files that changes ahead or of `contexts` have created."""
+    def listing_without_outputs(self, folder: str, trace: CallTrace, includes_own: bool) -> str:
+        """Returns the folder's state without the files that such changes have created."""
 
         def is_input(name: str) -> bool:
-            changes = self._excused_changes(posixpath.normpath(folder + name), contexts)
+            changes = self._excused_changes(posixpath.normpath(folder + name), trace, includes_own)
             return all(change.before != ABSENT or change.start for change in changes)
 
         with contextlib.suppress(OSError):
@@ -239,7 +199,7 @@ class FileLedger:
             trace.reads[file] = state
 
     def note_write(self, trace: CallTrace, file: str, is_append: bool) -> None:
-        """Precedes it."""
+        """Logs a write that a local call is about to make."""
         if file in trace.changes:
             return
         self._forget_lost_appends(file)
@@ -266,7 +226,7 @@ class FileLedger:
         return change._replace(commit=key, is_planned=True)
 
     def log_replacement(self, change: FileChange, data: bytes | None, is_update: bool) -> None:
-        """Precedes a planned write. Without `data`, that creates a folder."""
+        """Logs a planned write before it is made. Without `data`, that creates a folder."""
         self._tidy_once(os.path.dirname(self.path_of(change.file)))
         after = FOLDER_ENTRY if data is None else content_digest(data)
         known = self._by_file[change.file].get(change.id)
@@ -276,7 +236,7 @@ class FileLedger:
             self._log(change._replace(is_lasting=is_update, before=before, after=after))
 
     def log_append(self, change: FileChange, data: bytes, former_start: int | None) -> bytes:
-        """Precedes a planned append. Returns the part of `data` that the file still lacks."""
+        """Logs a planned append before it is made. Returns the part that the file still lacks."""
         path, known = self.path_of(change.file), self._by_file[change.file].get(change.id)
         start = known.start if known else None if change.id in self._journal else former_start
         present = b"" if start is None else read_range(path, start, start + len(data))
@@ -328,9 +288,24 @@ class FileLedger:
         self._journal.put(change.id, change)
         self._index(change)
 
-    def _excused_changes(self, file: str, contexts: Collection[str]) -> list[FileChange]:
-        changes = self._by_file.get(file, {}).values()
-        return [one for one in changes if one.context in contexts or self._is_ahead(one)]
+    def _excused_changes(
+        self, file: str, trace: CallTrace, includes_own: bool
+    ) -> Iterator[FileChange]:
+        for change in self._by_file.get(file, {}).values():
+            if change.context in trace.contexts:
+                if includes_own or self._is_ahead(change):
+                    yield change
+            elif self._is_ahead(change) and self._follows(change, trace):
+                yield change
+
+    def _follows(self, change: FileChange, trace: CallTrace) -> bool:
+        """Whether its run had begun the call's stage. 0.5.0 did not note that, nor a turn."""
+        journal, keys = self._journal, [_begun_key(change.run, one) for one in trace.contexts]
+        return change.turn is None or any(
+            key in journal and journal.position(key) < journal.position(change.id)
+            for key in keys
+            if change.id in journal
+        )
 
     def _lasting_changes_of(self, trace: CallTrace) -> list[FileChange]:
         places = (self._lasting.get((trace.call.name, one), {}) for one in trace.contexts)
@@ -384,7 +359,7 @@ class FileLedger:
         self._journal.put(change.id, None)
 
     def _forget_lost_appends(self, file: str) -> None:
-        """Before the file grows again, when the lines of other calls could pass for them."""
+        """This must happen before the file grows again, or other lines could pass for them."""
         if (size := size_or_zero(self.path_of(file))) < self._log_sizes[file]:
             self._log_sizes[file] = size
             for change in list(self._by_file[file].values()):
@@ -439,3 +414,7 @@ class FileLedger:
     def _refusal(self, advice: str) -> LullError:
         otherwise = f"Or else restore your files and delete {self._journal.folder}."
         return LullError(printable(f"resume= cannot continue: {advice}. {otherwise}"), "refused")
+
+
+def _begun_key(run: str, context: str) -> str:
+    return f"begun:{run}:{context}"

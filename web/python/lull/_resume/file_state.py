@@ -39,7 +39,7 @@ class FileState:
     def __init__(self, workspace: Workspace) -> None:
         self.workspace, self.id = workspace, os.urandom(16).hex()
         self.is_exact = True
-        """False once donors may have got other contents."""
+        """It is false once donors may have got other contents."""
         self.in_outputs: dict[str, str] = {}
         """The states of what donors see in the outputs, by real path."""
         self.fixed = fixed = dict[str, str]()

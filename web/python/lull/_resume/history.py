@@ -46,14 +46,14 @@ class RunHistory:
     def __init__(self, journal: Journal, command: str) -> None:
         self._journal, self._command = journal, command
         self._contexts: dict[str, dict[str, CallIdentity]] = collections.defaultdict(dict)
-        """By function, each with its first call."""
+        """The contexts of each function, each with its first call."""
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
         self._drawing_turns: dict[str, set[object]] = {}
         self._is_first_stage = any(
             map(RESULT_KEY.match, journal.keys("") + journal.untrusted.keys(""))
         )
-        """True only in a folder with the results of an earlier run."""
+        """It is true only in a folder with the results of an earlier run."""
         atexit.register(self.finish)
 
     def changes(
@@ -88,7 +88,7 @@ class RunHistory:
         is_saved: bool,
         reason: str,
     ) -> None:
-        """Follows each lookup that is not refused. `reason` may say why the call runs."""
+        """Notes a lookup that was not refused. `reason` may say why the call runs."""
         self._is_interrupted, name = False, call.name
         if call.obstacle:
             self.note_unsaved(name, f"use {call.obstacle}, so every run computes them again")
@@ -163,7 +163,7 @@ class RunHistory:
         return StageRecord(*run, call.code.digest, context, causes, seeds)
 
     def _may_be_replicate(self, call: CallIdentity, context: str, record: ResultRecord) -> bool:
-        """Unlike a retry, a call in an edited loop, or one that has moved to another's turn."""
+        """A retry is no replicate, nor is a call in an edited loop or in another call's turn."""
         journal, turn, former = self._journal, call.turn, str(record.drawn_in)
         if round_key(call, former) in journal:
             return True

@@ -35,13 +35,13 @@ class CodeVersion(NamedTuple):
     objects: list[Any]
     """What a result may refer to, in the same order in every run."""
     numbers: list[int | None]
-    """Theirs in this run's job."""
+    """The numbers of those objects in this run's job."""
     generators: frozenset[str]
     """The default generators that it names."""
     variables: frozenset[str]
     """The environment variables that are set, and that the script mentions."""
     own_variables: frozenset[str]
-    """Those of them that this code mentions."""
+    """The subset of `variables` that this code mentions."""
     obstacle: str
     """Describes a variable whose value has no fingerprint."""
 
@@ -52,9 +52,9 @@ class CallIdentity:
     code: CodeVersion
     arguments: str
     seeds: Mapping[str, object]
-    """By source, for those that are seeded."""
+    """The seed of each random source that has one."""
     loops: str
-    """From `enclosing_loops`."""
+    """The result of `enclosing_loops`."""
     seed_undo: Undo
     former: FormerIdentity | None
     obstacle: str = ""
@@ -161,7 +161,7 @@ def enclosing_loops() -> str:
 
 @functools.lru_cache(256)
 def _loop_variables(file: str, code: types.CodeType, line: int, at: int) -> list[tuple[str, Any]]:
-    """Each with a function that describes its value."""
+    """Lists the variables, each with a function that describes its value."""
     found: list[tuple[str, Any]] = []
     node: Any
     running = _running_targets(code, at)

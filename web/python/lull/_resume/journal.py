@@ -59,7 +59,7 @@ class RecordIndex:
         return path.name, offset
 
     def get(self, key: str) -> Any:
-        """None if the record is absent or cannot be read."""
+        """Returns None if the record is absent or cannot be read."""
         with contextlib.suppress(KeyError, OSError, ValueError):
             path, offset = self._places[key]
             with path.open("rb") as file:

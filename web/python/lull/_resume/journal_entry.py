@@ -9,7 +9,7 @@ from typing import Callable
 from lull._base.digests import digest_of
 from lull._protocol.call_context import CAPTURED
 from lull._resume.call_inputs import CallInputs
-from lull._resume.file_ledger import CallTrace
+from lull._resume.file_changes import CallTrace
 from lull._resume.file_state import FileState
 from lull._resume.former.local_records import local_record
 from lull._resume.history import as_clause
@@ -69,7 +69,7 @@ class JournalEntry:
         return self.inputs.has_new_content(record, self._has_skipped_ahead(record))
 
     def choose_key(self, drawn: Collection[str]) -> None:
-        """Precedes `save`. `drawn` are the random sources that the call has used."""
+        """Sets `key` for `save`. `drawn` are the random sources that the call has used."""
         self._drawn = self.folder.note_drawn(drawn)
         self.key = call_key(self.call, self.trace.context, self._drawn)
 

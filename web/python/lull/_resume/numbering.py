@@ -37,7 +37,7 @@ class CallNumbers:
             del self._first_turns[call.text]
 
     def _round_of(self, call: CallIdentity) -> object:
-        """Its turn, if an equal call came in an earlier one. Other calls may change their turns."""
+        """Returns its turn, if an equal call came in an earlier one. Others may change turns."""
         first = self._first_turns.setdefault(call.text, call.turn)
         for turn, label in ((first, None), (call.turn, call.turn)):
             key = round_key(call, turn)

@@ -11,7 +11,7 @@ class ReusedResults:
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._unreported: collections.Counter[str] = collections.Counter()
-        """By the job that computed them, or "" for this machine."""
+        """The counts by the job that computed the results, or "" for this machine."""
         self._latest: tuple[tuple[Any, ...], str] = (), ""
 
     def add(self, job: str, saved_order: tuple[Any, ...] = ()) -> None:

@@ -21,6 +21,8 @@ from lull._resume.resume_folder import ResumeFolder
 from lull._shipping.local_packages import local_version
 from lull._shipping.session import Session
 
+PACKAGES = "a package"
+SITE_VERSIONS = "the site's Python or packages"
 _DONORS_PREFIX = "donors:"
 
 _resume_folders: dict[tuple[int, str], ResumeFolder] = {}
@@ -103,7 +105,7 @@ class SavedResults:
         return self._settings[key]
 
     def verify(self, workspace: Workspace) -> None:
-        """Follows an upload, which reads the files of a strict job a second time."""
+        """Checks the files of a strict job after its upload, which has read them again."""
         files, ledger = self.file_state(workspace), self.ledger
         changed = filter(workspace.has_changed, workspace.versions)
         paths = (path for path in changed if not ledger.has_changes(ledger.name_of(path)))
@@ -135,8 +137,8 @@ class SavedResults:
     def _setting_on_donors(self, code: CodeVersion, files: FileState) -> Setting:
         libraries = code.libraries
         common = {
-            "a package": digest_of(self._wheels_digest(libraries), _local_versions(libraries)),
-            "the site's Python or packages": digest_of(self.session.gateway.python_versions()),
+            PACKAGES: digest_of(self._wheels_digest(libraries), _local_versions(libraries)),
+            SITE_VERSIONS: digest_of(self.session.gateway.python_versions()),
             "an option": self._options_digest,
             **files.ingredients,
         }

@@ -49,15 +49,15 @@ class Fingerprint(pickle.Pickler):
         self._substituted: list[Any] = []
         self.references: list[Any] = []
         self.instances: list[Any] = []
-        """Of the user's classes, if they compare by identity."""
+        """The instances of the user's classes that compare by identity."""
         self.generators: list[tuple[Any, str]] = []
-        """Each with the digest of its state."""
+        """The random generators, each with the digest of its state."""
         self.arrays: dict[int, Fingerprint] = {}
         """The large ones, by id."""
         self.placeholders: list[type] = []
         """The types of the parts that cannot be sent. The digest has only their type."""
         self.failure = ""
-        """Set if the value could not be read at all. The digest then equals no other."""
+        """The error, if the value could not be read at all. The digest then equals no other."""
         try:
             self.dump(value)
         except Exception as error:
@@ -87,7 +87,7 @@ class Fingerprint(pickle.Pickler):
 
     @functools.cached_property
     def parts(self) -> dict[int, Any]:
-        """Those that a copy cannot stand for, by id. Frees all else that pickling has kept."""
+        """The parts that a copy cannot stand for, by id. All else in the memo is freed."""
         parts = [*self._substituted, *(part for _, part in self.memo.copy().values())]
         self.clear_memo()
         kinds = set(filter(_has_identity, {type(part) for part in parts}))

@@ -8,6 +8,9 @@ from lull._files.file_effects import real_paths_of, writes_of
 from lull._resume.former.donor_journal import DonorJournal, EffectsOf
 from lull._resume.history import COMMAND_LINE, RANDOM_SEED, as_clause
 from lull._resume.journal_entry import JournalEntry
+from lull._resume.saved_results import PACKAGES, SITE_VERSIONS
+
+_UPGRADE_CHANGES = {PACKAGES, SITE_VERSIONS}
 
 
 def adopt_former_result(former: DonorJournal, entry: JournalEntry, effects_of: EffectsOf) -> str:
@@ -39,7 +42,8 @@ def refuse_former_repetition(former: DonorJournal, entry: JournalEntry, changes:
     is_doubtful = call.was_ambiguous or not {RANDOM_SEED, COMMAND_LINE}.isdisjoint(changes)
     if files and former.has_context_of(entry.trace, files) and not is_doubtful:
         return
-    if path := former.endangered_file(call, folder.command, is_doubtful, files):
+    is_upgraded = call.was_ambiguous or (bool(changes) and _UPGRADE_CHANGES.issuperset(changes))
+    if path := former.endangered_file(call, folder.command, is_doubtful, is_upgraded, files):
         reason = as_clause(changes or ["the code, or the way in which Lull sends it,"])
         file = folder.ledger.name_of(path)
         raise folder.ledger.repetition(call.name, "a run of an earlier release", file, reason)

@@ -19,8 +19,9 @@ from lull._files.file_effects import real_paths_of, writes_of
 from lull._files.output_journal import OutputJournal
 from lull._protocol.call_context import RANDOM_SOURCES
 from lull._protocol.effects import Effects
+from lull._resume.file_changes import CallTrace
 from lull._resume.file_copies import size_or_zero
-from lull._resume.file_ledger import CallTrace, FileLedger
+from lull._resume.file_ledger import FileLedger
 from lull._resume.file_state import FOLDER_ENTRY, FileState, shared_digest
 from lull._resume.former.pickle_keys import FORMER_KEY
 from lull._resume.history import StageRecord, stage_key
@@ -116,16 +117,22 @@ class DonorJournal:
         return None
 
     def endangered_file(
-        self, call: CallIdentity, command: str, is_doubtful: bool, files: FileState | None
+        self,
+        call: CallIdentity,
+        command: str,
+        is_doubtful: bool,
+        is_upgraded: bool,
+        files: FileState | None,
     ) -> str:
         """Names a file that an unsaved call may already have changed under another key.
 
         A key changes with a release too, as when its client sends other packages. If the call
-        `is_doubtful`, it may have had another key even in a context that has not changed.
+        `is_doubtful`, it may have had another key even in a context that has not changed. If it
+        `is_upgraded`, the user has changed nothing, so even a finished run counts.
         """
         if f"finished:{command}" in self._journal:
             return ""
-        suspects = {**self._changed_by_stages(call), **self._changed_by_pickle_keys}
+        suspects = {**self._changed_by_stages(call, is_upgraded), **self._changed_by_pickle_keys}
         own = self._continued.intersection(suspects)
         for context, paths in suspects.items():
             is_continued = context in own and not is_doubtful
@@ -139,15 +146,18 @@ class DonorJournal:
         is_of_0_4_0 = former is not None and former.context(files) in self._written
         return is_of_0_4_0 or trace.context in self.records
 
-    def _changed_by_stages(self, call: CallIdentity) -> dict[str, list[str]]:
-        """Lists the lasting writes of the function's calls in an unfinished run of 0.5.0."""
+    def _changed_by_stages(
+        self, call: CallIdentity, includes_finished: bool
+    ) -> dict[str, list[str]]:
+        """Lists the lasting writes of the function's calls in a run of 0.5.0."""
         get = self.records.get
         found = (get(stage_key(call.name, number)) for number in itertools.count())
         stages = (StageRecord(*fields) for fields in itertools.takewhile(bool, found))
         return {
             stage.context: lasting[:1]
             for stage in stages
-            if stage.loops == call.loops and f"finished:{stage.run}" not in self.records
+            if stage.loops == call.loops
+            if includes_finished or f"finished:{stage.run}" not in self.records
             if (lasting := get(f"lasting:{stage.context}"))
         }
 
@@ -184,7 +194,7 @@ class DonorJournal:
             if context != trace.context and is_own:
                 # 0.4.0 did not note the content of its writes.
                 is_later = path not in read or wrote.get(path, False)
-            is_later = is_later or ledger.is_output(ledger.name_of(path), trace.contexts)
+            is_later = is_later or ledger.is_output(ledger.name_of(path), trace)
             is_input = was_file and not (is_own or is_later)
             if is_input or (not (is_later and is_own_turn) and self._may_have_used(fields, name)):
                 return f"the file {name}"
