@@ -118,6 +118,27 @@ def test_a_process_that_died_while_idle_is_replaced():
         assert pool.apply(os.getpid) != first
 
 
+@pytest.mark.parametrize("kind", [lull.Pool, lull.Executor])
+def test_a_process_that_died_just_after_its_result_is_replaced(script, kind):
+    main = script("""
+        import multiprocessing.connection, os, signal
+        def stall_after_reply():
+            Connection = multiprocessing.connection.Connection
+            def send_and_stall(self, data, send=Connection._send):
+                send(self, data)
+                if b"Parcel" in bytes(data): signal.pause()
+            Connection._send = send_and_stall
+            return os.getpid()
+    """)
+    with kind(1, local=True) as pool:
+        call = pool.apply if kind is lull.Pool else lambda one: pool.submit(one).result()
+        first = call(main.stall_after_reply)
+        [worker] = (one for one in multiprocessing.active_children() if one.pid == first)
+        worker.kill()
+        multiprocessing.connection.wait([worker.sentinel])
+        assert call(os.getpid) != first
+
+
 def test_each_pool_of_a_seeded_program_has_its_own_numbers(start):
     source = """
         import multiprocessing, os

@@ -57,6 +57,7 @@ class PoolPipes:
                 message = *keys[0], (False, message.error)
                 break
         if message and (task := self._sent.pop(message[:2], None)):
+            self._roster.last_answered = task.id
             if type(parcel := message[2][1]) is Parcel:
                 value, error = task.open(parcel)
                 message = *message[:2], (True, value) if error is None else (False, error)

@@ -38,6 +38,8 @@ class Roster:
         self._lock = threading.RLock()
         self.on_vacancy: Callable[[], None] = lambda: None
         """Precedes the creation of each process."""
+        self.last_answered: int | None = None
+        """The task whose result the script has read last. Its worker has written all of that."""
         self._has_failed_start = False
 
     def __getattr__(self, name: str) -> Any:
@@ -86,11 +88,9 @@ class Roster:
         from multiprocessing.connection import wait
 
         with self._lock:
-            writers = {
-                p: seat for p, seat in self._seats.items() if seat.read()[0] == WRITING_RESULT
-            }
+            writers = {p: seat for p, seat in self._seats.items() if self._is_writing(*seat.read())}
         dead = (seat for p, seat in writers.items() if wait([p.sentinel], _EXIT_SECONDS_MAX))
-        if any(seat.read()[0] == WRITING_RESULT for seat in dead):
+        if any(self._is_writing(*seat.read()) for seat in dead):
             self.kill()
             self._queues[1]._writer.close()
 
@@ -105,15 +105,21 @@ class Roster:
             if lock is not None and is_held:
                 lock.release()
 
+    def _is_writing(self, phase: int, task: int) -> bool:
+        return phase == WRITING_RESULT and task != self.last_answered
+
     def _loss(self, code: int, phase: int, task: int) -> Loss:
+        is_writing = self._is_writing(phase, task)
         if phase in (AWAITING_TASK, READING_TASK):
             self._queues[0]._rlock.release()
+        elif phase == WRITING_RESULT and not is_writing:
+            self._queues[1]._wlock.release()
         cause = f"signal {-code}" if code < 0 else f"exit code {code}"
         has_started = phase != STARTING or code < 0
         self._has_failed_start |= not has_started
         what = "ended abruptly" if has_started else "could not start, and ended"
         error = broken_pool(f"A local process {what}, with {cause}.")
-        return Loss(error, task, has_started, phase in (READING_TASK, WRITING_RESULT))
+        return Loss(error, task, has_started, phase == READING_TASK or is_writing)
 
 
 def _start_without_script(process: Any) -> None:

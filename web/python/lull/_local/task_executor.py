@@ -54,12 +54,18 @@ class _ResultWaiter:
     def __call__(self) -> tuple[Any, bool, Any]:
         if not self._lost:
             item, is_broken, cause = self._standard(self._manager)
-            is_parcel = self._opens_parcels and type(getattr(item, "result", None)) is Parcel
-            if is_parcel and (work := self._manager.pending_work_items.get(item.work_id)):
-                item.result, item.exception = work.fn.open(item.result)
+            work = self._manager.pending_work_items.get(getattr(item, "work_id", None))
+            if work and type(work.fn) is Task:
+                self._receive(work.fn, item)
             if not (is_broken and cause is None and self._replaces_dead_workers()):
                 return item, is_broken, cause
         return self._lost.pop() if self._lost else None, False, None
+
+    def _receive(self, task: Task, item: Any) -> None:
+        if self._roster:
+            self._roster.last_answered = task.id
+        if self._opens_parcels and type(item.result) is Parcel:
+            item.result, item.exception = task.open(item.result)
 
     def _replaces_dead_workers(self) -> bool:
         from concurrent.futures.process import _ResultItem
