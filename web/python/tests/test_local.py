@@ -1,6 +1,7 @@
 """With local=True and no site, every front end finishes as a local pool would."""
 
 import concurrent.futures.process
+import itertools
 import multiprocessing.connection
 import os
 import pathlib
@@ -224,6 +225,20 @@ def test_processes_are_replaced_on_request_and_end_with_the_pool():
     with lull.Pool(1, maxtasksperchild=2, local=True) as pool:
         assert len({pool.apply(os.getpid) for _ in range(4)}) == 2
     assert set(multiprocessing.active_children()) <= before
+
+
+def test_the_forks_of_a_route_end_with_their_pool(script):
+    main = script("""
+        import os, threading
+        lock = threading.Lock()
+        def late(): return lambda _: lock and os.getpid()
+    """)
+    with lull.Pool(1, local=True) as pool:
+        # An unfinished iterator keeps its route.
+        ids = pool.imap(main.late(), itertools.count())
+        fork, [worker] = next(ids), pool._pool
+    assert fork != worker.pid
+    assert fork not in [one.pid for one in multiprocessing.active_children()]
 
 
 @pytest.mark.parametrize("method", ["fork", "spawn"])

@@ -199,7 +199,9 @@ class LocalSide(CallEncoder):
         # A `Parallel` or a graph is one step, but does not say how many calls it has.
         count = calls if self.options.front_end.inherits_globals else self.relay.processes
         self.relay.wait_for_fewer_routes(self.relay.processes + _WAITING_FORKS_MAX)
-        return open_task_executor(roster, min(count, self.relay.processes), is_for_route=True)
+        forks = open_task_executor(roster, min(count, self.relay.processes), is_for_route=True)
+        self.relay.forks.add(forks)
+        return forks
 
 
 def end_side(side: LocalSide) -> None:

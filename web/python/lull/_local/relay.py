@@ -6,6 +6,7 @@ import collections
 import contextlib
 import os
 import threading
+import weakref
 from collections.abc import Container, Iterable, Iterator
 from typing import Any, Callable
 
@@ -40,6 +41,8 @@ class Relay:
         self.on_idle: Callable[[], None] = lambda: None
         self.on_disconnect: Callable[[], None] = lambda: None
         self.has_failure = False
+        self.forks: weakref.WeakSet[Any] = weakref.WeakSet()
+        """The executors of its routes. Each ends with its route, or at the latest with the pool."""
         self._finished = threading.Condition(lock)
         self._server: LinkServer | None = None
         self._owner, self._is_closing = os.getpid(), False
@@ -148,6 +151,10 @@ class Relay:
             self._mark_cancelled(abandoned)
             for task in abandoned:
                 self.tally.finished -= task.rows - task.next_row
+            forks, self.forks = list(self.forks), weakref.WeakSet()
+        for executor in forks:
+            executor.kill({task.id for task in abandoned})
+            executor.shutdown(cancel_futures=True)
         if server:
             server.close()
         for task in abandoned:
