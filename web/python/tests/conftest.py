@@ -21,6 +21,7 @@ from lull._checking import sample_check
 from lull._jobs.open_job import job_registry
 from lull._progress.resume_suggestion import resume_suggestion
 from lull._shipping.local_packages import LocalPackage
+from lull._traces.file_watch import _writable_descriptors
 from lull._transport.runtimes import _DENO_FLAGS
 from lull._transport.typed_json import dump_fields
 
@@ -50,6 +51,16 @@ def no_reports_of_earlier_tests(monkeypatch):
     monkeypatch.setattr(lull._transport.sole_copies, "_uncollected", {})
     # As in a script that has shown all of its links.
     monkeypatch.setattr(lull._progress.job_links, "_numbers", itertools.count(100))
+
+
+@pytest.fixture(autouse=True)
+def no_trace_from_the_runners_log(monkeypatch):
+    """If the tests' output is redirected, all of pytest's processes write to that file."""
+    runners = _writable_descriptors()
+    monkeypatch.setattr(
+        "lull._traces.file_watch._writable_descriptors",
+        lambda: {k: v for k, v in _writable_descriptors().items() if k not in runners},
+    )
 
 
 @pytest.fixture(autouse=True)

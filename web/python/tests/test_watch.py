@@ -80,6 +80,18 @@ def test_a_write_that_stays_in_the_buffer_of_an_open_file_is_a_trace(outputs):
     assert (idle.trace, watch.trace) == ("", "wrote to out/log, which was already open")
 
 
+@pytest.mark.parametrize("buffering", [0, -1])
+def test_only_the_workers_own_writes_to_an_open_file_are_a_trace(outputs, buffering):
+    with open("rows", "wb", buffering) as rows:
+        with Watch(outputs) as idle:
+            # This is all that a forked worker sees of the script's write.
+            os.write(rows.fileno(), b"a row")
+        with Watch(outputs) as watch:
+            rows.write(b"a row")
+            rows.flush()
+    assert (idle.trace, watch.trace) == ("", "wrote to rows, which was already open")
+
+
 def test_outputs_temporary_files_and_printed_text_are_no_trace(outputs, capsys):
     with Watch(outputs) as watch:
         with tempfile.TemporaryDirectory() as folder, tempfile.NamedTemporaryFile():

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import builtins
 import contextlib
+import functools
 import gc
 import io
 import os
 import stat
 import sys
 from collections.abc import Iterator, Sequence
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple
 
 from lull._base.paths import is_within
+from lull._traces.registrations import replacing_attribute
 
+_WRITER_TYPES = (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom, io.FileIO)
 _WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 # Each event has the positions of the arguments that name the paths which it may change.
 PATH_EVENTS = {
@@ -120,13 +123,23 @@ class ChangedPaths:
 
 
 class OpenFiles:
-    """Notices writes through the files that are open now, even those that stay in a buffer."""
+    """Notices writes through the files that are open now, even those that stay in a buffer.
+
+    A forked worker shares them with the script, which may write its results meanwhile. So a file's
+    size counts only if it has no file object, through which this process's own writes would show.
+    """
 
     def __init__(self) -> None:
-        self._sizes = _writable_descriptors()
+        self._sizes, self._hooks = _writable_descriptors(), contextlib.ExitStack()
         files = [one for one in gc.get_objects() if _is_writer(one)] if self._sizes else []
         self._files = [file for file in files if _descriptor_of(file) in self._sizes]
-        self._positions = [_position(file) for file in self._files]
+        self._backlogs = [_buffered_bytes(file) for file in self._files]
+        self._written: list[Any] = []
+        for file in self._files:
+            if isinstance(file, io.FileIO):
+                write = functools.partial(self._write_noting, file, file.write)
+                self._hooks.enter_context(replacing_attribute(file, "write", write))
+        self._observed = {file.fileno() for file in self._files}
         # A text file then passes each write to its buffer. Flushing it instead would write what
         # a forked worker has inherited.
         self._chunk_sizes = [(f, f._CHUNK_SIZE) for f in self._files if hasattr(f, "_CHUNK_SIZE")]
@@ -135,16 +148,21 @@ class OpenFiles:
 
     def finish(self) -> str:
         """Returns a phrase for what the call has done to an open file, or ""."""
+        self._hooks.close()
         for file, size in self._chunk_sizes:
             with contextlib.suppress(ValueError):
                 file._CHUNK_SIZE = size
-        for file, position in zip(self._files, self._positions):
-            if _position(file) != position:
+        for file, backlog in zip(self._files, self._backlogs):
+            if file in self._written or _buffered_bytes(file) != backlog:
                 return f"wrote to {getattr(file, 'name', 'a file')}, which was already open"
         sizes = _writable_descriptors()
-        if any(sizes.get(descriptor) != size for descriptor, size in self._sizes.items()):
+        if any(sizes.get(one) != self._sizes[one] for one in self._sizes.keys() - self._observed):
             return "wrote to a file that was already open"
         return "left a file open for writing" if sizes.keys() - self._sizes.keys() else ""
+
+    def _write_noting(self, file: Any, write: Callable[[Any], Any], data: Any) -> Any:
+        self._written.append(file)
+        return write(data)
 
 
 def _signature(path: str) -> tuple[int, ...] | None:
@@ -181,7 +199,7 @@ def _is_writable(descriptor: int) -> bool:
 
 
 def _is_writer(value: Any) -> bool:
-    return issubclass(type(value), (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom))
+    return issubclass(type(value), _WRITER_TYPES)
 
 
 def _descriptor_of(file: Any) -> int | None:
@@ -191,8 +209,12 @@ def _descriptor_of(file: Any) -> int | None:
         return None
 
 
-def _position(file: Any) -> int | None:
-    try:
-        return int(getattr(file, "buffer", file).tell())
-    except (OSError, ValueError):
-        return None
+def _buffered_bytes(file: Any) -> int | None:
+    """Returns None if the file is closed, or has no buffer of its own."""
+    with contextlib.suppress(AttributeError, OSError, ValueError):
+        while True:
+            before, position = file.raw.tell(), file.tell()
+            # Another process may have moved the position that they share.
+            if file.raw.tell() == before:
+                return int(position - before)
+    return None
