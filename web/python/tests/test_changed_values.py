@@ -160,7 +160,7 @@ def test_a_calls_numbers_depend_on_neither_chunks_nor_other_calls(pool, script, 
         return numbers
 
     expected = seeded(lambda: pool.map(draw, range(5)))
-    monkeypatch.setattr(pool_module, "_CALLS_PER_MAP_MAX", 2)
+    monkeypatch.setattr(pool_module, "CALLS_PER_MAP_MAX", 2)
     assert seeded(lambda: pool.map(draw, range(5))) == expected
     assert seeded(lambda: pool.imap(draw, range(1, 5), 2)) == expected[1:]
     assert seeded(lambda: [pool.apply(draw, [3])]) == [expected[3]]
