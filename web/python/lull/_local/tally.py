@@ -20,6 +20,12 @@ _FLAGS = {
 }
 # Its sentences name options that the command has no flag for, or a call to make instead.
 _ADVICE_WITHOUT_FLAG = re.compile(r"(?<=\.) [^.]*(\b(limits|mirror|strict)=|lull\.run\b)[^.]*\.")
+# Donors get a worker's state instead of running the initializer, and may change no setting.
+_LOCAL_ADVICE = {
+    "Set it in the function or a pool's initializer.": "Pass its value as an argument.",
+    " or a pool's initializer": "",
+    " or an initializer": "",
+}
 _said_lines: set[str] = set()
 
 
@@ -85,6 +91,8 @@ class Tally:
     def _for_user(self, reason: str) -> str:
         """Its remedy must exist for the way in which Lull was started."""
         line = _first_line(reason)
+        for general, local in _LOCAL_ADVICE.items():
+            line = line.replace(general, local)
         if self._is_launched:
             line = _ADVICE_WITHOUT_FLAG.sub("", line)
             for option, flag in _FLAGS.items():
