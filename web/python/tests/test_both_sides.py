@@ -76,6 +76,20 @@ def test_the_scripts_seeds_give_the_numbers_of_donors(open_gateway, script, caps
     assert taken(notices) >= 2, notices
 
 
+def test_options_for_printing_reach_donors(scientific_gateway, script, capsys):
+    main = script("""
+        import sys, numpy, pandas
+        def configure():
+            numpy.set_printoptions(2, sys.maxsize)
+            pandas.set_option("display.precision", 3)
+        def work(n): return str(numpy.ones(1) / 3), str(pandas.Series([1 / 3]))
+    """)
+    with lull.Pool(1, main.configure, local=True) as both:
+        assert set(both.map(main.work, range(6), 1)) == {("[0.33]", "0    0.333\ndtype: float64")}
+    notices = capsys.readouterr().err
+    assert taken(notices) >= 2, notices
+
+
 def test_a_maps_task_reaches_donors(open_gateway, capsys):
     got = lull.map(
         lambda _, task: task.index * task.args, "abcdef", args=2, local=True, processes=1
@@ -90,12 +104,15 @@ def test_a_maps_task_reaches_donors(open_gateway, capsys):
         ("Path(f'out/{n}').write_text(sys.platform) and 0", "'emscripten' on donors"),
         ("Path('main.py').exists()", "looked for main.py"),
         ("ipaddress.ip_address(n)", "IPv4Address"),
+        ("os.getenv('PYTEST_CURRENT_TEST')", "Pass its value as an argument."),
     ],
 )
 def test_what_donors_would_get_wrong_runs_here(open_gateway, script, capsys, expression, reason):
-    source = (
-        f"import ipaddress, struct, sys\nfrom pathlib import Path\ndef work(n): return {expression}"
-    )
+    source = f"""
+        import ipaddress, os, struct, sys
+        from pathlib import Path
+        def work(n): return {expression}
+    """
     work = script(source, {"out/a": ""}).work
     with executor(local=True, processes=1, outputs=["out"]) as map:
         assert map(work, range(6)) == [work(n) for n in range(6)]

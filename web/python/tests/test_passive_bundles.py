@@ -176,6 +176,10 @@ def test_settings_travel_or_keep_calls_from_donors(pyodide, job_of):
     assert on_donor(pyodide, job).get("value") == job["expected"] == "Decimal('0.333')"
     jobs = [
         initialized(job_of, f"import numpy as np\n            np.{call}", "np.pi")
-        for call in ("seterr(all='ignore')", "seterr(all='raise')", "set_printoptions(2)")
+        for call in (
+            "seterr(all='ignore')",
+            "seterr(all='raise')",
+            "set_printoptions(formatter={})",
+        )
     ]
     assert [bool(job["obstacle"]) for job in jobs] == [False, True, True]

@@ -21,6 +21,7 @@ from typing import Any, NamedTuple
 from lull._base.errors import is_lull_module, warn
 from lull._base.modules import is_own_module, is_standard_module
 from lull._shipping.analysis import Usage, callee_of, words_in
+from lull._shipping.library_options import options_step
 from lull._shipping.library_state import LIBRARY_MUTATORS, changes_its_library, patched_names
 from lull._shipping.local_packages import depends_on
 from lull._shipping.pickler import JobPickler
@@ -76,7 +77,7 @@ class LibrarySettings:
         """Reads only the settings that a search has found, so that each call can afford it."""
         if self._cells != _notebook_cells():
             self._search()
-        steps = {target: _assignment_step(target) for target in self._assigned}
+        steps = {one: options_step(one) or _assignment_step(one) for one in self._assigned}
         # The search has warned of such a failure.
         with contextlib.suppress(Exception):
             steps.update(_known_settings(self._job, self._used))
@@ -121,7 +122,7 @@ class LibrarySettings:
                 continue
             if any(line in sent for sent in job.sources):
                 reported.add(target)
-            elif is_used and kind == "assignment" and (step := _assignment_step(target)):
+            elif is_used and (step := self._repeating_step(target, kind)):
                 self._assigned.add(target)
                 yield target, step
             elif is_used or (is_standard_module(library) and library in reachable()):
@@ -134,6 +135,12 @@ class LibrarySettings:
         for target in patched_names(inspected):
             if target not in reported and not _IGNORED_SETTINGS.match(target):
                 yield target, f"the change to {target}"
+
+    def _repeating_step(self, target: str, kind: str) -> Step | None:
+        if kind == "assignment":
+            return _assignment_step(target)
+        # Other jobs only warn of a lost setting, and their saved results must keep their keys.
+        return options_step(target) if self._job.is_passive else None
 
 
 def _acts_on_float_errors() -> bool:

@@ -169,6 +169,10 @@ class Loader(ClassLoader):
         with contextlib.suppress(ImportError):
             self.library_setting(target, pkgutil.resolve_name(source))
 
+    def library_options(self, setter: str, arguments: list[Any], keywords: dict[str, Any]) -> None:
+        if arguments or keywords:
+            pkgutil.resolve_name(setter)(*arguments, **keywords)
+
     def plot_style(self, settings: dict[str, Any]) -> None:
         for name, value in settings.items():
             try:
