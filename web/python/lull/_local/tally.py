@@ -85,7 +85,7 @@ class Tally:
 
     def _saving(self) -> str:
         if (seconds := self.saved_seconds) < 1:
-            return "no time"
+            return "less than a second" if seconds > 0 else "no time"
         return f"about {seconds:.0f} s" if seconds < 120 else f"about {seconds / 60:,.0f} min"
 
     def _for_user(self, reason: str) -> str:
