@@ -20,6 +20,7 @@ import lull
 from lull._jobs.call_encoder import CallEncoder
 from lull._local import spool
 from lull._local.calls import STARMAP_CHUNK, Calls
+from lull._local.offers import Offers
 from lull._local.payoff import Payoff
 from lull._local.worker_session import WorkerSession
 
@@ -367,3 +368,11 @@ def test_donors_are_asked_only_if_the_work_repays_it(processes, computed, waitin
     payoff = Payoff()
     payoff.computed = computed
     assert payoff.repays_start(processes, waiting, 2.5) == repays
+
+
+def test_work_in_rounds_is_expected_to_go_on():
+    offers = Offers()
+    offers.payoff.computed = 18
+    assert not offers.payoff.repays_start(1, 2, 2.5)
+    offers.end_round()
+    assert offers.payoff.repays_start(1, 2, 2.5)

@@ -66,7 +66,7 @@ class LocalSide(CallEncoder):
         )
         self.router = Router(self, self._kind, self._open_forks if can_fork else None)
         relay.open_session = functools.partial(WorkerSession, relay, self._offers, self.router)
-        relay.on_idle = self._offers.sender.wake
+        relay.on_idle = self._offers.end_round
 
     def open_roster(self, tasks_max: int | None = None) -> Roster:
         """Returns the context for a pool whose deaths are to fail only their own tasks."""

@@ -55,6 +55,11 @@ class Offers:
             self._workloads[key] = Workload(Invocation(function, (), {}).name)
         return self._workloads[key]
 
+    def end_round(self) -> None:
+        """A pool has finished all of its tasks."""
+        self.payoff.in_earlier_rounds = self.payoff.computed
+        self.sender.wake()
+
     def order(self, relay: Relay, current: Task) -> tuple[EncodingOrder, list[Span]] | None:
         """Follows a check-in of a worker that has run calls of this task's function."""
         workload = current.workload

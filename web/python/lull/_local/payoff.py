@@ -47,13 +47,15 @@ class Payoff:
 
     def __init__(self) -> None:
         self.computed = self.donated = self.spent = 0.0
+        self.in_earlier_rounds = 0.0
+        """The part of `computed` that was done before a pool last ran out of calls."""
 
     def knows_pace(self, processes: int) -> bool:
         return self.computed >= _OBSERVED_SECONDS_MIN * processes
 
     def repays_start(self, processes: int, waiting: float, cost: float) -> bool:
         """A script that has long worked in short rounds is likely to go on."""
-        expected = waiting + self.computed
+        expected = waiting + self.computed + self.in_earlier_rounds / 2
         return (
             self.knows_pace(processes)
             and expected >= _DONOR_DELAY_SECONDS * processes
