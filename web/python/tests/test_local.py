@@ -94,6 +94,18 @@ def test_what_cannot_travel_runs_here_and_a_death_is_an_error(front_end, script)
     assert main.seen.tolist() == [1, 2, 3]
 
 
+def test_a_fork_can_use_openmp_after_the_script_has(start):
+    source = """
+        import ctypes, threading, lull
+        lock = threading.Lock()
+        def work(n):
+            with lock: ctypes.CDLL("libgomp.so.1").GOMP_parallel(ctypes.CDLL(None).getpid, 0, 2, 0)
+            return n
+        print(work(0), *lull.map(work, [1], local=True, processes=1))
+    """
+    assert start(source).communicate(timeout=60)[0] == "0 1\n"
+
+
 def test_a_map_keeps_its_tasks_failures_and_items():
     def divide(item, task):
         return task.index + task.args // item

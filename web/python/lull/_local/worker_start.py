@@ -122,4 +122,6 @@ def _avoid_openmp_hang() -> None:
 
     with contextlib.suppress(OSError), open("/proc/self/maps", encoding="utf-8") as maps:
         for library in {line.split(maxsplit=5)[-1].strip() for line in maps if "libgomp" in line}:
-            ctypes.CDLL(library).omp_set_num_threads(1)
+            (openmp := ctypes.CDLL(library)).omp_set_num_threads(1)
+            # This also covers a region that asks for its own number of threads.
+            openmp.omp_set_max_active_levels(0)
