@@ -5,6 +5,8 @@ import pathlib
 import random
 import re
 import socket
+import subprocess
+import sys
 import threading
 
 import pytest
@@ -183,6 +185,31 @@ def test_donors_help_with_a_loop_like_scikit_learns(open_gateway, script, capsys
     with parallel_config(backend="lull", local=True, processes=1):
         fits = Parallel(2, pre_dispatch="2*n_jobs")(map(delayed(main.fit), range(6)))
     assert [fit["score"] for fit in fits] == [*range(6)] and taken(capsys.readouterr().err) >= 2
+
+
+def test_donors_get_the_arrays_that_loky_maps_unless_calls_can_write_there(
+    scientific_gateway, script
+):
+    source = """
+        import joblib, numpy
+        # With one worker, none overtakes the donor.
+        executor = joblib.executor.get_memmapping_executor
+        joblib._parallel_backends.get_memmapping_executor = lambda _, **more: executor(1, **more)
+        def first(array, n): return array[0] + n
+        def mark(array, n): array[0] = n
+        loop = joblib.Parallel(2, pre_dispatch="all", batch_size=1)
+        large, mapped = numpy.ones(2**18), numpy.memmap("marks", "u1", "w+", shape=8)
+        print(sum(loop(joblib.delayed(first)(large, n) for n in range(8))))
+        loop(joblib.delayed(mark)(numpy.asarray(mapped)[n:], n) for n in range(8))
+        print(*mapped)
+    """
+    script("", {"loops.py": source})
+    launcher = pathlib.Path(__file__).with_name("eager_donors.py")
+    run = subprocess.run(
+        [sys.executable, launcher, "8", "loops.py"], capture_output=True, text=True
+    )
+    assert run.stdout == "36.0\n0 1 2 3 4 5 6 7\n" and taken(run.stderr), run.stderr
+    assert "mark() runs on this machine only. An argument is a memory map" in run.stderr
 
 
 @pytest.mark.parametrize("expression", ["n * limit", "n * eval('limit')"])

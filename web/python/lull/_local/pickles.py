@@ -164,6 +164,8 @@ def offer_pickler(kind: Any, output: io.BytesIO) -> pickle.Pickler:
         refuse_shared_state(value)
         if _handle_reducer(type(value)) and not inspect.isroutine(value):
             raise UnsupportedValue("is a handle of this machine")
+        if reduce_mapped_array(value):
+            raise UnsupportedValue("is a memory map, which donors cannot write to")
         return NotImplemented
 
     return _with_override(kind, refuse_handles)(output)  # type: ignore[no-any-return]

@@ -59,6 +59,13 @@ def qualified_name(cls: type) -> str:
     return f"{module}.{class_attribute(cls, '__qualname__')}"
 
 
+def without_private_mapping(value: Any) -> Any:
+    """loky gives workers a large array as a memory map, whose file no write can reach."""
+    numpy = loaded_namespace("numpy")
+    is_private = type(value) is numpy.get("memmap") and value.mode in (None, "r", "c")
+    return value.view(numpy["ndarray"]) if is_private else value
+
+
 class InstanceLayout:
     """Reads the instances of one class."""
 

@@ -16,7 +16,7 @@ from typing import Any
 from lull._base.errors import is_lull_module
 from lull._base.generators import is_generator
 from lull._traces.buffers import ATOM_TYPES, atom_digest, plain_digest, short_digest
-from lull._traces.contents import Contents, InstanceLayout, qualified_name
+from lull._traces.contents import Contents, InstanceLayout, qualified_name, without_private_mapping
 from lull._traces.ownership import (
     canonical_module_name,
     is_own_class,
@@ -108,9 +108,9 @@ class ValueWalk:
 
     def _visit(self, value: Any) -> Any:
         """A coroutine that yields each part, is sent its digest, and returns that of the whole."""
-        kind, digests = type(value), []
+        kind, digests = type(unmapped := without_private_mapping(value)), []
         self._depths[id(value)] = len(self._depths)
-        parts, cached = self._contents(value)
+        parts, cached = self._contents(unmapped)
         if self._mutable_ids is not None:
             self._mutable_ids.visited += value, parts
             self._mutable_ids.update([id(value)] if _may_be_mutable(kind) else ())
