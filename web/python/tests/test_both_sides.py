@@ -31,6 +31,22 @@ def taken(notices):
     return sum(map(int, re.findall(r"donors took (\d+) of", notices)))
 
 
+def launch_with_one_loky_worker(script, source):
+    """A second one might overtake the donor. Like cloudpickle 3.1.3, this names no source file."""
+    prelude = """
+        import joblib
+        executor = joblib.executor.get_memmapping_executor
+        joblib._parallel_backends.get_memmapping_executor = lambda _, **more: executor(1, **more)
+        def delayed(function, standard=joblib.delayed):
+            function.__code__ = function.__code__.replace(co_filename="<dynamic-code>")
+            return standard(function)
+        joblib.delayed = delayed
+    """
+    script("", {"loops.py": prelude + source})
+    command = [sys.executable, pathlib.Path(__file__).with_name("eager_donors.py"), "8", "loops.py"]
+    return subprocess.run(command, capture_output=True, text=True)
+
+
 @pytest.mark.parametrize("front_end", FRONT_ENDS)
 def test_effects_happen_once_and_numbers_are_the_same(
     front_end, open_gateway, script, capsys, monkeypatch
@@ -191,10 +207,7 @@ def test_donors_get_the_arrays_that_loky_maps_unless_calls_can_write_there(
     scientific_gateway, script
 ):
     source = """
-        import joblib, numpy
-        # With one worker, none overtakes the donor.
-        executor = joblib.executor.get_memmapping_executor
-        joblib._parallel_backends.get_memmapping_executor = lambda _, **more: executor(1, **more)
+        import numpy
         def first(array, n): return array[0] + n
         def mark(array, n): array[0] = n
         loop = joblib.Parallel(2, pre_dispatch="all", batch_size=1)
@@ -203,11 +216,7 @@ def test_donors_get_the_arrays_that_loky_maps_unless_calls_can_write_there(
         loop(joblib.delayed(mark)(numpy.asarray(mapped)[n:], n) for n in range(8))
         print(*mapped)
     """
-    script("", {"loops.py": source})
-    launcher = pathlib.Path(__file__).with_name("eager_donors.py")
-    run = subprocess.run(
-        [sys.executable, launcher, "8", "loops.py"], capture_output=True, text=True
-    )
+    run = launch_with_one_loky_worker(script, source)
     assert run.stdout == "36.0\n0 1 2 3 4 5 6 7\n" and taken(run.stderr), run.stderr
     assert "mark() runs on this machine only. An argument is a memory map" in run.stderr
 

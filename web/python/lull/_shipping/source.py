@@ -19,6 +19,8 @@ from lull._base.modules import is_own_path
 from lull._shipping.definition import Definition, compile_definition, parse_if_valid
 from lull._values.registry import UnsupportedValue
 
+# Since version 3.1.3, cloudpickle gives this name to the file of all that it copies.
+_ANONYMOUS_FILE = "<dynamic-code>"
 _FUNCTION_NODES = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)
 
 
@@ -42,13 +44,13 @@ class _SourceFile:
                 prefix = f"{qualname}.<locals>."
             pending += [(child, prefix, enclosing) for child in ast.iter_child_nodes(node)]
 
-    def candidates(self, code: types.CodeType) -> Iterator[Definition]:
+    def candidates(self, code: types.CodeType, path: str) -> Iterator[Definition]:
         """The nearest first, since edits elsewhere in the file may have moved it."""
         postponed = bool(code.co_flags & __future__.annotations.compiler_flag)
         line, namesakes = code.co_firstlineno, self.functions[code.co_name]
         for first, node, qualname, enclosing in sorted(namesakes, key=lambda f: abs(f[0] - line)):
             if first == line or not _is_rewritten(code):
-                place = code.co_filename, node.lineno + line - first, code.co_name, qualname
+                place = path, node.lineno + line - first, code.co_name, qualname
                 yield Definition(self._text(node), *place, code.co_freevars, enclosing, postponed)
 
     def _text(self, node: Any) -> str:
@@ -82,10 +84,10 @@ def script_sources(job_files: Iterable[str], is_own: Callable[[str], bool]) -> I
 def find_definition(function: types.FunctionType) -> Definition:
     code = function.__code__
     has_source = False
-    for lines in _source_versions(function):
+    for path, lines in _source_versions(function):
         has_source = has_source or bool(lines)
         file = _source_file("".join(lines))
-        for definition in file.candidates(code):
+        for definition in file.candidates(code, path):
             # Notebooks compile each statement alone, without the imports of its cell.
             if _compiles_to(definition, file.imported, code) or _compiles_to(definition, (), code):
                 return definition
@@ -100,11 +102,17 @@ def find_definition(function: types.FunctionType) -> Definition:
     )
 
 
-def _source_versions(function: types.FunctionType) -> Iterator[list[str]]:
+def _source_versions(function: types.FunctionType) -> Iterator[tuple[str, list[str]]]:
     """The cached text may match a file that was edited since, and the current one a reload."""
-    yield linecache.getlines(function.__code__.co_filename, function.__globals__)
+    path, variables = function.__code__.co_filename, function.__globals__
+    if path == _ANONYMOUS_FILE:
+        # A notebook's cells are only in the cache.
+        paths = [variables["__file__"]] if variables.get("__file__") else list(linecache.cache)
+        yield from ((one, linecache.getlines(one)) for one in paths)
+        return
+    yield path, linecache.getlines(path, variables)
     with contextlib.suppress(OSError, IndexError):
-        yield inspect.findsource(function.__code__)[0]
+        yield path, inspect.findsource(function.__code__)[0]
 
 
 def _is_rewritten(code: types.CodeType) -> bool:
