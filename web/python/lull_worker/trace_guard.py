@@ -14,7 +14,7 @@ from lull._traces.registrations import (
     watching_log_records,
     watching_registrations,
 )
-from lull._traces.state import State, StateReader, changed_name
+from lull._traces.state import State, StateReader, argument_parts, changed_name
 from lull_worker.call_files import CallFiles
 from lull_worker.notices import note_difference, raise_difference
 from lull_worker.platform_errors import check_float_errors
@@ -33,6 +33,7 @@ class TraceGuard:
         self._reader = StateReader(self._ignored)
         self._hooks = contextlib.ExitStack()
         self._call: tuple[Any, Any, State] | None = None
+        self._part_digests: list[bytes] = []
         self._imported: list[tuple[Any, dict[str, bytes]]] = []
         self.damage = ""
         """A sentence about the variable that a call has changed, if any."""
@@ -49,20 +50,21 @@ class TraceGuard:
             self._reader.forget()
         check_float_errors()
         self._call = function, arguments, self._reader.read(function, arguments)
+        self._part_digests = self._reader.digests(argument_parts(*arguments))
         self._hooks.enter_context(watching_registrations(_note_trace))
         self._hooks.enter_context(watching_log_records(_note_trace))
         self._watch_imports()
 
     def end(self) -> dict[str, Any]:
         """Returns the fields that the call adds to its `Effects`, or raises for a trace."""
-        has_changed_arguments = self.abandon()
+        changed = self.abandon()
         self._raise_earlier_failure()
-        return {"changed_arguments": True} if has_changed_arguments else {}
+        return {"changed_arguments": changed} if changed else {}
 
-    def abandon(self) -> bool:
-        """Records the call's traces, and returns whether it has changed its arguments."""
+    def abandon(self) -> list[int]:
+        """Records the call's traces, and returns the positions of its changed arguments."""
         if self._call is None:
-            return False
+            return []
         (function, arguments, before), self._call = self._call, None
         self._hooks.close()
         # The next call starts from this reading.
@@ -74,7 +76,10 @@ class TraceGuard:
             _note_trace(f"changed {name}")
         if self._files is not None and (phrase := self._files.take_trace()):
             _note_trace(phrase)
-        return before.arguments != after.arguments
+        if before.arguments == after.arguments:
+            return []
+        pairs = zip(self._part_digests, self._reader.digests(argument_parts(*arguments)))
+        return [position for position, (was, now) in enumerate(pairs) if was != now]
 
     def _changed_variable(self, before: State, after: State) -> str:
         imported, self._imported = self._imported, []

@@ -290,6 +290,18 @@ def test_a_chunk_may_not_share_an_argument_that_donors_change(open_gateway, scri
     assert taken(capsys.readouterr().err) >= 3
 
 
+def test_a_batch_may_share_the_arguments_that_donors_leave_alone(open_gateway, script):
+    source = """
+        def fit(model, data): model += data; return model
+        def count(own, seen): seen.append(0); return len(seen)
+        loop, shared = joblib.Parallel(2, batch_size=4, pre_dispatch="all"), [7]
+        print(*loop(joblib.delayed(fit)([n], shared) for n in range(8))[-1])
+        print(*loop(joblib.delayed(count)([n], shared) for n in range(8)))
+    """
+    run = launch_with_one_loky_worker(script, source)
+    assert run.stdout == "7 7\n2 3 4 5 2 3 4 5\n" and taken(run.stderr), run.stderr
+
+
 def test_no_pickling_hook_gets_a_donors_data(open_gateway, script, capsys):
     main = script("""
         class Log:

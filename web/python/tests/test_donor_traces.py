@@ -142,7 +142,7 @@ def ordinary():
     changed = [
         ResultDecoder(None, False).result(line["value"])[1].changed_arguments for line in lines
     ]
-    assert changed == [False, True, False]
+    assert [bool(positions) for positions in changed] == [False, True, False]
 
 
 def test_a_malformed_report_of_changed_arguments_is_refused():

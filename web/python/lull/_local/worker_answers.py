@@ -22,7 +22,7 @@ from lull._local.worker_streams import LocalStreams
 from lull._progress.display import Display
 from lull._receiving.outcomes import OutcomeDecoder
 from lull._receiving.result_decoder import Outcome
-from lull._traces.state import State, StateReader, changed_name
+from lull._traces.state import State, StateReader, argument_parts, changed_name
 from lull._traces.watch import Watch
 from lull._values.instances import attributes_of
 
@@ -49,8 +49,8 @@ class AnswerJudge:
         try:
             state = reader.read(part.function, part.rows)
             outcome = self._outcome(answer, part, state)
-            if outcome.effects.changed_arguments:
-                self._require_own_arguments(start, answer.end, state, reader)
+            if changed := set(outcome.effects.changed_arguments):
+                self._require_own_arguments(start, answer.end, changed, reader)
         except Exception as error:
             self._script.refuse(self._task, start, reason_for(error))
             return None
@@ -85,8 +85,12 @@ class AnswerJudge:
             _PicklingHookFinder().dump(outcome.value)
         return outcome
 
-    def _require_own_arguments(self, start: int, end: int, own: State, reader: StateReader) -> None:
+    def _require_own_arguments(
+        self, start: int, end: int, changed: set[int], reader: StateReader
+    ) -> None:
         """Each task has copies of its arguments, but its rows may share them."""
+        parts = argument_parts(*self._calls.part(start, end).invocation()[1:])
+        own = reader.read(None, [one for position, one in enumerate(parts) if position in changed])
         later = reader.read(None, self._calls.rows[end:])
         earlier = reader.read(None, self._calls.rows[:start])
         if own.argument_ids & (later.argument_ids | earlier.argument_ids):

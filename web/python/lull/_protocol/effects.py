@@ -46,8 +46,8 @@ class Effects(NamedTuple):
     """
     seeded: Sequence[tuple[str, bytes]] = ()
     """For such a worker, each default generator that it seeded, with its final state."""
-    changed_arguments: bool = False
-    """In a job that refuses traces, the call has changed an object among its own arguments."""
+    changed_arguments: Sequence[int] = ()
+    """In a job that refuses traces, the positions of the `argument_parts` that it has changed."""
 
 
 NO_EFFECTS = Effects()
@@ -76,7 +76,8 @@ def _parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
     """Bounds the work that a donor can cause: through aliases, a small result could be huge."""
     effects = Effects(**{require_type(k, str): v for k, v in require_type(fields, dict).items()})
     stdout, files, *path_lists = effects._replace(seeded=())
-    require_type(path_lists.pop(), bool)
+    for position in require_sequence(path_lists.pop()):
+        require_type(position, int)
     check_default_states(effects.seeded)
     require_type(stdout, bytes)
     lengths = [len(require_type(p, str)) for paths in path_lists for p in require_sequence(paths)]

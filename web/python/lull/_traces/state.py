@@ -66,6 +66,9 @@ class StateReader:
             b"".join(roots[0].generators),
         )
 
+    def digests(self, values: Iterable[Any]) -> list[bytes]:
+        return [_digest_of(self._walk(value)) for value in values]
+
     def read_all(self) -> dict[str, bytes]:
         """Returns the `variables` of all of the user's modules that are loaded."""
         self._ignored.refresh()
@@ -98,6 +101,11 @@ class StateReader:
                 found[key] = self._readings[key]
                 pending += found[key][0].variables
         return sorted(found.values(), key=lambda pair: (pair[1].name, pair[0].digest or b""))
+
+
+def argument_parts(args: Iterable[Any], kwargs: Mapping[str, Any] | None) -> list[Any]:
+    """Returns each argument of a single call. The rows of a chunk are many, and count as one."""
+    return [args] if kwargs is None else [*args, *kwargs.values()]
 
 
 def changed_name(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> str:
