@@ -178,6 +178,14 @@ def test_more_answers_get_more_checks_before_any_is_used(
     assert "Donors give other results" in notices and "already" not in notices
 
 
+def test_a_difference_among_the_last_answers_is_found(open_gateway, script, capsys, monkeypatch):
+    ask_eagerly(monkeypatch.setattr, 24)
+    work = script("import sys\ndef work(n): return n > 9 and sys.platform == 'emscripten'").work
+    with pool(local=True, processes=1) as map:
+        assert not any(map(work, range(24))[-3:])
+    assert "16 of theirs were already used" in capsys.readouterr().err
+
+
 def test_a_log_handler_that_cannot_travel_gets_every_line(open_gateway, script, monkeypatch):
     main = script("""
         import logging.handlers

@@ -119,6 +119,7 @@ class Offers:
             seconds = rows * workload.seconds_per_row
             span.is_used = True
             workload.used_rows += rows
+            workload.used_since_check += 1
             relay.tally.donated += rows
             spared = seconds - receiving_cost(seconds) - judging_seconds
             relay.tally.saved_seconds += spared / relay.processes

@@ -129,7 +129,7 @@ class WorkerSession:
             )
             self.report_trace(id, f"Donors give other results: {difference}{used}")
         elif has_compared:
-            workload.checks += 1
+            workload.note_check()
         else:
             reason = "Its calls return, write and print nothing by which donors could be checked."
             self._offers.note_failure(self._relay, workload, reason)

@@ -6,8 +6,9 @@ from __future__ import annotations
 _PACE_DECAY = 0.7
 _FIRST_CHECKS_MAX = 3
 # Each check wastes a donor's work, which matters if there are few calls.
-_ANSWERS_PER_FIRST_CHECK = 16
-_CHECK_SPACING = 4
+_ANSWERS_PER_CHECK_MIN = 16
+# A difference may begin anywhere among the answers, so further checks are spread over them.
+_SPREAD_CHECKS = 8
 _FAILURES_TOLERATED = 8
 _PAUSE_SECONDS_MIN = 10
 _PAUSE_SECONDS_MAX = 3600
@@ -21,6 +22,7 @@ class Workload:
         self.argument_bytes = self.result_bytes = 0.0
         """Their sizes for one row, once donors have had some."""
         self.answers = self.checks = self.used_rows = 0
+        self.used_since_check = 0
         self.has_differed = self.was_offered = False
         self._recent_rows = self._recent_seconds = self._paused_until = 0.0
         self._credit = _FAILURES_TOLERATED
@@ -36,11 +38,12 @@ class Workload:
     @property
     def needs_check(self) -> bool:
         """The more answers wait for their turn, the more are checked before any is used."""
-        due, step = 1, _ANSWERS_PER_FIRST_CHECK
-        while step <= self.answers:
-            due += 1
-            step *= 2 if due < _FIRST_CHECKS_MAX else _CHECK_SPACING
-        return self.checks < due
+        first = min(1 + self.answers // _ANSWERS_PER_CHECK_MIN, _FIRST_CHECKS_MAX)
+        gap = max(self.answers // _SPREAD_CHECKS, _ANSWERS_PER_CHECK_MIN)
+        return self.checks < first or self.used_since_check >= gap
+
+    def note_check(self) -> None:
+        self.checks, self.used_since_check = self.checks + 1, 0
 
     def record(self, rows: int, seconds: float) -> None:
         self.seconds += seconds
