@@ -66,6 +66,8 @@ class LocalSide(CallEncoder):
         )
         self.router = Router(self, self._kind, self._open_forks if can_fork else None)
         relay.open_session = functools.partial(WorkerSession, relay, self._offers, self.router)
+        # Once a large task has filled the pipe, it would be too late to read further.
+        relay.wants_more = self._offers.is_due
         relay.on_idle = self._offers.end_round
 
     def open_roster(self, tasks_max: int | None = None) -> Roster:

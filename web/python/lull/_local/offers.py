@@ -49,6 +49,8 @@ class Offers:
         self.sender = Sender(self.lock, self.payoff, self.keep_local, self.note_failure)
         self._workloads: dict[Hashable, Workload] = {}
         self._encoding: set[Workload] = set()
+        self.is_due = False
+        """Whether the script's work has repaid asking donors."""
 
     def workload_of(self, function: Any, options: Options) -> Workload:
         if (key := (function_key(function), options.donor_view)) not in self._workloads:
@@ -159,11 +161,14 @@ class Offers:
             tally.reason = "Its calls are too quick for the size of their data."
             return []
         waiting = relay.waiting_rows[workload] * workload.seconds_per_row
-        is_due = self.sender.has_asked or payoff.repays_start(
-            relay.processes, waiting, _start_cost(relay)
-        )
+        upload = _upload_cost(relay)
+        start = upload + (JOB_SECONDS if relay.session.gateway.is_connected else GATEWAY_SECONDS)
+        is_due = self.sender.has_asked or payoff.repays_start(relay.processes, waiting, start)
+        self.is_due |= is_due
         relay.wants_more = is_due or not current.is_announced
         if not is_due:
+            if upload > start / 2:
+                tally.reason = "The work was too short to repay sending its shared files."
             return []
         if current.obstacle:
             tally.explain(workload.name, current.obstacle)
@@ -176,7 +181,7 @@ class Offers:
             return []
         spans = list(itertools.islice(spans_for_donors(relay, current, size), count))
         if not (spans or workload.was_offered or tally.has_asked):
-            tally.reason = "No calls were waiting for a process. Submit more at once."
+            tally.reason = "Too little work was waiting at any one time. Submit more at once."
         return spans
 
     def _return(self, spans: list[Span]) -> None:
@@ -189,10 +194,9 @@ class Offers:
                     span.task.offered_from = max(span.task.offered_from, span.end)
 
 
-def _start_cost(relay: Relay) -> float:
-    shared = sum(size for size, *_ in relay.session.files.workspace.versions.values())
-    start = JOB_SECONDS if relay.session.gateway.is_connected else GATEWAY_SECONDS
-    return start + shared * SECONDS_PER_BYTE
+def _upload_cost(relay: Relay) -> float:
+    shared: int = sum(size for size, *_ in relay.session.files.workspace.versions.values())
+    return shared * SECONDS_PER_BYTE
 
 
 def _pickled_calls(relay: Relay, spans: list[Span], bodies: list[Any]) -> tuple[bytes, int]:
