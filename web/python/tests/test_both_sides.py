@@ -108,6 +108,19 @@ def test_options_for_printing_reach_donors(scientific_gateway, script, capsys):
     assert taken(notices) >= 2, notices
 
 
+def test_a_frozen_dataclass_with_slots_passes_through_a_worker(open_gateway, script, capsys):
+    main = script("""
+        import dataclasses
+        @dataclasses.dataclass(frozen=True, slots=True)
+        class Point:
+            x: int
+        origin = Point(10)
+        def shift(point): return Point(origin.x + point.x)
+    """)
+    moved = lull.map(main.shift, map(main.Point, range(6)), local=True, processes=1)
+    assert [point.x for point in moved] == [*range(10, 16)] and taken(capsys.readouterr().err)
+
+
 def test_a_maps_task_reaches_donors(open_gateway, capsys):
     got = lull.map(
         lambda _, task: task.index * task.args, "abcdef", args=2, local=True, processes=1

@@ -13,7 +13,7 @@ from collections import deque
 from typing import Any, NamedTuple
 
 from lull._base.modules import is_own_module
-from lull._values.instances import attributes_of, content_of
+from lull._values.instances import attributes_of, content_of, defines_hook
 
 # Longer text is often an encoded picture, whose bytes differ.
 # scikit-learn's searches and cross-validations return these with every score.
@@ -132,7 +132,7 @@ def snapshot(value: Any, parts_max: int = 20_000, omits_blobs: bool = True) -> A
 def _is_plain_class(cls: type) -> bool:
     """With its own pickling, an instance changes on its way back."""
     own = [base for base in cls.__mro__ if is_own_module(base.__module__)]
-    is_plain = all(_PICKLING_HOOKS.isdisjoint(vars(base)) for base in own)
+    is_plain = not any(defines_hook(base, _PICKLING_HOOKS) for base in own)
     return cls is types.SimpleNamespace or (cls in own and is_plain and not issubclass(cls, type))
 
 

@@ -24,7 +24,7 @@ from lull._receiving.outcomes import OutcomeDecoder
 from lull._receiving.result_decoder import Outcome
 from lull._traces.state import State, StateReader, argument_parts, changed_name
 from lull._traces.watch import Watch
-from lull._values.instances import attributes_of
+from lull._values.instances import attributes_of, defines_hook
 
 USE_ANSWER, CHECK_ANSWER, DROP_ANSWER = range(3)
 _UNPICKLING_HOOKS = ("__reduce__", "__reduce_ex__", "__setstate__", "__getnewargs__")
@@ -145,11 +145,9 @@ class _PicklingHookFinder(pickle.Pickler):
         kind = type(value)
         if issubclass(kind, (type, types.FunctionType)):
             return NotImplemented if value is int else (int, ())
-        own = (vars(base) for base in kind.__mro__ if is_own_module(str(base.__module__)))
+        own = (base for base in kind.__mro__ if is_own_module(str(base.__module__)))
         is_tuple = issubclass(kind, tuple) and hasattr(kind, "_fields")
-        has_hook = not is_tuple and any(
-            name in members for members in own for name in _UNPICKLING_HOOKS
-        )
+        has_hook = not is_tuple and any(defines_hook(base, _UNPICKLING_HOOKS) for base in own)
         if has_hook or any(name.endswith("__") for name in attributes_of(value)):
             raise LullError(
                 f"Its result has a {kind.__name__}, whose pickling would run on a donor's data. "

@@ -115,6 +115,10 @@ class ClassLoader:
         module, cls.__module__ = cls.__module__, "builtins"
         dataclasses.dataclass(cls, **options)
         cls.__module__ = module
+        if options["frozen"] and slots and "_dataclass_getstate" in vars(dataclasses):
+            # `slots=True` adds these, but it would also create another class.
+            for hook in ("getstate", "setstate"):
+                setattr(cls, f"__{hook}__", vars(dataclasses)[f"_dataclass_{hook}"])
         for name in placeholders:
             if name in slots:
                 setattr(cls, name, slots[name])

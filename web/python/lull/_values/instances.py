@@ -15,6 +15,7 @@ import functools
 import sys
 import types
 import typing
+from collections.abc import Iterable
 from typing import Any, Callable
 
 from lull._base.errors import warn
@@ -145,6 +146,12 @@ def attributes_of(value: Any) -> dict[str, Any]:
         with contextlib.suppress(AttributeError):
             attributes[name] = member.__get__(value)
     return attributes
+
+
+def defines_hook(cls: type, names: Iterable[str]) -> bool:
+    """The pickling hooks of a frozen dataclass do not count, as they only copy its fields."""
+    hooks = (vars(cls)[name] for name in names if name in vars(cls))
+    return any(getattr(hook, "__module__", None) != "dataclasses" for hook in hooks)
 
 
 def aliased_dict(value: Any) -> Any:
