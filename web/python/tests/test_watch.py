@@ -17,6 +17,7 @@ import threading
 
 import numpy as np
 import pytest
+from PIL import Image, PngImagePlugin
 
 from lull._checking.call_check import compare_call
 from lull._protocol.effects import Effects
@@ -110,17 +111,25 @@ def saved(save, *values):
     return file.getvalue()
 
 
+def picture(shade, level):
+    image, remarks = Image.new("L", (40, 40), shade), PngImagePlugin.PngInfo()
+    remarks.add_text("Software", str(level))
+    image.save(file := io.BytesIO(), "png", compress_level=level, pnginfo=remarks)
+    return file.getvalue()
+
+
 @pytest.mark.parametrize(
     ("name", "here", "alike", "other"),
     [
         ("a.csv", b"1,0.3\n", b"1,0.30000000000000004\n", b"1,0.4\n"),
         ("a.bin", b"\0\xff", b"\0\xff", b"\0\xfe"),
+        ("a.png", picture(7, 1), picture(7, 9), picture(8, 1)),
         *(
             (name, saved(save, 0.3), saved(save, 0.1 + 0.2), saved(save, 0.4))
             for name, save in [("a.npy", np.save), ("a.npz", np.savez_compressed)]
         ),
     ],
-    ids=["text", "binary", "npy", "npz"],
+    ids=["text", "binary", "png", "npy", "npz"],
 )
 def test_files_are_compared(outputs, name, here, alike, other):
     with Watch(outputs) as watch:

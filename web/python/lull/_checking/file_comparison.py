@@ -7,21 +7,26 @@ import itertools
 import re
 import sys
 import zipfile
+import zlib
 
 from lull._checking.comparison import ORDERED, Comparison
 
 _NUMERIC_NPY_HEADER = re.compile(rb"(?s)\x93NUMPY\x01\x00..\{'descr': '([<>][fc]\d+)'[^\n]*\n")
 _ELEMENTS_PER_COMPARISON = 2**20
+_PNG_SIGNATURE = b"\x89PNG\r\n\x1a\n"
+_PNG_REMARKS = (b"tEXt", b"iTXt", b"zTXt", b"tIME")
 
 
 def content_difference(name: str, remote: bytes, local: bytes) -> str:
-    """Numbers in text and in NumPy's files may differ by rounding. All else must be equal."""
+    """Numbers in text and in NumPy's files may differ by rounding, and a PNG in its compression."""
     if remote == local:
         return ""
     is_bounded = len(remote) <= 2 * len(local) + 1000
     if is_bounded and _is_text(local) and _is_text(remote):
         return _text_difference(name, remote, local)
     if _arrays_agree(remote, local) or (name.endswith(".npz") and _archives_agree(remote, local)):
+        return ""
+    if is_bounded and local.startswith(_PNG_SIGNATURE) and _pictures_agree(remote, local):
         return ""
     return f"{name} has other content on donors."
 
@@ -75,3 +80,30 @@ def _archives_agree(remote: bytes, local: bytes) -> bool:
             if pair[0] != pair[1] and not _arrays_agree(*pair):
                 return False
     return True
+
+
+def _pictures_agree(remote: bytes, local: bytes) -> bool:
+    (there, packed_there), (here, packed_here) = _png_parts(remote), _png_parts(local)
+    try:
+        pixels = zlib.decompress(packed_here)
+        return (
+            there == here
+            and zlib.decompressobj().decompress(packed_there, len(pixels) + 1) == pixels
+        )
+    except zlib.error:
+        return False
+
+
+def _png_parts(data: bytes) -> tuple[list[bytes], bytes]:
+    """Returns the chunks that say how to show the pixels, and the compressed pixels."""
+    start = len(_PNG_SIGNATURE)
+    layout, pixels = [data[:start]], []
+    while start < len(data):
+        # A chunk has a length, a type, its content and a checksum.
+        end = start + int.from_bytes(data[start : start + 4], "big") + 12
+        if (kind := data[start + 4 : start + 8]) == b"IDAT":
+            pixels.append(data[start + 8 : end - 4])
+        elif kind not in _PNG_REMARKS:
+            layout.append(data[start:end])
+        start = end
+    return layout, b"".join(pixels)
