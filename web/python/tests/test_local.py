@@ -270,6 +270,29 @@ def test_no_process_outlives_the_script(start, method, how):
     assert running.communicate(timeout=60)[0] == ""
 
 
+def test_a_fork_ends_although_an_executor_was_busy_when_it_began(start):
+    source = """
+        import concurrent.futures.process, threading, types, lull
+        lock, thread = threading.Lock(), threading.current_thread()
+        wakeups = concurrent.futures.process._threads_wakeups
+        wakeups[thread] = types.SimpleNamespace(wakeup=lock.acquire)
+        with lock, lull.Executor(1, local=True) as pool:
+            print(pool.submit(abs, -1).result())
+        del wakeups[thread]
+    """
+    assert start(source).communicate(timeout=60)[0] == "1\n"
+
+
+def test_a_worker_may_die_while_the_script_exits(start):
+    source = """
+        import atexit, os, lull
+        pool = lull.Pool(1, local=True)
+        atexit.register(lambda: pool.apply(os._exit, [1]))
+    """
+    notices = start(source).communicate(timeout=60)[1]
+    assert "A local process ended abruptly" in notices and "RuntimeError" not in notices
+
+
 @pytest.mark.parametrize("method", ["fork", "spawn"])
 def test_an_unchanged_program_gets_such_pools(start, method):
     source = f"""

@@ -34,6 +34,8 @@ class Roster:
     def __init__(self, context: Any, start: WorkerStart, imports_script: bool = True) -> None:
         self._context, self._start, self._imports_script = context, start, imports_script
         self._heap = importlib.import_module(f"{type(context).__module__.partition('.')[0]}.heap")
+        # It has the error for a dead worker, and cannot be imported once the script is exiting.
+        importlib.import_module("concurrent.futures.process")
         self._seats: dict[Any, Seat] = {}
         self._lock = threading.RLock()
         self.on_vacancy: Callable[[], None] = lambda: None

@@ -168,7 +168,7 @@ class Sender:
     def _lose(self, relay: Relay, span: Span, future: CallFuture) -> None:
         """Its job has ended."""
         with self._lock:
-            if span.is_awaited:
+            if span.is_awaited and not span.task.is_cancelled:
                 self._fail(relay, span, str(future.exception()))
 
     def _fail(self, relay: Relay, span: Span, reason: str) -> None:
