@@ -11,6 +11,7 @@ import os
 import pickle
 import threading
 import weakref
+from collections.abc import Iterator
 from typing import Any, Callable, NamedTuple
 
 from lull._jobs.call import CallThread
@@ -81,13 +82,23 @@ class LinkServer:
         from multiprocessing import AuthenticationError
         from multiprocessing.connection import answer_challenge, deliver_challenge, wait
 
-        with connection, contextlib.suppress(AuthenticationError, EOFError, OSError):
+        with _closing(connection), contextlib.suppress(AuthenticationError, EOFError, OSError):
             deliver_challenge(connection, self.endpoint.key)
             answer_challenge(connection, self.endpoint.key)
             with self._open_session() as session:
                 while connection in wait([connection, self._stop_reader]):
                     name, arguments = connection.recv()
                     connection.send_bytes(_reply(getattr(session, name), arguments))
+
+
+@contextlib.contextmanager
+def _closing(connection: Any) -> Iterator[None]:
+    with connection:
+        try:
+            yield
+        finally:
+            # A fork in the middle of closing would close whatever has got its descriptor since.
+            _uninherited.discard(connection)
 
 
 def _reply(method: Callable[..., Any], arguments: tuple[Any, ...]) -> bytes:

@@ -44,6 +44,8 @@ def start_worker(start: WorkerStart, seat: Seat, loop: Any, queues: Any, *more: 
     """`loop` is the standard pool's. It takes the queues, an initializer and further arguments."""
     os.environ.update(start.variables)
     name_script(start.script_file)
+    # At its exit, a fork would wake the script's executors, whose locks it may have inherited held.
+    getattr(sys.modules.get("concurrent.futures.process"), "_threads_wakeups", {}).clear()
     if start.inherited is not None:
         _avoid_openmp_hang()
     worker = PoolWorker(seat, start.inherited)
