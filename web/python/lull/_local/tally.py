@@ -25,6 +25,7 @@ _LOCAL_ADVICE = {
     "Set it in the function or a pool's initializer.": "Pass its value as an argument.",
     " or a pool's initializer": "",
     " or an initializer": "",
+    " Submit it once that file is final.": "",
 }
 _said_lines: set[str] = set()
 

@@ -109,7 +109,7 @@ class LocalPackage:
 
 @functools.cache
 def _report_once(message: str) -> None:
-    notify(f"{message}. If the job needs one, pass it in packages=.")
+    notify(f"{message}. If the job needs one, pass it in packages= or with --package.")
 
 
 def has_time_zones() -> bool:

@@ -182,7 +182,8 @@ class ValueWalk:
         if "<" in function.__qualname__:
             return [name, *parts]
         # Its state outlives the call, even if it is one of the arguments.
-        self._reading.variables.append(StateVariable(f"{short_name(name)}()", id(function), parts))
+        label = f"a default or closure of {short_name(name)}()"
+        self._reading.variables.append(StateVariable(label, id(function), parts))
         return [name, *cells]
 
     def _cached_function_parts(self, wrapper: Any) -> Sequence[Any]:
