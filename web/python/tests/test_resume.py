@@ -247,6 +247,18 @@ def test_outputs_are_restored_and_appends_are_not_repeated(donor, rerun, folder,
         assert [file.read_text() for file in sorted(folder.glob("out/*"))] == ["a", "line\n"]
 
 
+def test_an_edited_log_gets_no_line_twice(donor, rerun, folder):
+    donor.effects = {"written": [(0, "", None, False), (0, "log", b"a\nb\n", True)]}
+    rerun(outputs=["out"])
+    (log := folder / "out/log").write_text("b\na\n")
+    for _ in range(2):
+        with pytest.raises((lull.LullError, lull.ItemError), match="log was edited after"):
+            rerun(outputs=["out"])
+    assert log.read_text() == "b\na\n"
+    log.unlink()
+    assert rerun(outputs=["out"]) == [1] and log.read_text() == "a\nb\n"
+
+
 @pytest.mark.parametrize("name, kind, path", [("a", "read", "out/a"), ("b", "listed", "out")])
 def test_a_stage_runs_again_if_an_earlier_one_writes_other_files(donor, folder, name, kind, path):
     def stages(name, content):

@@ -117,8 +117,10 @@ class SavedCall:
                     effects, workspace, subject, self._plan(effects) if is_written else None
                 )
             except Exception as error:
-                # A refused result must not fail every later run. A full disk is not its fault.
-                if self.is_saved and getattr(error, "code", "") != "storage":
+                # A refused result must not fail every later run. A full disk or an edited log is
+                # not its fault.
+                is_at_fault = getattr(error, "code", "") != "storage" and not self._refusal
+                if self.is_saved and is_at_fault:
                     self._entry.discard()
                 raise
 
@@ -280,7 +282,11 @@ class SavedCall:
 
         def begin_append(position: int, path: str, data: bytes) -> bytes:
             start = former.append_start(self._author, position, path) if former else None
-            return self._ledger.log_append(plan(path, position), data, start)
+            try:
+                return self._ledger.log_append(plan(path, position), data, start)
+            except LullError as refusal:
+                self._refusal = str(refusal)
+                raise
 
         return begin_append
 

@@ -52,6 +52,7 @@ class FileLedger:
         self._cleared_contexts: set[str] = set()
         """The contexts that are known not to be an edit of an unfinished run's."""
         self._half_done: list[FileChange] = []
+        self._edited_logs: set[str] = set()
         self._tidy_once = functools.cache(functools.partial(remove_partial_files, time.time()))
         self._reached: dict[str, CallIdentity] = {}
         self._log_sizes: dict[str, int] = collections.defaultdict(int)
@@ -240,6 +241,13 @@ class FileLedger:
         path, known = self.path_of(change.file), self._by_file[change.file].get(change.id)
         start = known.start if known else None if change.id in self._journal else former_start
         present = b"" if start is None else read_range(path, start, start + len(data))
+        if known and known.after == digest_of(data) and len(present) == len(data):
+            self._edited_logs |= set() if present == data else {change.file}
+        if change.file in self._edited_logs:
+            raise self._refusal(
+                f"{change.file} was edited after {change.function}() had appended to it, so Lull "
+                "cannot tell which lines it lacks. Undo that, or move the file away"
+            )
         if not (present and start is not None and data.startswith(present)):
             start, present = size_or_zero(path), b""
         if not (known and present == data):
