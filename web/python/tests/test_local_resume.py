@@ -142,6 +142,19 @@ def test_a_half_done_append_is_refused_after_a_kill(start, tmp_path):  # noqa: F
     assert text(tmp_path / "log") == "01" and errors.count("in _look_up") == 1
 
 
+def test_a_refusal_is_reported_although_no_result_is_read(start):  # noqa: F811
+    source = """
+        import concurrent.futures, os
+        def work():
+            with open("log", "a") as log: log.write("+")
+            os.kill(os.getppid(), 9)
+        with concurrent.futures.ProcessPoolExecutor(1) as pool: pool.submit(work)
+    """
+    for _ in range(2):
+        _, errors = start(source, "-m", "lull", "--resume", "saved").communicate()
+    assert "lull: some calls did not run. resume= cannot continue" in errors
+
+
 def test_the_partial_file_of_a_killed_run_is_removed(main, monkeypatch):
     # A killed run neither completes its changes nor undoes them.
     with monkeypatch.context() as patch:

@@ -216,7 +216,7 @@ def end_side(side: LocalSide) -> None:
 
 
 def _finish_future(relay: Relay, task: Task, future: Any) -> None:
-    relay.has_failure |= future._exception is not None
+    relay.note_error(future._exception)
     relay.finish(task)
 
 

@@ -46,8 +46,9 @@ class PoolPipes:
                 self._hold(bytes(self._relay.pickler.dumps(message)))
             else:
                 self._tasks._writer.send(message)
-        except Exception:
+        except Exception as error:
             if message and (unsent := self._sent.pop(message[:2], None)):
+                self._relay.note_error(error)
                 self._relay.finish(unsent)
             raise
 
@@ -61,7 +62,7 @@ class PoolPipes:
             if type(parcel := message[2][1]) is Parcel:
                 value, error = task.open(parcel)
                 message = *message[:2], (True, value) if error is None else (False, error)
-            self._relay.has_failure |= not message[2][0]
+            self._relay.note_error(None if message[2][0] else message[2][1])
             self._relay.finish(task)
         return message
 

@@ -10,6 +10,7 @@ import weakref
 from collections.abc import Container, Iterable, Iterator
 from typing import Any, Callable
 
+from lull._base.errors import LullError
 from lull._local.link import Endpoint, LinkServer
 from lull._local.tally import Tally
 from lull._local.task import Task
@@ -96,6 +97,12 @@ class Relay:
         for start in [start for start in task.spans if start < before_row] if task.spans else ():
             task.spans.pop(start).answer = None
             self.span_count -= 1
+
+    def note_error(self, error: BaseException | None) -> None:
+        """A script need not read its results, and would then never learn of a refusal."""
+        self.has_failure |= error is not None
+        if isinstance(error, LullError) and error.code == "refused":
+            self.tally.refusal = self.tally.refusal or str(error)
 
     def finish(self, task: Task, *_: object) -> None:
         with self.lock:

@@ -43,6 +43,8 @@ class Tally:
         """The wall time that donors have saved, less what asking them has cost."""
         self.reason = "The work was too short to repay sending it."
         self._is_explained = self.has_asked = False
+        self.refusal = ""
+        """Why `resume=` has refused a call."""
 
     def show(self, line: str) -> None:
         self.display.write_own("stderr", f"lull: {line}\n".encode(errors="replace"))
@@ -76,6 +78,8 @@ class Tally:
             self.show(line)
 
     def report(self) -> None:
+        if self.refusal and os.getpid() == self._owner:
+            return notify(f"some calls did not run. {self.refusal}")
         if self._is_quiet or os.getpid() != self._owner:
             return
         if self.donated:
