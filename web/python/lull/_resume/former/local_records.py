@@ -16,19 +16,20 @@ _UNOBSERVED_NAMES = {
     *("__import__", "exec_module", "import_module", "load_module", "load_source"),
     *("create_engine", "sqlite3"),
 }
+_FILE_TEST_NAMES = {"exists", "getmtime", "getsize", "is_dir", "is_file", "isdir", "isfile"}
 
 
 def local_record(fields: list[Any], code: CodeVersion) -> ResultRecord:
     pickled, donated, printed, reads, read_log, changes, folder = fields
     job, line, numbers = donated or ("", None, "")
     record = ResultRecord(reads, [read_log], changes, pickled, printed, job, line, numbers)
-    return record._replace(folder=folder, objection=_unobserved_use(code))
+    return record._replace(folder=folder, objection=_unobserved_use(code, bool(changes)))
 
 
-def _unobserved_use(code: CodeVersion) -> str:
-    names = _UNOBSERVED_NAMES.intersection(
-        name for one in code.objects for name in _used_names(one)
-    )
+def _unobserved_use(code: CodeVersion, has_written: bool) -> str:
+    """A call that writes files mostly tests for its own, or for a signal to stop."""
+    unobserved = _UNOBSERVED_NAMES if has_written else _UNOBSERVED_NAMES | _FILE_TEST_NAMES
+    names = unobserved.intersection(name for one in code.objects for name in _used_names(one))
     return f"Lull 0.5.0 did not note what they read through {min(names)}" if names else ""
 
 
