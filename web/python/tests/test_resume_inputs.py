@@ -18,7 +18,7 @@ from test_local_resume import run, text
 import lull
 
 SOURCE = """
-    import contextlib, functools, importlib.util, os, runpy, sqlite3, sys, time
+    import contextlib, functools, glob, importlib.util, os, runpy, sqlite3, sys, time
     from pathlib import Path
     def load(path):
         spec = importlib.util.spec_from_file_location("loaded", path)
@@ -82,6 +82,7 @@ USES = [
     ("query('SELECT * FROM settings')", write_database),
     ("query('SELECT * FROM settings', 'file:data.db?mode=ro')", write_database),
     ("Path('flag2').exists()", create_file),
+    ("glob.glob('flag2')", create_file),
     ("os.path.getsize('plugin.py')", write_code),
 ]
 
@@ -119,6 +120,50 @@ def test_what_an_initializer_has_read_counts(script):
     for value in "12":
         set_variable(value)
         assert run(main.work, initializer=main.begin) == [value] * 2
+
+
+@pytest.mark.parametrize(
+    "setup, use",
+    [
+        ("cached()", "cached()"),
+        ("import string; string.alpha = os.getenv('ALPHA')", "string.alpha"),
+        ("import string; string.alpha = lambda v=os.getenv('ALPHA'): v", "string.alpha()"),
+    ],
+)
+def test_what_a_fork_has_from_the_script_counts(script, monkeypatch, setup, use):
+    monkeypatch.setattr("string.alpha", None, raising=False)
+
+    def run_with(value):
+        set_variable(value)
+        return run(script(f"{SOURCE % use}    {setup}").work)
+
+    first = run_with(1)
+    assert run_with(1) == first and [value for value, _ in run_with(2)] == ["2"] * 2
+
+
+def test_a_connection_in_a_cache_keeps_calls_from_being_saved(script, capsys):
+    setup = "    connect = functools.cache(lambda: sqlite3.connect(':memory:'))\n    connect()"
+    main = script(SOURCE % "bool(connect())" + setup)
+    assert run(main.work) != run(main.work)
+    assert "an object in the cache of" in capsys.readouterr().err
+
+
+def test_rows_are_inserted_again_into_an_emptied_table(script):
+    main = script(SOURCE % "query(f'INSERT INTO results VALUES ({item})')")
+    main.query("CREATE TABLE results (value)")
+    for _ in range(2):
+        main.query("DELETE FROM results")
+        assert run(main.work, [1, 2]) == run(main.work, [1, 2])
+        assert main.query("SELECT * FROM results") == [(1,), (2,)]
+
+
+def test_an_unregistered_module_is_refused_with_a_remedy_that_works(script, monkeypatch):
+    write_code(1)
+    main = script(SOURCE % "plugin.ALPHA" + "    plugin = load('plugin.py')")
+    with pytest.raises(lull.LullError, match=r'sys.modules\["loaded"\] = module'):
+        run(main.work)
+    monkeypatch.setitem(sys.modules, "loaded", main.plugin)
+    assert run(main.work)[0][0] == 1
 
 
 def test_rows_in_the_write_ahead_log_count(script):

@@ -27,7 +27,7 @@ from lull._random.discovery import find_generators
 from lull._shipping.call_bundle import CallBundle
 from lull._shipping.logging_config import export_logging
 from lull._shipping.pickler import is_importable
-from lull._traces.state import StateReader, changed_name
+from lull._traces.state import UNREADABLE_SUFFIX, StateReader, changed_name
 from lull._traces.variables import short_name
 
 _ORIGIN_POLL_SECONDS = 0.1
@@ -202,6 +202,9 @@ class Router:
     def _is_as_forked(self, roots: list[Any]) -> bool:
         state = StateReader().read(None, self._with_initializer(roots))
         variables = {k: v for k, v in state.variables.items() if "random generator" not in k}
+        # An unreadable entry of a cache only keeps the calls from being saved.
+        for entry in [k for k in variables if " #" in k and k.endswith(UNREADABLE_SUFFIX)]:
+            del variables[entry], variables[entry.removesuffix(UNREADABLE_SUFFIX)]
         if name := changed_name(self._origin, variables):
             raise LullError(f"{name} has changed since the pool's processes started.")
         return True

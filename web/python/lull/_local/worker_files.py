@@ -32,9 +32,9 @@ _UNSEEN_READERS = (
     *("pysam", "rasterio", "soundfile", "tables", "dbm.gnu", "dbm.ndbm"),
 )
 _CODE_LOADERS = ("importlib._bootstrap", "_frozen_importlib", "zipimport")
-_PATH_MODULES = ("genericpath", "ntpath", "os", "pathlib", "posixpath")
+_PATH_MODULES = ("genericpath", "glob", "ntpath", "os", "pathlib", "posixpath")
 _MAPPING_MODULES = ("_collections_abc", "collections.abc", "os")
-_DETAILED_TESTS = ("getmtime", "getsize", "stat")
+_DETAILED_TESTS = ("getmtime", "getsize", "lstat", "stat")
 
 
 class FileUse(NamedTuple):
@@ -65,7 +65,8 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
 
     sys.addaudithook(hook)
     _watch_environment()
-    vars(os)["stat"], sys.argv = _WatchedStat(), _WatchedArguments(sys.argv)
+    vars(os).update(stat=_WatchedStat(os.stat), lstat=_WatchedStat(os.lstat))
+    sys.argv = _WatchedArguments(sys.argv)
 
 
 def unseen_readers() -> list[FileUse]:
@@ -218,14 +219,14 @@ class _WatchedArguments(list[str]):
 
 
 class _WatchedStat:
-    """Replaces `os.stat`, which raises no audit event. Like it, it does not bind as a method."""
+    """Replaces `os.stat` or `lstat`, which raise no audit event, and do not bind as methods."""
 
-    __module__, __name__ = "os", "stat"
+    __module__ = "os"
 
-    def __init__(self) -> None:
-        self.__wrapped__ = os.stat
+    def __init__(self, standard: Callable[..., os.stat_result]) -> None:
+        self.__wrapped__, self.__name__ = standard, standard.__name__
         for functions in (os.supports_dir_fd, os.supports_fd, os.supports_follow_symlinks):
-            if os.stat in functions:
+            if standard in functions:
                 functions.add(self)
 
     def __call__(self, path: Any, **options: Any) -> os.stat_result:
@@ -236,7 +237,7 @@ class _WatchedStat:
         return self.__wrapped__(path, **options)
 
     def __reduce__(self) -> str:
-        return "stat"
+        return self.__name__
 
 
 def _note_test(path: Any, frame: types.FrameType | None) -> None:

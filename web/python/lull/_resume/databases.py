@@ -20,6 +20,7 @@ from lull._resume.journal import Journal
 
 _GENERATION = ""
 _UNREADABLE = "sqlite_master"
+_HAS_ROWS = "output"
 _OPEN_DATABASES_MAX = 16
 _ROWS_PER_FETCH = 1000
 _LOCK_SECONDS_MAX = 30
@@ -53,6 +54,10 @@ class Databases:
         if changed := self.changed_tables(file, state) - {_GENERATION, _UNREADABLE}:
             generation, tables = self._outputs(file)
             self._journal.put(_outputs_key(file), [generation, sorted({*tables, *changed})])
+            del self._digests[file]
+        filled = sorted(name for name, one in self._tables(file).items() if one == _HAS_ROWS)
+        if filled != (self._journal.get(_filled_key(file)) or []):
+            self._journal.put(_filled_key(file), filled)
 
     def _outputs(self, file: str) -> tuple[int, list[str]]:
         """Deleting the file begins a new generation, so that the calls write their rows again."""
@@ -68,7 +73,25 @@ class Databases:
         known = self._digests.get(file)
         if known is None or known[0] != version or _UNREADABLE in known[1]:
             known = self._digests[file] = version, _table_digests(path, outputs)
+        if self._notice_emptying(file, known[1]):
+            del self._digests[file]
+            return self._tables(file)
         return {_GENERATION: str(generation), **known[1]}
+
+    def _notice_emptying(self, file: str, found: dict[str, str]) -> bool:
+        """Emptying all outputs is like deleting the file. If some remain, the calls are refused."""
+        filled = self._journal.get(_filled_key(file)) or []
+        left = [table for table in filled if found.get(table) == _HAS_ROWS]
+        if left == filled or self._ledger.running or _UNREADABLE in found:
+            return False
+        generation, tables = self._outputs(file)
+        self._journal.put(_outputs_key(file), [generation + 1, tables if left else []])
+        return self._journal.put(_filled_key(file), left)
+
+
+def _filled_key(file: str) -> str:
+    """Its entry lists the output tables that had rows when a call last ended."""
+    return f"filled:{digest_of(file)}"
 
 
 def _outputs_key(file: str) -> str:
@@ -82,7 +105,7 @@ def _file_version(path: str) -> object:
     return None
 
 
-def _table_digests(path: str, skipped: list[str]) -> dict[str, str]:
+def _table_digests(path: str, outputs: list[str]) -> dict[str, str]:
     # Some builds of Python lack this module, but then no call has opened a database.
     import sqlite3
 
@@ -96,18 +119,27 @@ def _table_digests(path: str, skipped: list[str]) -> dict[str, str]:
             tables = connection.execute(query).fetchall()
             connection.text_factory = bytearray
             return {
-                name: digest_of(sql, has_rows and _rows_digest(connection, name))
+                name: _output_state(connection, name)
+                if name in outputs
+                else digest_of(sql, has_rows and _rows_digest(connection, name))
                 for name, sql, has_rows in tables
-                if name not in skipped
             }
     except sqlite3.Error:
         # No later state equals this one, so the calls that have used the database run again.
         return {_UNREADABLE: os.urandom(16).hex()}
 
 
+def _select_all(connection: Any, table: str) -> Any:
+    quoted = table.replace('"', '""')
+    return connection.execute(f'SELECT * FROM "{quoted}"')
+
+
+def _output_state(connection: Any, table: str) -> str:
+    return _HAS_ROWS if _select_all(connection, table).fetchone() else ""
+
+
 def _rows_digest(connection: Any, table: str) -> str:
-    digest, quoted = hashlib.sha256(), table.replace('"', '""')
-    cursor = connection.execute(f'SELECT * FROM "{quoted}"')
+    digest, cursor = hashlib.sha256(), _select_all(connection, table)
     while rows := cursor.fetchmany(_ROWS_PER_FETCH):
         digest.update(ascii(rows).encode())
     return digest.hexdigest()

@@ -135,7 +135,8 @@ class RunHistory:
     def note_database(self, name: str, file: str) -> None:
         self._notify_once(
             f"warning: tables of {file} change while {name}() runs. resume= takes them for output: "
-            "it ignores edits to them, and cannot undo an interrupted call's writes."
+            "it ignores edits to them, and cannot undo an interrupted call's writes. Such a call "
+            "runs again, so give its rows a unique key."
         )
 
     def note_kept(self, name: str, change: str) -> None:

@@ -19,6 +19,7 @@ from lull._base.errors import is_lull_module
 from lull._base.modules import is_own_module, is_standard_module
 from lull._base.occurrences import Undo
 from lull._resume.former.pickle_keys import FormerIdentity
+from lull._resume.inherited_state import inherited_state
 from lull._shipping.analysis import words_in
 from lull._shipping.bundle import Bundle
 from lull._shipping.call_seeds import plain_outline
@@ -101,6 +102,9 @@ def code_version(
             obstacle = f"{lacking} in {name}"
         shared = (*found.references, *found.instances)
         links += [positions.setdefault(id(one), len(positions)) for one in shared]
+    for name, digest in inherited_state(bundle, capture) if is_local else ():
+        ingredients[name] = digest or ""
+        obstacle = obstacle if digest else f"an object in {name}"
     wrappers = [bundle.variables.outline(one).digest for one in capture.definitions]
     variables = frozenset(job.requirements.variables - {"_"})
     functions = [one for one in capture.definitions if type(one) is types.FunctionType]

@@ -117,6 +117,9 @@ class Bundle:
             self.variables.fingerprint(settings).digest, job.module_sources(), self._files_digest()
         )
 
+    def unsent_settings(self) -> list[Any]:
+        return self._library_settings.unsent()
+
     def changed_settings(self) -> list[str]:
         """Names those that the script has changed since they were sent."""
         sent = _settings_by_name(self._interpreter, self.filters)

@@ -11,10 +11,12 @@ import dataclasses
 import dis
 import enum
 import functools
+import sys
 import types
 from collections.abc import Iterable, Iterator, MutableMapping, MutableSequence, MutableSet, Set
 from typing import Any, Callable, NamedTuple
 
+from lull._base.errors import LullError
 from lull._base.generators import generator_digest
 from lull._base.modules import is_own_module
 from lull._protocol.slots import UNSET, Slot, read_place
@@ -318,6 +320,11 @@ class SentVariables:
             slots += self._attribute_slots(definition, names)
             slots += [Slot(definition, "cell", name) for name in definition.__code__.co_freevars]
         for slot in slots:
+            if type(slot.holder) is str and slot.holder not in sys.modules:
+                raise LullError(
+                    f"The module {slot.holder} was loaded by its path. To send it, register it "
+                    f'too, with sys.modules["{slot.holder}"] = module.'
+                )
             owner, name = slot.place()
             yield (id(owner), name), slot, read_place(owner, name)
 

@@ -65,6 +65,7 @@ class LibrarySettings:
         self.sent: dict[str, str] = {}
         self.lost: list[str] = []
         """Descriptions of the changes that donors lack, and that may affect a result."""
+        self._lost_targets: set[str] = set()
 
     def steps(self) -> list[Step]:
         """Omits those that have changed, because they would reach the job's earlier calls too."""
@@ -84,6 +85,14 @@ class LibrarySettings:
         now = {target: repr(step.call) for target, step in steps.items() if step}
         return sorted({target for target, _ in now.items() ^ self.sent.items()})
 
+    def unsent(self) -> list[Any]:
+        """Returns the descriptions of the lost changes, and the present values of their targets."""
+        found: list[Any] = sorted(self.lost)
+        for target in sorted(self._lost_targets):
+            with contextlib.suppress(Exception):
+                found.append(_loaded_value(target))
+        return found
+
     def _search(self) -> dict[str, Step]:
         """Warns of the changes that no step repeats."""
         self._cells = _notebook_cells()
@@ -95,6 +104,7 @@ class LibrarySettings:
                     steps[target] = setting
                 elif setting not in self._reported:
                     self._reported.add(setting)
+                    self._lost_targets.add(target)
                     losses[target.partition(".")[0]].append(setting)
                     # The source need not be trusted for a setting that can be read back.
                     self.lost += [setting] if target != "numpy.seterr" else []

@@ -17,6 +17,7 @@ from lull._traces.settings import current_settings
 from lull._traces.variables import ALL_NAMES, StateVariable, module_variable, own_modules
 from lull._traces.walk import MutableIds, Reading, ValueWalk
 
+UNREADABLE_SUFFIX = ", for all that Lull can see"
 _unreadable_values = itertools.count()
 
 
@@ -149,7 +150,7 @@ def _variable_digests(readings: list[tuple[Reading, StateVariable]]) -> dict[str
     for reading, variable in readings:
         if reading.digest is None:
             # This comes first, so that `changed_name` returns it.
-            digests[f"{variable.name}, for all that Lull can see"].add(_digest_or_unique(reading))
+            digests[variable.name + UNREADABLE_SUFFIX].add(_digest_or_unique(reading))
         digests[variable.name].add(_digest_or_unique(reading))
         if reading.generators:
             digests[f"the random generator in {variable.name}"].add(b"".join(reading.generators))
