@@ -16,6 +16,7 @@ from front_ends import FRONT_ENDS, executor, lull_map, pool, restart
 from open_gateway import sent
 
 import lull
+from lull._local import sender
 from lull._local.payoff import Payoff
 from lull._local.worker_session import WorkerSession
 
@@ -345,12 +346,18 @@ def test_the_pools_of_a_script_share_a_job_and_take_calls_back(manual, monkeypat
     monkeypatch.setattr(
         WorkerSession, "offer", lambda self, calls: (report(self, calls), calls and go_on.acquire())
     )
+    # The pool ends before the sender has learnt that its calls have arrived.
+    has_ended, send = threading.Semaphore(0), sender.send_calls
+    monkeypatch.setattr(
+        sender, "send_calls", lambda *a, **k: (send(*a, **k), has_ended.acquire())[0]
+    )
     for rounds in (1, 2):
         with lull.Pool(1, local=True) as opened:
             result = opened.map_async(abs, range(6))
             job = sent(manual, 3 * rounds)
             go_on.release()
             assert result.get() == [*range(6)]
+        has_ended.release()
         manual.until(lambda: job.withdrawn == [[0, job.size]])  # noqa: B023
     assert len(manual.jobs) == 1 and job.computed_locally >= 6
 

@@ -79,7 +79,8 @@ class Sender:
     def wake(self) -> None:
         """Returns at once."""
         with self._lock:
-            self._is_due = bool(self._queue or self._jobs)
+            # A busy thread may be submitting the first job, whose calls are then to be withdrawn.
+            self._is_due = bool(self._queue or self._jobs) or not self._is_idle.is_set()
             if self._is_due and self._is_idle.is_set():
                 # Python 3.12 may refuse threads at exit.
                 with contextlib.suppress(RuntimeError):
