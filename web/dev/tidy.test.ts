@@ -30,6 +30,7 @@ import {
   usageContract,
 } from '../kernel/protocol/contracts/usage.ts';
 import type { Contract } from '../kernel/protocol/contract.ts';
+import * as retentionRecord from '../kernel/protocol/objects/retention-record.ts';
 import * as denyList from '../kernel/protocol/operator/deny-list.ts';
 import * as event from '../kernel/protocol/jobs/ledger-event.ts';
 import * as frame from '../kernel/protocol/transport/frame.ts';
@@ -556,12 +557,12 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 20,
+  version: 21,
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: '79b1393f654b7427',
+    directory: 'bda63c2d16a10581',
     executor: '67c96285a177fa27',
     frame: 'f35b2af241253d8d',
     gossip: 'dd4b92dc110ff29b',
@@ -576,7 +577,7 @@ const recorded = {
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
     scheduler: '7261ad5bb5ab1d5d',
-    signed: '9921bce30a5819c7',
+    signed: '541103eced0e5725',
     clock: '6251b739367f06ef',
     kernel: '91f50fd2180b758c',
     storage: 'a17165faf99b883d',
@@ -598,6 +599,7 @@ test('the wire schemas match their recorded hashes', () => {
       ...schemasOf(manifest),
       ...schemasOf(object),
       ...schemasOf(record),
+      ...schemasOf(retentionRecord),
     },
     gossip: [listsTopic, namesTopic, statementsTopic, statementRecordSchema],
     directory: schemasOf(directoryProtocol),

@@ -2,7 +2,7 @@
 // changing those changes the protocol.
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
-export const wireVersion = 20;
+export const wireVersion = 21;
 export const wireVersionMin = 20;
 export const manifestVersion = 4;
 /** Of the rules for default integers, in a Python job's manifest. */
@@ -234,6 +234,8 @@ export const eventsAheadMax = 1_024;
 export const settingsPerJobMax = 3_000;
 /** Of these, appends to an open job. */
 export const appendsPerJobMax = 2_000;
+/** How often the program of an attached job says that it is still running (rule 18). */
+export const callerHeartbeatMs = 15_000;
 export const codeBytesMax = 16 * 1024 * 1024;
 /** The encoded fields of an item's error, with its causes. */
 export const errorFieldsBytesMax = 16 * 1024;

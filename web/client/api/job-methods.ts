@@ -25,6 +25,11 @@ export interface Withdrawal {
 export interface JobMethods<Value = unknown> {
   pause(): Promise<void>;
   resume(): Promise<void>;
+  /**
+   * Ties the job to this program. Whenever the program has been gone or asleep for about a minute,
+   * the job is paused, until the program returns or another calls `resume`.
+   */
+  attach(): Promise<void>;
   /** Ends the job for good. Its finished results stay, but a full store may remove them. */
   cancel(): Promise<void>;
   /** Removes the job and its data from all stores. An unfinished job is cancelled first. */
@@ -128,6 +133,7 @@ const ranges = { type: 'array', items: { type: 'array', items: integer } };
 export const jobMethods: Readonly<Record<JobMethod, MethodDescriptor>> = {
   pause: { http: { summary: 'Pauses the job' } },
   resume: { http: { summary: 'Resumes the job' } },
+  attach: {},
   cancel: { http: { summary: 'Cancels the job, and keeps its finished results' } },
   delete: {},
   extend: {

@@ -84,6 +84,8 @@ function describeWait(wait: WaitCause): string {
       return 'Some results cannot be read until the browsers that store them are back online.';
     case 'evictable-results':
       return 'Some results are not online, and may have been removed to make room. Their stores get a moment to return.';
+    case 'no-caller':
+      return 'Paused, because its program has stopped responding. It continues when that returns.';
     case 'slow-submission':
       return 'Still submitting: the input is large, or this machine or its peers are overloaded.';
     case 'link-replaced':

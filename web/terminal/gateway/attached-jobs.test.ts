@@ -12,6 +12,7 @@ test.each([
     const job = {
       open: true,
       progress,
+      attach: vi.fn<Job['attach']>(async () => undefined),
       close: vi.fn<Job['close']>(),
       cancel: vi.fn<Job['cancel']>(),
     };

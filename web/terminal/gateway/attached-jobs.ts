@@ -1,5 +1,6 @@
 // Ends a job whose attached client is gone, so that donors do not compute for a killed program. A
 // broken connection looks the same, so the client has a grace period in which to attach again.
+// If the gateway dies too, its heartbeats stop, and donors pause the job.
 import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../client/sdk/errors.ts';
@@ -20,6 +21,9 @@ interface Attachment {
   readonly sent: RangeSet;
 }
 
+/** It fails for another identity's job, and on an older site. The results still arrive. */
+const startHeartbeats = (job: Job): void => void job.attach().catch(() => undefined);
+
 export class AttachedJobs {
   readonly #byJob = new Map<string, Attachment>();
   readonly #cancelled = new WeakSet<Job>();
@@ -30,6 +34,7 @@ export class AttachedJobs {
   /** Ends a job that has just been submitted, unless its first stream attaches in time. */
   async expectStream(job: Job, isTransient: boolean): Promise<void> {
     if (isTransient) this.#transient.add(job);
+    startHeartbeats(job);
     const attachment = { streams: 0, sent: new RangeSet() };
     this.#byJob.set(job.id, attachment);
     await this.gracePeriod(firstGracePeriodMs);
@@ -47,6 +52,7 @@ export class AttachedJobs {
     const attachment = this.#byJob.get(job.id) ?? { streams: 0, sent: new RangeSet() };
     this.#byJob.set(job.id, attachment);
     attachment.streams++;
+    startHeartbeats(job);
     try {
       if (!disconnected.aborted) await stream(attachment.sent);
     } catch (error) {

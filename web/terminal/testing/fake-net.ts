@@ -29,6 +29,7 @@ export function fakeNet(
     'pause',
     'resume',
     'cancel',
+    'attach',
     'delete',
     'extend',
     'release',

@@ -34,6 +34,7 @@ import { waitForEarlierJob } from '../inputs/earlier-job.ts';
 import { JobView } from './job-view.ts';
 import { renewalOf } from '../../../kernel/protocol/jobs/job-life.ts';
 import { extendJob, renewJob } from '../release/job-expiry.ts';
+import { CallerHeartbeat } from '../release/caller-heartbeat.ts';
 import { renewHolds } from '../release/file-holds.ts';
 import { findRetentionRecord } from '../release/retention-records.ts';
 import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
@@ -51,6 +52,7 @@ export class JobHandle extends JobView implements Job {
   #isSubmittedHere = false;
   #isExtendedHere = false;
   #renewAt = 0;
+  readonly #heartbeat = new CallerHeartbeat(this.host);
   readonly uploads = new Transfers(this.host, (sum, isBehind) =>
     this.lifecycle.report('upload', sum && { ...sum, isBehind }),
   );
@@ -125,6 +127,7 @@ export class JobHandle extends JobView implements Job {
     if (isActive) this.autoRelease.renewLease();
     const { summary } = this.lifecycle;
     if (summary === undefined || hasEnded(this)) return;
+    this.#heartbeat.sendIfDue(summary);
     // A program behind a port waits unseen. A gateway's forgotten jobs are paused or idle.
     const hasWork = this.state !== 'paused' && undecidedCount(summary) > 0;
     if (!(isActive || this.isAwaited || (this.#isSubmittedHere && hasWork))) return;
@@ -166,11 +169,16 @@ export class JobHandle extends JobView implements Job {
     await this.#writeSetting({ paused: true }, ({ state }) => state === 'paused');
   }
   async resume(): Promise<void> {
+    await this.#heartbeat.detachOthers(await this.#requireSubmitter());
     await this.#writeSetting(
       { paused: false },
       ({ state, activity }) => state !== 'paused' || activity.kind === 'suspended',
     );
     if (this.state === 'paused') throw new LullError('refused', this.reason);
+  }
+  async attach(): Promise<void> {
+    const summary = await this.#requireSubmitter();
+    if (!hasEnded(summary)) await this.#heartbeat.attach(summary);
   }
   async cancel(): Promise<void> {
     if (this.submission && (await this.abortSubmission())) return;
@@ -269,6 +277,7 @@ export class JobHandle extends JobView implements Job {
     const lacksInputs = async () => !(await hasInputs(bus, summary, ranges));
     await throwIfRemoved(bus, summary, ranges, this.host.wall(), lacksInputs);
     await this.autoRelease.retain();
+    await this.#heartbeat.detachOthers(summary);
     if (isEvictable(summary.release)) await renewHolds(bus, summary, this.expiresAt);
     for (let at = 0; at < ranges.length; at += failedRangesMax)
       await this.#writeSetting({

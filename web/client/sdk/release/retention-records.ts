@@ -11,7 +11,10 @@ import type { IdentityId, JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
 
 type Update = RequestOf<typeof blocksContract, 'releases', 'update'>;
-export type RetentionChange = Pick<Update, 'state' | 'received' | 'evictableAt' | 'extendedTo'>;
+export type RetentionChange = Pick<
+  Update,
+  'state' | 'received' | 'evictableAt' | 'attached' | 'extendedTo'
+>;
 
 /** @throws LullError */
 export async function updateRetentionRecord(bus: Bus, update: Update): Promise<void> {

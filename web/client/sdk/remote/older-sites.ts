@@ -33,6 +33,7 @@ export const laterMethods: readonly string[] = [
   'serve',
   'removeService',
   'results-input',
+  'attach',
 ];
 
 /** Such a site sends only a message. Node must recognise an audit, or it would never start one. */

@@ -41,6 +41,8 @@ export type WaitCause =
   | { readonly cause: 'unreachable'; readonly message: string }
   /** Like 'offline-results', for a job that full stores may remove. */
   | { readonly cause: 'evictable-results' }
+  /** The job is attached to a program that sends no heartbeats, and is paused meanwhile. */
+  | { readonly cause: 'no-caller' }
   /** The job, or an append to it, is still being stored. */
   | { readonly cause: 'slow-submission' }
   | { readonly cause: 'last-checks' | 'audit' | 'offline-results' | OutdatedCause };

@@ -66,6 +66,7 @@ export const releaseResources = {
         state: v.optional(retentionRecordSchema.entries.state),
         received: v.optional(v.array(rangeSchema)),
         evictableAt: v.optional(v.nullable(amount)),
+        attached: v.optional(v.boolean()),
         extendedTo: retentionRecordSchema.entries.extendedTo,
         usedBy: retentionRecordSchema.entries.usedBy,
       }),
@@ -75,9 +76,13 @@ export const releaseResources = {
     query: operation('local', empty, retentionRecordsSchema),
     /**
      * Also asks other stores. Anybody can sign a retention record with that id, so check its
-     * `owner`.
+     * `owner`. With `follow`, this tab replicates all retention records from now on.
      */
-    lookup: operation('local', byId, retentionRecordsSchema),
+    lookup: operation(
+      'local',
+      v.strictObject({ ...byId.entries, follow: v.optional(v.literal(true)) }),
+      retentionRecordsSchema,
+    ),
   },
   /**
    * Signed retention records, between peers (services/blocks/retention records/retention

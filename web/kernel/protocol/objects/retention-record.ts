@@ -58,6 +58,8 @@ export const retentionRecordSchema = v.strictObject({
   received: v.optional(listOf(rangeSchema, receivedRangesMax)),
   /** The job's program has all results. If later than `at`, the end of its caller's lease instead. */
   evictableAt: v.optional(amount),
+  /** The job's program renews this record as a heartbeat, without which the job pauses. */
+  attached: v.optional(v.literal(true)),
   /** The job's new expiry. It only grows. */
   extendedTo: v.optional(amount),
   /** Makes this a hold: the owner's job with this nonce needs the file, which may be anybody's. */

@@ -172,6 +172,7 @@ function activityOf(log: JobLog): JobActivity {
   if (state === 'cancelled') return { kind: 'ended' };
   if (state === 'paused' && suspension !== undefined)
     return { kind: 'suspended', message: suspension };
+  if (state === 'paused' && log.isCallerAway) return { kind: 'waiting', cause: 'no-caller' };
   if (state === 'queued' && refusal !== undefined)
     return { kind: 'waiting', cause: 'refused', message: refusal };
   const { activity } = log.fold;

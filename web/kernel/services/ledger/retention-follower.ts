@@ -96,6 +96,12 @@ export class RetentionFollower {
     );
   }
 
+  /** Looks the job up regardless of earlier attempts, and subscribes to later retention records. */
+  async follow(job: JobId): Promise<void> {
+    const found = await blocksClient.findRetentionRecords(this.bus, { id: job, follow: true });
+    if (found.ok) await this.#apply(found.value.body.releases);
+  }
+
   async #apply(records: readonly RetentionRecord[]): Promise<void> {
     for (const log of await this.store.release(records))
       if (isReleased(log.release)) this.#dropUntagged(log);

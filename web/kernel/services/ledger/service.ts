@@ -45,6 +45,7 @@ import { JobRoles } from './job-roles.ts';
 import { shardHandlers } from './handlers/shards.ts';
 import { EventWriter } from './storage/event-writer.ts';
 import { RetentionFollower } from './retention-follower.ts';
+import { CallerMonitor } from './caller-monitor.ts';
 import { DonorWorkCounter } from './donor-work.ts';
 import { JobHistory } from './job-history.ts';
 import { jobExpiredReason } from '../../protocol/objects/retention.ts';
@@ -60,6 +61,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         const root = store.index.get(log.scope.job);
         return root && publisher.changed(root, decided, false);
       }
+      callers.observe(log);
       publisher.changed(log, decided, endedNow);
       if (log.isArchived) return;
       replication.changed(log);
@@ -72,6 +74,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     fetchRetentionRecord: (job) => releases.fetch(job),
     dropped: (job, cause) => {
       writer.dropJob(job.id);
+      callers.drop(job.id);
       publisher.unlist(job.id);
       if (cause === 'archived') return;
       publisher.removed(job);
@@ -93,6 +96,11 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     (root, shard) => donorWork.update(root, [shard]),
   );
   const releases: RetentionFollower = new RetentionFollower(context, store);
+  const callers = new CallerMonitor({
+    clock: platform.clock,
+    follow: (job) => void releases.follow(job),
+    onPaused: (log) => publisher.changed(log, [], false),
+  });
   const router = new JobRouter(self.identity, roles, shards);
   const bundles = new ShardBundleReader(platform, context);
   const publisher = new JobPublisher(platform, context, store, describe);

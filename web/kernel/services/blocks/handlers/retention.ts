@@ -27,7 +27,8 @@ export function createRetentionHandlers(
         await state.loaded;
         // It must supersede what another of the owner's machines has signed, whatever that one's clock.
         const isLasting = change.extendedTo !== undefined || (change.state ?? 'kept') !== 'kept';
-        if (isLasting || change.evictableAt === null) await retentionSync.fetch(change.subject);
+        if (isLasting || change.evictableAt === null || change.attached !== undefined)
+          await retentionSync.fetch(change.subject);
         const { signed, applied } = await records.issue(change);
         // A tab without a store may exit next, and its last retention record would be lost with it.
         const mayBeLost = isLasting && own.store() === null;
@@ -39,8 +40,9 @@ export function createRetentionHandlers(
         await state.loaded;
         return { releases: table.entries().map(({ record }) => record) };
       },
-      lookup: async ({ id }) => {
+      lookup: async ({ id, follow }) => {
         await state.loaded;
+        if (follow) retentionSync.replicate();
         // A tab that does not replicate retention records may have missed the end of a hold.
         const holders = table
           .holdsOn(id)

@@ -118,6 +118,7 @@ export class RetentionStore {
       usedBy,
       job = before?.job,
       evictableAt = before?.evictableAt ?? null,
+      attached = before?.attached,
     } = change;
     const state =
       retentionStates.findLast((each) => each === change.state || each === before?.state) ?? 'kept';
@@ -141,6 +142,7 @@ export class RetentionStore {
     return {
       ...record,
       ...(received.length > 0 && { received }),
+      ...(attached === true && state === 'kept' && { attached }),
       ...(evictableAt !== null &&
         state === 'kept' && { evictableAt: Math.max(evictableAt, earliest) }),
     };
@@ -163,7 +165,8 @@ export class RetentionStore {
     if (added.length === 0) return;
     // A store that loses one of these in a crash only keeps data for longer.
     const transient = added.every(
-      ({ evictableAt, extendedTo }) => evictableAt !== undefined && extendedTo === undefined,
+      ({ evictableAt, attached, extendedTo }) =>
+        (evictableAt !== undefined || attached === true) && extendedTo === undefined,
     );
     // If the disk is full, the retention record still applies, and other stores remember it.
     await Promise.all([

@@ -76,6 +76,8 @@ export class JobLog {
    * counts as paused.
    */
   suspension: string | undefined;
+  /** Whether it is attached to a program that has fallen silent. It then counts as paused too. */
+  isCallerAway = false;
   release: RetentionRecord | undefined;
   /** Why a donor has refused the job. Only its submitter records this. */
   refusal: string | undefined;
@@ -144,7 +146,7 @@ export class JobLog {
     if (this.failure !== undefined) return 'failed';
     if (this.fold.ended) return this.fold.state;
     if (this.#isStoppedByRetentionRecord) return 'cancelled';
-    return this.suspension === undefined ? this.fold.state : 'paused';
+    return this.suspension === undefined && !this.isCallerAway ? this.fold.state : 'paused';
   }
 
   get isMarkedSharded(): boolean {

@@ -1,0 +1,65 @@
+// Pauses an attached job while its caller sends no heartbeats (rule 18). Each tab decides that by
+// itself, and nothing is written, so the job continues when the caller wakes up.
+import type { JobId } from '../../lib/ids.ts';
+import { callerHeartbeatMs } from '../../limits.ts';
+import type { Clock } from '../../platform.ts';
+import { Timer } from '../../runtime/timer.ts';
+import type { JobLog } from './storage/job-log.ts';
+
+/** Counting checks, rather than time, keeps this machine's own sleep from pausing a job. */
+const missesMax = 5;
+
+export interface CallerMonitorDeps {
+  readonly clock: Clock;
+  /** Asks other stores for the job's heartbeats, now and in future. */
+  follow(job: JobId): void;
+  onPaused(log: JobLog): void;
+}
+
+export class CallerMonitor {
+  /** `sentAt` is by the caller's clock. */
+  readonly #latest = new Map<JobLog, { readonly sentAt: number; misses: number }>();
+  readonly #timer: Timer;
+
+  constructor(private readonly deps: CallerMonitorDeps) {
+    this.#timer = new Timer(deps.clock, () => this.#check());
+  }
+
+  /** Call after each change of a job, before it is published. */
+  observe(log: JobLog): void {
+    const { release } = log;
+    const latest = this.#latest.get(log);
+    if (release?.attached !== true || log.ended) {
+      this.#latest.delete(log);
+      log.isCallerAway = false;
+    } else if (release.at !== latest?.sentAt) {
+      // A tab that has just been opened must not compute for a caller that left long ago. If a clock
+      // is merely wrong, the next heartbeat corrects this.
+      log.isCallerAway = latest === undefined && this.#isOld(release.at);
+      if (log.isCallerAway) this.deps.follow(log.id);
+      this.#latest.set(log, { sentAt: release.at, misses: 0 });
+      this.#timer.start(callerHeartbeatMs);
+    }
+  }
+
+  drop(job: JobId): void {
+    for (const log of this.#latest.keys()) if (log.id === job) this.#latest.delete(log);
+  }
+
+  #isOld(sentAt: number): boolean {
+    const { clock } = this.deps;
+    return (clock.earliestWall?.() ?? clock.wall()) - sentAt > 2 * missesMax * callerHeartbeatMs;
+  }
+
+  #check(): void {
+    for (const [log, latest] of this.#latest) {
+      if (log.isCallerAway) continue;
+      this.#timer.start(callerHeartbeatMs);
+      // A tab that stores nothing gets heartbeats only from a caller in its own group.
+      if (++latest.misses === missesMax - 1) this.deps.follow(log.id);
+      if (latest.misses < missesMax) continue;
+      log.isCallerAway = true;
+      this.deps.onPaused(log);
+    }
+  }
+}
