@@ -69,6 +69,7 @@ export function optionsFromEnvironment(
     operatorDirectory: environment.OPERATOR_DIRECTORY || null,
     packagesDirectory: environment.PYTHON_PACKAGES || null,
     packagesMirror: packagesMirror(environment),
+    ...(environment.SHARE_ENGINES === '1' && { sharesEngines: true }),
     broker: broker(environment),
     region: environment.REGION ?? '',
     bootDocument: bootDocument(environment),

@@ -85,6 +85,8 @@ export interface ServerOptions extends PackageSources {
   /** Of the stores that run beside this server. Tabs believe their usage statements. */
   readonly storeIdentities?: ReadonlySet<string>;
   readonly description?: SiteDescription | undefined;
+  /** Whether donors get engines from each other, to spare this server's uplink. */
+  readonly sharesEngines?: boolean;
   /** Exceptions to the pages' Permissions-Policy. They never apply to the sandbox. */
   readonly allowedFeatures?: readonly string[];
   /** Passed on in /config.json, so that stores and donors recognise the site at a new address. */
@@ -198,6 +200,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       operator: operator?.key ?? null,
       turn: turn !== null,
       relay: limits.relayBytesPerDayMax > 0,
+      sharesEngines: options.sharesEngines,
       identity: options.identity,
       invite: await options.invite,
       rates: options.rates,

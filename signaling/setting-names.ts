@@ -34,6 +34,7 @@ export const settingHelp: Readonly<Record<string, string>> = {
   PREVIOUS_SITES: 'A folder of earlier copies of `dist/site`. Default: `dist/previous`.',
   PYTHON_PACKAGES: 'A folder of Python wheels to serve.',
   PYTHON_MIRROR: 'The source of other Python packages, or `off`. Default: `cdn.jsdelivr.net`.',
+  SHARE_ENGINES: 'For a slow uplink, `1` lets donors get Python from each other.',
   CACHE_DIRECTORY: 'The download cache. Default: `~/.cache/lull`.',
   BOOT_DOCUMENT: 'A file to serve as `/boot.xml`, such as one with the SOAP binding.',
   SITE_DIRECTORY: 'The built site. Default: `dist/site`.',

@@ -141,7 +141,7 @@ async function run(): Promise<void> {
       signer: identity.value.signer,
       machine: browserMachine(),
       mayGoDormant: true,
-      sandbox: () => workerSandbox({ clock }),
+      sandbox: () => workerSandbox({ clock, sharesEngines: site.value.sharesEngines }),
       site: site.value,
       joined: profile.joined,
       relay,

@@ -563,7 +563,7 @@ const recorded = {
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
     directory: 'bda63c2d16a10581',
-    executor: '67c96285a177fa27',
+    executor: 'd183357bbfba1126',
     frame: 'f35b2af241253d8d',
     gossip: 'dd4b92dc110ff29b',
     groups: 'f69d18166cece6db',

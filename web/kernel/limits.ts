@@ -236,6 +236,8 @@ export const settingsPerJobMax = 3_000;
 export const appendsPerJobMax = 2_000;
 /** How often the program of an attached job says that it is still running (rule 18). */
 export const callerHeartbeatMs = 15_000;
+/** Small, because a tab passes a segment of an engine on only once it is whole. */
+export const engineSegmentBytes = 256 * 1024;
 export const codeBytesMax = 16 * 1024 * 1024;
 /** The encoded fields of an item's error, with its causes. */
 export const errorFieldsBytesMax = 16 * 1024;

@@ -352,6 +352,20 @@ export interface SandboxHost {
   readonly codeCacheKey?: string | undefined;
 }
 
+/** This tab's copy of an engine, as the segments that tabs pass to each other. */
+export interface SharedEngine {
+  /** Differs between builds of the engine. */
+  readonly id: string;
+  /** From the site: the start of each segment's SHA-256, in hex. */
+  readonly hashes: readonly string[];
+  isComplete(): Promise<boolean>;
+  /** Waits for the segment while the engine is being fetched. Undefined if it does not come. */
+  read(index: number): Promise<Uint8Array | undefined>;
+  /** This and `write` are for the `fromPeers` of `Sandbox.fetchEngine`. */
+  missingSegments(): number[];
+  write(index: number, bytes: Uint8Array): void;
+}
+
 export interface Sandbox {
   /**
    * Loads the job's code; the first event is 'ready' or 'failed'. Faults: 'overloaded', 'internal';
@@ -361,12 +375,16 @@ export interface Sandbox {
   open(job: SandboxJob, host: SandboxHost): Promise<Outcome<SandboxInstance>>;
   /**
    * Downloads what `open` would have to for this runtime, and fails as it would. There is no
-   * progress if the engine is already here.
+   * progress if the engine is already here. Before it asks the site for anything, it awaits
+   * `fromPeers`, unless an earlier call is still under way.
    */
   fetchEngine?(
     runtime: Runtime,
     onProgress: (progress: Transfer) => void,
+    fromPeers?: () => Promise<void>,
   ): Promise<Outcome<unknown>>;
+  /** Undefined if the runtime needs no download, or each tab is to get it from the site. */
+  sharedEngine?(runtime: Runtime): SharedEngine | undefined;
   /** Keeps one empty frame warm, or drops it. */
   warm(on: boolean): void;
   /**

@@ -62,7 +62,7 @@ export const serviceDependencies: Readonly<Record<string, readonly string[]>> = 
   ledger: ['abuse', 'blocks', 'groups', 'membership', 'resources', 'tracker'],
   durability: ['blocks', 'groups', 'ledger', 'membership', 'resources', 'tracker'],
   queue: ['blocks', 'groups', 'ledger', 'membership', 'tracker'],
-  executor: ['blocks', 'ledger', 'resources'],
+  executor: ['blocks', 'ledger', 'membership', 'resources'],
   apps: ['abuse', 'blocks', 'executor', 'groups', 'membership', 'resources', 'tracker'],
   usage: ['apps', 'blocks', 'ledger', 'membership', 'tracker'],
   dormancy: ['apps', 'durability', 'ledger', 'membership', 'resources', 'tracker'],

@@ -13,7 +13,8 @@ function site() {
   const servers = new Map<string, FakeFileServer>();
   const serve = (path: string, file: Uint8Array) => {
     servers.set(path, new FakeFileServer(file));
-    return { path, bytes: file.length, sha256: createHash('sha256').update(file).digest('hex') };
+    const sha256 = createHash('sha256').update(file).digest('hex');
+    return { path, bytes: file.length, sha256, segments: [sha256] };
   };
   const python = {
     script: serve('/script.gz', script),
@@ -85,6 +86,44 @@ test('a damaged file is neither used nor cached', async () => {
   });
   library.file = file;
   expect(await textsOf(loader)).toEqual(texts);
+});
+
+test('the site sends only what peers have not', async () => {
+  const { library, newLoader } = site();
+  const loader = newLoader();
+  const engine = loader.shared('python')!;
+  await loader.load('python', undefined, async () => {
+    expect(engine.missingSegments()).toEqual([0, 1]);
+    engine.write(1, library.file);
+  });
+  expect(await textsOf(loader)).toEqual(texts);
+  expect(library.ranges).toEqual([]);
+});
+
+test('peers read a segment as soon as it arrives, and from the cache at a later visit', async () => {
+  const { library, newLoader } = site();
+  const loader = newLoader();
+  const engine = loader.shared('python')!;
+  expect([await engine.isComplete(), await engine.read(1)]).toEqual([false, undefined]);
+  let reading: Promise<Uint8Array | undefined> | undefined;
+  await loader.load('python', undefined, async () => void (reading = engine.read(1)));
+  const later = newLoader().shared('python')!;
+  const expected = new Uint8Array(library.file);
+  expect([await reading, await later.read(1)]).toEqual([expected, expected]);
+  expect([await later.isComplete(), await later.read(2)]).toEqual([true, undefined]);
+});
+
+test('a failed download ends the reads that wait for it', async () => {
+  const { library, newLoader } = site();
+  library.connections.push({ fails: 502 });
+  const loader = newLoader();
+  let reading: Promise<unknown> | undefined;
+  await loader.load(
+    'python',
+    undefined,
+    async () => void (reading = loader.shared('python')!.read(1)),
+  );
+  expect(await reading).toBeUndefined();
 });
 
 test('a page whose files are gone is outdated', async () => {

@@ -1,38 +1,47 @@
-// Loads the engine of a runtime other than JavaScript on first use, from the browser's cache or the
-// site, and holds it for the lifetime of the page.
-import { ResumableDownload, StatusError } from '../../data/http/resumable-download.ts';
+// Loads the engine of a runtime other than JavaScript on first use, and holds it for the lifetime of
+// the page.
+import { StatusError } from '../../data/http/resumable-download.ts';
 import { SharedTransfers } from '../../kernel/lib/async/shared-transfers.ts';
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import type { Transfer } from '../../kernel/lib/jobs/activity.ts';
 import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
-import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
+import type { SharedEngine } from '../../kernel/platform.ts';
 import type { EngineFiles } from '../../kernel/protocol/sandbox/frame-messages.ts';
 import type { EngineFile, EngineIndex, SiteEngine } from '../../data/http/engine-index.ts';
-import { cachedFile, cacheFile } from './engine-cache.ts';
+import { EngineDownload, filesOf } from './engine-download.ts';
 
 type ReportProgress = (progress: Transfer) => void;
 
 export class EngineLoader {
   readonly #engines = new SharedTransfers<Runtime, EngineFiles, Transfer>(Infinity);
-  /** By path. They outlast a failure, so that the next attempt resumes. */
-  readonly #downloads = new Map<string, ResumableDownload>();
+  readonly #downloads: ReadonlyMap<SiteEngine, EngineDownload>;
 
-  constructor(private readonly index: EngineIndex) {}
+  constructor(private readonly index: EngineIndex) {
+    const engines = Object.values(index).filter((engine) => typeof engine === 'object');
+    const paths = engines.flatMap(filesOf).map(({ path }) => path);
+    this.#downloads = new Map(engines.map((engine) => [engine, new EngineDownload(engine, paths)]));
+  }
+
+  /** Undefined for a runtime that needs no download. */
+  shared(runtime: Runtime): SharedEngine | undefined {
+    const engine = this.index[runtime];
+    return typeof engine === 'object' ? this.#downloads.get(engine) : undefined;
+  }
 
   /** Undefined for the engine that is built into the sandbox page. */
   async load(
     runtime: Runtime,
     onProgress: ReportProgress = () => undefined,
+    fromPeers?: () => Promise<void>,
   ): Promise<Outcome<EngineFiles | undefined>> {
     const engine = this.index[runtime];
     if (engine === undefined)
       return failure('not-found', `This site was built without the "${runtime}" runtime.`);
     if (engine === 'built-in') return success(undefined);
     try {
-      return success(
-        await this.#engines.get(runtime, (report) => this.#loadFiles(engine, report), onProgress),
-      );
+      const transfer = async (report: ReportProgress) =>
+        unpackEngine(engine, await this.#downloads.get(engine)!.fetch(report, fromPeers));
+      return success(await this.#engines.get(runtime, transfer, onProgress));
     } catch (error) {
       // File names change with each build of the site.
       if (error instanceof StatusError && error.status === 404)
@@ -44,61 +53,18 @@ export class EngineLoader {
       return failure('unreachable', `The runtime could not be downloaded from the site: ${reason}`);
     }
   }
-
-  async #loadFiles(engine: SiteEngine, report: ReportProgress): Promise<EngineFiles> {
-    const files = filesOf(engine);
-    const cached = await Promise.all(files.map(({ path }) => cachedFile(path)));
-    const doneBytes = files.map(({ path }, i) =>
-      cached[i] ? cached[i].size : (this.#downloads.get(path)?.doneBytes ?? 0),
-    );
-    const meter = new TransferMeter(performance);
-    const totalBytes = sum(files.map(({ bytes }) => bytes));
-    const loads = files.map(async (file, i) => {
-      const onProgress = (bytes: number) => {
-        doneBytes[i] = bytes;
-        report(meter.read(sum(doneBytes), totalBytes));
-      };
-      return unpack(file, cached[i] ?? (await this.#download(file, onProgress)));
-    });
-    // The next attempt must not find a download still running.
-    await Promise.allSettled(loads);
-    const [script, ...assets] = await Promise.all(loads);
-    for (const { path } of files) this.#downloads.delete(path);
-    const names = Object.keys(engine.assets).map((name) => name.replace(/\.gz$/, ''));
-    return {
-      script: script!,
-      assets: Object.fromEntries(names.map((name, i) => [name, assets[i]!])),
-    };
-  }
-
-  async #download(
-    { path, sha256 }: EngineFile,
-    onProgress: (doneBytes: number) => void,
-  ): Promise<Blob> {
-    const download =
-      this.#downloads.get(path) ??
-      // An earlier release's service worker may still control this page. It leaves only Range
-      // requests alone.
-      new ResumableDownload(({ signal, headers }) =>
-        fetch(path, { signal, headers: { Range: 'bytes=0-', ...headers } }),
-      );
-    this.#downloads.set(path, download);
-    const blob = await download.blob(onProgress);
-    const digest = await crypto.subtle.digest('SHA-256', await blob.arrayBuffer());
-    if (hexOf(new Uint8Array(digest)) !== sha256) {
-      this.#downloads.delete(path);
-      throw new Error(`${path} does not match its hash`);
-    }
-    const current = Object.values(this.index).flatMap((engine) =>
-      typeof engine === 'object' ? filesOf(engine).map((file) => file.path) : [],
-    );
-    await cacheFile(path, blob, current);
-    return blob;
-  }
 }
 
-const filesOf = ({ script, assets }: SiteEngine) => [script, ...Object.values(assets)];
-const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0);
+async function unpackEngine(engine: SiteEngine, blobs: readonly Blob[]): Promise<EngineFiles> {
+  const [script, ...assets] = await Promise.all(
+    filesOf(engine).map(async (file, at) => unpack(file, blobs[at]!)),
+  );
+  const names = Object.keys(engine.assets).map((name) => name.replace(/\.gz$/, ''));
+  return {
+    script: script!,
+    assets: Object.fromEntries(names.map((name, at) => [name, assets[at]!])),
+  };
+}
 
 const unpack = ({ path }: EngineFile, blob: Blob): Blob | Promise<Blob> =>
   path.endsWith('.gz')

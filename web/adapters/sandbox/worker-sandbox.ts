@@ -27,6 +27,8 @@ export interface WorkerSandboxOptions {
   readonly clock: Clock;
   /** Default '/sandbox.html'. */
   readonly url?: string;
+  /** Whether tabs pass engines to each other. */
+  readonly sharesEngines?: boolean;
 }
 
 const framesMax = 64;
@@ -184,7 +186,8 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
         ),
       );
     },
-    fetchEngine: (runtime, onProgress) => engineLoader.load(runtime, onProgress),
+    fetchEngine: (...args) => engineLoader.load(...args),
+    sharedEngine: (runtime) => (options.sharesEngines ? engineLoader.shared(runtime) : undefined),
     allowGrace: (on) => process.allowGrace(on),
     // It fails if memory is short.
     mergeChunks: (chunks, from) => mergeSnapshots(chunks, from, nextTurn).catch(() => undefined),

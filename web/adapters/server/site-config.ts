@@ -33,6 +33,7 @@ const configSchema = v.object({
   /** Whether /turn.json has credentials for a TURN server. */
   turn: v.optional(v.boolean(), false),
   relay: v.optional(v.boolean(), false),
+  sharesEngines: v.optional(v.boolean(), false),
   rates: v.fallback(v.nullable(ratesSchema), null),
   billing: v.fallback(v.nullable(billingSchema), null),
   fingerprint: v.nullish(v.string(), null),
@@ -56,6 +57,8 @@ export interface Site {
   readonly hasTurn: boolean;
   /** Whether the server itself relays. */
   readonly relay: boolean;
+  /** Whether donors get engines from each other, to spare the site's uplink. */
+  readonly sharesEngines: boolean;
   /** Of the key of `lull start --invite`. */
   readonly invite: KeyFingerprint | null;
   readonly bootDocument: string;
@@ -117,6 +120,7 @@ export async function loadSite(
       turn,
       hasTurn,
       relay: parsed.output.relay,
+      sharesEngines: parsed.output.sharesEngines,
       billing: parsed.output.billing ?? flatBilling(rates),
       fingerprint,
       description: parsed.output.description,

@@ -5,6 +5,8 @@ export interface EngineFile {
   readonly path: string;
   readonly bytes: number;
   readonly sha256: string;
+  /** The first 32 hex digits of each segment's SHA-256, by which a peer's copy is checked. */
+  readonly segments: readonly string[];
 }
 
 export interface SiteEngine {

@@ -42,6 +42,12 @@ export class ResumableDownload {
     return this.#doneBytes;
   }
 
+  /** Skips the file's first bytes, which the caller has from elsewhere. Call it before `chunks`. */
+  from(offset: number): this {
+    this.#doneBytes = offset;
+    return this;
+  }
+
   /** The whole file. After a rejection, another call continues. @throws as `chunks` does */
   async blob(onProgress: (doneBytes: number, totalBytes: number) => void): Promise<Blob> {
     for await (const chunk of this.chunks()) {

@@ -2,12 +2,12 @@
 // Vite plugin that builds /engines/: a script and assets for each runtime except JavaScript. File
 // names carry a content hash, so browsers can cache them indefinitely. The page finds them in
 // 'virtual:engines'.
-import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build, type Plugin } from 'vite';
 import { recordPackages } from './bundled-packages.ts';
+import { describeEngineFile } from './describe-engine-file.ts';
 import type { EngineFile, EngineIndex } from '../../data/http/engine-index.ts';
 import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
 import { pythonAssets, pythonLockFile } from './python-assets.ts';
@@ -75,10 +75,9 @@ async function makeAll(
   const index: Record<string, EngineIndex[string]> = {};
   const files = new Map<string, Uint8Array>();
   const add = (name: string, bytes: Uint8Array): EngineFile => {
-    const sha256 = createHash('sha256').update(bytes).digest('hex');
-    const path = `engines/${name.replace(/(?=\.[^.]+$)/, `-${sha256.slice(0, 12)}`)}`;
-    files.set(path, bytes);
-    return { path: `/${path}`, bytes: bytes.length, sha256 };
+    const file = describeEngineFile(name, bytes);
+    files.set(file.path.slice(1), bytes);
+    return file;
   };
   for (const [runtime, source] of Object.entries(sources)) {
     if (source === 'built-in') {

@@ -15,6 +15,8 @@ export const executorClient = createClient(executorContract, {
   getItemState: ['states', 'get'],
   mergeItemState: ['states', 'update'],
   prefetchState: ['states', 'create'],
+  getEngineTicket: ['engines', 'lookup'],
+  fetchEngineSegment: ['engines', 'get'],
   evaluate: ['evaluations', 'submit'],
   runTrial: ['trials', 'submit'],
 });

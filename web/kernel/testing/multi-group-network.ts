@@ -15,6 +15,7 @@ import { SharedUplink } from './shared-uplink.ts';
 
 type Blocks = typeof blocksContract;
 export type UplinkedPeer = TestPeer & { readonly uplink: SharedUplink };
+type TabOptions = StartOptions & { readonly donates?: boolean };
 
 const uplinkBytesPerMs = 1_250;
 const hour = 3_600_000;
@@ -35,26 +36,29 @@ export class MultiGroupNetwork extends TestGroup {
   }
 
   /** Opens tabs, which fill the groups in order, and lets them meet. */
-  async open(
-    count: number,
-    { donates = true, ...options }: StartOptions & { donates?: boolean } = {},
-  ): Promise<UplinkedPeer[]> {
+  async open(count: number, options: TabOptions = {}): Promise<UplinkedPeer[]> {
     for (let i = 0; i < count; i++) {
-      const name = `tab ${this.tabs.length}`;
-      const uplink = new SharedUplink(this.clock, uplinkBytesPerMs);
-      const storage = () =>
-        memoryStorage(seededRandom(name), { durable: true, quotaBytes: 2 ** 33 });
-      const peer = await this.start(name, {
-        storage,
-        transport: (transport) => uplink.wrap(transport),
-        ...options,
-      });
-      if (donates) await this.donate(peer);
-      this.tabs.push({ ...peer, uplink });
+      await this.add(options);
       await this.clock.advance(10);
     }
     await this.clock.advance(8_000);
     return this.tabs.slice(-count);
+  }
+
+  /** Opens one tab, without waiting for it to meet the others. */
+  async add({ donates = true, ...options }: TabOptions = {}): Promise<UplinkedPeer> {
+    const name = `tab ${this.tabs.length}`;
+    const uplink = new SharedUplink(this.clock, uplinkBytesPerMs);
+    const storage = () => memoryStorage(seededRandom(name), { durable: true, quotaBytes: 2 ** 33 });
+    const peer = await this.start(name, {
+      storage,
+      transport: (transport) => uplink.wrap(transport),
+      ...options,
+    });
+    if (donates) await this.donate(peer);
+    const tab = { ...peer, uplink };
+    this.tabs.push(tab);
+    return tab;
   }
 
   /** Calls a tab's blocks service, and advances time until it replies. @throws FaultError */

@@ -1,6 +1,7 @@
 // `npm run bench -- class`: pools and students on a class's donors, in virtual time.
 import { parseArgs } from 'node:util';
 import { groupPeersMax } from '../../kernel/limits.ts';
+import { spreadEngine } from './engine-spread.ts';
 import { compete, iterate, submitSingly } from './workloads.ts';
 
 const { values, positionals } = parseArgs({
@@ -14,6 +15,10 @@ const figures: Record<string, () => Promise<object>> = {
   feed: () => iterate({ seed, groupSize: groupPeersMax, cores: [1, 7], itemMs: 1_000 }, 960, 1),
   singly: () =>
     submitSingly({ seed, groupSize: 3, cores: [50, 50, 50], itemMs: 70_000 }, 80_000, 30_000),
+  engine: async () => ({
+    together: await spreadEngine({ donors: 30, segments: 93 }),
+    'over a minute': await spreadEngine({ donors: 30, segments: 93, arrivalMs: 2_000 }),
+  }),
   students: () =>
     compete(
       { seed, groupSize: groupPeersMax, cores: [3], itemMs: 1_000, loadMs: 13_000 },

@@ -200,6 +200,8 @@ const ownProgram = {
 };
 export type OwnProgram = v.InferOutput<v.StrictObjectSchema<typeof ownProgram, undefined>>;
 
+const engineFields = { runtime: v.picklist(runtimes), id: text(256) };
+
 export const executorContract = contract({
   name: 'executor',
   resources: {
@@ -283,6 +285,21 @@ export const executorContract = contract({
         v.strictObject({ record: recordIdSchema }),
         v.strictObject({ blobs: resultBlobs }),
       ),
+    },
+    /** The engines that members pass to each other (services/executor/engine-swarm.ts). */
+    engines: {
+      /**
+       * The receiver's place in the line of those who load the engine: 0 if it has all of it, and
+       * null if it has nothing to pass on. One that is still choosing its place replies null,
+       * unless the caller `waitsForChoice`.
+       */
+      lookup: operation(
+        'member',
+        v.strictObject({ ...engineFields, waitsForChoice: v.boolean() }),
+        v.strictObject({ ticket: v.nullable(amount) }),
+      ),
+      /** Replies when the receiver has the segment, which is the only buffer. */
+      get: operation('member', v.strictObject({ ...engineFields, index: natural }), empty),
     },
     states: {
       /**

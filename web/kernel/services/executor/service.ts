@@ -5,6 +5,7 @@ import type { JobId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type { Pace } from '../../protocol/sandbox/sandbox-types.ts';
@@ -12,6 +13,7 @@ import { AwakeClock } from '../../runtime/awake-clock.ts';
 import { WithBuffers, type ServiceFactory } from '../../service.ts';
 import { MigrationPrefetch } from './migration-prefetch.ts';
 import { runDepsOfCheck } from './check-deps.ts';
+import { EngineSwarm } from './engine-swarm.ts';
 import { jobDataDepsOf } from './job-data-deps.ts';
 import { createLocalRuns } from './local-run-handlers.ts';
 import { mayPauseRuns } from './pause-policy.ts';
@@ -57,6 +59,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     );
   const [pool, comparators] = [newPool(), newPool()];
   const source = new JobDataSource(context);
+  const engines = new EngineSwarm(platform, context);
   const runs = new RunQueue(clock, memory);
   const { cores } = runs;
   const publisher = new RunPublisher(context, () => runs.all());
@@ -115,7 +118,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     clock: new AwakeClock(clock, () => runs.size > 0),
     pool,
     ...jobDataDepsOf(source),
-    fetchEngine: platform.sandbox.fetchEngine?.bind(platform.sandbox),
+    fetchEngine: platform.sandbox.fetchEngine && engines.fetch.bind(engines),
     layers: (job) => layers.get(job),
     state: async (object) => prefetch.take(object) ?? source.state(object),
     enter: (run, alone) => runs.enter(run, alone),
@@ -217,6 +220,12 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           return new WithBuffers({ blobs: describeBlobs(blobs) }, blobBuffersOf(blobs));
         },
       },
+      engines: {
+        lookup: async (request) => ({
+          ticket: await engines.ticketFor(request, request.waitsForChoice),
+        }),
+        get: async (request) => new WithBuffers({}, [await engines.serve(request, request.index)]),
+      },
       states: {
         create: async ({ job, objects }) => {
           if (!runs.hasFreeWorker) throw new FaultError('refused', 'This tab has no free worker.');
@@ -253,6 +262,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
         if (runs.all().some((run) => run.isPaused)) publisher.publishSoon();
       });
       context.watch(ledgerContract, 'jobs', ({ jobs }) => layersChanged(jobs));
+      context.watch(membershipContract, 'view', ({ members }) => (engines.members = members));
       publisher.publishNow();
       context.scope.defer(() => {
         allow(0, 'The tab is closing.', false);
