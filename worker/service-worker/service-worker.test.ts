@@ -99,6 +99,7 @@ describe('the service worker', () => {
     expect(await page()).toBe('up /jobs/ab');
     server = 'broken';
     expect(await page()).toBe('up /');
+    expect(await (await site.ask('/config.json'))!.clone().text()).toBe('up /config.json');
     server = 'gone';
     expect(await (await site.ask('/assets/main-1.js'))!.text()).toBe('up /assets/main-1.js');
     expect(await (await site.ask('/boot.xml'))!.text()).toBe('up /boot.xml');

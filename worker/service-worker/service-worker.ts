@@ -45,10 +45,7 @@ scope.addEventListener('fetch', (event) => {
   // All pages of the site are the same file. What other sites may open or frame is not cached.
   else if (request.mode === 'navigate' && !path.includes('.') && path !== '/embed')
     event.respondWith(page(request));
-  else if (shell.includes(path) && path !== '/')
-    event.respondWith(
-      fetch(request).catch(async () => (await fromCache(request)) ?? Response.error()),
-    );
+  else if (shell.includes(path) && path !== '/') event.respondWith(networkFirst(request, request));
 });
 
 // For notifications that a page could not show itself (web/dashboard/shell/show-notification.ts).
@@ -70,19 +67,22 @@ scope.addEventListener('notificationclick', (event) => {
 const fromCache = async (request: Request | string): Promise<Response | undefined> =>
   (await caches.open(cacheName)).match(request);
 
-/** Network first, because the server may have a newer page. Falls back to the cache. */
 async function page(request: Request): Promise<Response> {
   const away = new AbortController();
   const timer = setTimeout(() => away.abort(), navigateMsMax);
-  try {
-    const response = await fetch(request, { signal: away.signal });
-    if (response.status < 500) return response;
-    return (await fromCache('/')) ?? response;
-  } catch (error) {
-    const found = await fromCache('/');
-    if (found !== undefined) return found;
-    throw error;
-  } finally {
-    clearTimeout(timer);
-  }
+  return networkFirst(request, '/', away.signal).finally(() => clearTimeout(timer));
+}
+
+/**
+ * Asks the server, which may have a newer version, and falls back on the cache. A proxy or a tunnel
+ * that has lost the server responds with 5xx or 404.
+ */
+async function networkFirst(
+  request: Request,
+  cachedAs: Request | string,
+  signal: AbortSignal | null = null,
+): Promise<Response> {
+  const response = await fetch(request, { signal }).catch(() => Response.error());
+  const isFromSite = response.type !== 'error' && response.status < 500 && response.status !== 404;
+  return isFromSite ? response : ((await fromCache(cachedAs)) ?? response);
 }
