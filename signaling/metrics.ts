@@ -24,6 +24,7 @@ export type RefusalReason =
   | 'taken'
   | 'overloaded'
   | 'too-late'
+  | 'private'
   | 'absent'
   | 'tracker-keys'
   | 'reports'

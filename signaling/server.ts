@@ -11,10 +11,11 @@ import { hostname } from 'node:os';
 import { Socket, type AddressInfo } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import manifest from '../package.json' with { type: 'json' };
+import { Admission } from './admission.ts';
 import { addressKey, forwardedFor, requestAddress, KeyedCounter } from './client-address.ts';
 import { followRenewals, type Certificate, type TlsOptions } from './http/certificate-renewal.ts';
 import { ClockSamples } from './http/clock-samples.ts';
-import { GroupDirectory } from './directory/directory.ts';
+import { GroupDirectory, type DirectoryDoor } from './directory/directory.ts';
 import { Introductions, introductionsPath } from './webrtc/peerjs-server.ts';
 import { defaultServerLimits, type ServerLimits } from './limits.ts';
 import { ServerMetrics } from './metrics.ts';
@@ -96,6 +97,11 @@ export interface ServerOptions extends PackageSources {
    * it, and it must not reject.
    */
   readonly invite?: Promise<unknown>;
+  /** Makes the site private: the id of the only network that it serves. It must not reject. */
+  readonly onlyNetwork?: Promise<string>;
+  /** The origin at which a tunnel now serves the site, if that is known. */
+  readonly tunnelOrigin?: () => string | undefined;
+  readonly onVisit?: DirectoryDoor['onVisit'];
   /** The states of the stores that run beside this server, by network, for /health. */
   readonly storeStates?: () => Readonly<Record<string, string>>;
   readonly limits?: Partial<ServerLimits>;
@@ -155,7 +161,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     metrics,
     nowMs,
     proxyHops: options.proxyHops,
-    origins: options.origins,
+    origins: () => [...options.origins, options.tunnelOrigin?.() ?? []].flat(),
     report: options.report,
   });
   const { broker = null } = options;
@@ -174,6 +180,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
           metrics,
           report: options.report,
         });
+  const admission = new Admission(options.onlyNetwork);
   const directory = new GroupDirectory(
     limits,
     metrics,
@@ -182,8 +189,17 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     options.report,
     options.region,
     cluster,
+    { admitsNetwork: (network) => admission.admitsNetwork(network), onVisit: options.onVisit },
   );
-  const introductions = new Introductions(server, limits, metrics, nowMs, options.report, cluster);
+  const introductions = new Introductions(
+    server,
+    limits,
+    metrics,
+    nowMs,
+    options.report,
+    cluster,
+    admission.isPrivate ? (peer) => directory.hasJoined(peer) : undefined,
+  );
   const uptimeSeconds = () => (performance.now() - startedAt) / 1_000;
 
   let stun: StunServer | undefined;
@@ -191,6 +207,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const clocks = new ClockSamples(Date.now);
   const httpHandler = new RequestHandler({
     site,
+    admits: (request) => admission.admitsRequest(request),
     authority: options.authority,
     allowedFeatures: options.allowedFeatures,
     config: async () => ({
@@ -201,6 +218,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       turn: turn !== null,
       relay: limits.relayBytesPerDayMax > 0,
       sharesEngines: options.sharesEngines,
+      ...(admission.isPrivate && { isPrivate: true }),
+      tunnelOrigin: options.tunnelOrigin?.(),
       identity: options.identity,
       invite: await options.invite,
       rates: options.rates,

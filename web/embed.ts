@@ -13,6 +13,8 @@ import { missingFeature } from './adapters/browser/feature-check.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { isLinkReplaced } from './adapters/server/replaced-link.ts';
+import { thisPagesSite } from './adapters/server/site-access.ts';
+import { asMemberOf, refusalBy } from './adapters/server/site-admission.ts';
 import { billingLoader, loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import {
@@ -81,6 +83,7 @@ async function serve({
   const lull = createLull(
     Object.assign(kernel, {
       runsCode: false,
+      fetch: asMemberOf(network, thisPagesSite().fetch),
       rewrite: rewriteProgram,
       signerOf: signerOfSeed,
       ...(site.ok && { billing: billingLoader(site.value) }),
@@ -107,6 +110,8 @@ async function serve({
   if (!identity.ok) return kernel.failed(identity.fault);
   if (await isLinkReplaced(site.value, networkKey))
     return kernel.failed({ code: 'refused', message: replacedLinkMessage });
+  const refusal = await refusalBy(site.value, networkKey);
+  if (refusal !== undefined) return kernel.failed({ code: 'refused', message: refusal });
   const relay = relayOnly();
   const starter = kernelStarter({
     clock,

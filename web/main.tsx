@@ -14,6 +14,8 @@ import { sessionStorageIfAllowed, tabChannel } from './adapters/storage/site-dat
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { isLinkReplaced } from './adapters/server/replaced-link.ts';
+import { thisPagesSite } from './adapters/server/site-access.ts';
+import { asMemberOf, refusalBy } from './adapters/server/site-admission.ts';
 import { billingLoader, loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import { openIdentity, signerOfSeed } from './adapters/profile/web-crypto.ts';
@@ -61,7 +63,9 @@ async function run(): Promise<void> {
   const snapshots = createSnapshotStore();
   const fail = (message: string) => snapshots.setState({ phase: { kind: 'failed', message } });
   const codec = codecClient(clock);
+  const request = asMemberOf(profile.joined.network, thisPagesSite().fetch);
   const host = Object.assign(new PageKernel(clock, random, codec, fail), {
+    fetch: request,
     rewrite: rewriteProgram,
     signerOf: signerOfSeed,
   });
@@ -103,8 +107,14 @@ async function run(): Promise<void> {
       )(...key),
     name,
     team,
-    packages: async (...asked) =>
-      (await import('./client/sdk/runtimes/python-packages.ts')).pythonPackages(...asked),
+    packages: async (code, wheels, shared, sources) => {
+      const { pythonPackages } = await import('./client/sdk/runtimes/python-packages.ts');
+      return pythonPackages(code, wheels, shared, { ...sources, request });
+    },
+    tunnelOrigin: async () => {
+      const loaded = await loadSite();
+      return loaded.ok ? loaded.value.tunnelOrigin : null;
+    },
     summarizeTable: codec.summarizeTable,
     chooseRelayOnly: (on) => relay.choose(on),
   });
@@ -126,6 +136,9 @@ async function run(): Promise<void> {
   ]);
   if (!site.ok) return host.failed(site.fault);
   if (!identity.ok) return host.failed(identity.fault);
+  const siteRefusal = await refusalBy(site.value, profile.joined.networkKey);
+  snapshots.setState({ isSitePrivate: site.value.isPrivate, siteRefusal });
+  if (siteRefusal !== undefined) return host.failed({ code: 'refused', message: siteRefusal });
   snapshots.setState({
     siteVersion: site.value.siteVersion,
     identityPersistent: identity.value.persistent,

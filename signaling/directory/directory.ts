@@ -5,6 +5,7 @@
 //   socket: challenged --valid join--> member --close--> removed (the group is notified immediately)
 //               \--anything else, or joinMs--> refused
 import { randomBytes } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import * as v from 'valibot';
 import {
@@ -21,7 +22,13 @@ import {
 } from '../../web/kernel/protocol/signaling/tracker.ts';
 import { relayWireVersionMin } from '../../web/kernel/protocol/signaling/relay.ts';
 import { evictOldest } from '../../web/kernel/lib/collections/evict-oldest.ts';
-import { peerBelongsTo, type GroupId, type PeerId } from '../../web/kernel/lib/ids.ts';
+import { privateSiteMessage } from '../../web/kernel/lib/identity/invite-link.ts';
+import {
+  peerBelongsTo,
+  type GroupId,
+  type IdentityId,
+  type PeerId,
+} from '../../web/kernel/lib/ids.ts';
 import { wireVersion } from '../../web/kernel/limits.ts';
 import { GroupRegistry, type DirectoryMember, type Regrouping } from './group-registry.ts';
 import type { GuardedSocket } from '../http/guarded-socket.ts';
@@ -46,6 +53,7 @@ const refusalMessages: Readonly<Record<DirectoryRefusal, string>> = {
   taken: 'Another user already has this peer ID. Reload the page.',
   overloaded: 'The server has no capacity for another group. Lull will retry automatically.',
   'too-late': 'This tab timed out while joining. Lull will retry automatically.',
+  private: privateSiteMessage,
 };
 
 const outdatedReportEveryMs = 600_000;
@@ -62,6 +70,19 @@ interface MemberConnection {
   readonly since: number;
 }
 
+/** A peer that has joined through this server. */
+export interface Visitor {
+  readonly identity: IdentityId;
+  /** Of its WebSocket. Only browsers send an `origin`. */
+  readonly headers: IncomingMessage['headers'];
+}
+
+export interface DirectoryDoor {
+  admitsNetwork(network: string): boolean;
+  /** Returns what to call when the visitor's socket closes. */
+  readonly onVisit?: ((visitor: Visitor) => () => void) | undefined;
+}
+
 export class GroupDirectory implements SocketHandler {
   readonly endpoint = 'directory';
   readonly tracker: Tracker;
@@ -70,6 +91,8 @@ export class GroupDirectory implements SocketHandler {
   readonly #connections = new Map<PeerId, MemberConnection>();
   /** The last `neighbours` frame sent to each group, as JSON, keyed by group and network. */
   readonly #lastNeighbourFrames = new Map<string, string>();
+  /** Emits the id of each peer that joins, at any server. */
+  readonly #joins = new EventEmitter().setMaxListeners(0);
   readonly #heartbeatTimer: NodeJS.Timeout;
   readonly #regroupTimer: NodeJS.Timeout;
   #nextOutdatedReportAt = -Infinity;
@@ -84,6 +107,7 @@ export class GroupDirectory implements SocketHandler {
     private readonly region = '',
     /** undefined if the site has only this server. */
     private readonly others?: ServerCluster,
+    private readonly door: DirectoryDoor = { admitsNetwork: () => true },
   ) {
     this.#groups = new GroupRegistry(limits);
     this.tracker = new Tracker({
@@ -121,6 +145,15 @@ export class GroupDirectory implements SocketHandler {
     return this.#groups.counts();
   }
 
+  /** Waits for as long as a socket may take to join. */
+  async hasJoined(peer: PeerId): Promise<boolean> {
+    if (!this.#connections.has(peer))
+      await once(this.#joins, peer, { signal: AbortSignal.timeout(this.limits.joinMs) }).catch(
+        () => undefined,
+      );
+    return this.#connections.has(peer);
+  }
+
   close(): void {
     clearInterval(this.#heartbeatTimer);
     clearInterval(this.#regroupTimer);
@@ -130,6 +163,7 @@ export class GroupDirectory implements SocketHandler {
     const usesTracker = request.url?.endsWith(trackerQueryString) === true;
     const nonce = randomBytes(32).toString('hex');
     let member: PeerId | undefined;
+    let endVisit: (() => void) | undefined;
     const joinTimeout = setTimeout(() => this.#refuse(socket, 'too-late'), this.limits.joinMs);
     joinTimeout.unref();
     socket.listen(
@@ -140,6 +174,7 @@ export class GroupDirectory implements SocketHandler {
         const joined = this.#join(socket, join, nonce);
         if (joined === undefined) return;
         member = joined.peer;
+        endVisit = this.door.onVisit?.({ identity: join.identity, headers: request.headers });
         if (join.v < wireVersion) this.#reportOutdated(request);
         clearTimeout(joinTimeout);
         if (join.v >= relayWireVersionMin) this.relay.connect(member, socket, address);
@@ -149,6 +184,7 @@ export class GroupDirectory implements SocketHandler {
       },
       () => {
         clearTimeout(joinTimeout);
+        endVisit?.();
         if (member !== undefined) this.#onSocketClosed(member, socket);
       },
     );
@@ -188,6 +224,7 @@ export class GroupDirectory implements SocketHandler {
     ) {
       return this.#refuse(socket, 'forged');
     }
+    if (!this.door.admitsNetwork(join.network)) return this.#refuse(socket, 'private');
     const placement = this.#groups.join(
       {
         ...join,
@@ -235,6 +272,7 @@ export class GroupDirectory implements SocketHandler {
     others: readonly DirectoryMember[],
     replaced: DirectoryMember | undefined,
   ): void {
+    this.#joins.emit(member.peer);
     // Skip this if the others already have exactly this entry.
     if (replaced?.group !== member.group || replaced.store !== member.store)
       this.#broadcast(others, { type: 'joined', ...entryOf(member) });

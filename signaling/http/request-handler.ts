@@ -3,7 +3,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { promisify } from 'node:util';
 import { brotliCompress, constants } from 'node:zlib';
-import { packagesPath } from '../../web/data/values/python/pyodide-lock-file.ts';
+import { lockFileName, packagesPath } from '../../web/data/values/python/pyodide-lock-file.ts';
+import { privateSiteMessage } from '../../web/kernel/lib/identity/invite-link.ts';
 import {
   embedHeaders,
   fileHeaders,
@@ -22,6 +23,8 @@ import { withVersion } from './wheel.ts';
 
 export interface RequestHandlerContext {
   readonly site: BuiltSite;
+  /** False for an outsider's request to a private site. */
+  readonly admits: (request: IncomingMessage) => boolean;
   /** The content of /config.json. */
   readonly config: () => Promise<unknown>;
   /** The content of /turn.json: new credentials for each request, or null. */
@@ -38,7 +41,7 @@ export interface RequestHandlerContext {
   readonly allowedFeatures?: readonly string[] | undefined;
   /** The content of /lull.crt. */
   readonly authority?: string | undefined;
-  readonly health: (request: IncomingMessage) => unknown;
+  readonly health: (request: IncomingMessage) => { readonly status: string };
   readonly metricsText: () => string;
   readonly onResponse: (status: number) => void;
 }
@@ -58,6 +61,11 @@ export class RequestHandler {
     response.on('finish', () => this.context.onResponse(response.statusCode));
     response.on('error', () => response.destroy());
     const path = (request.url ?? '/').split(/[?#]/, 1)[0] ?? '/';
+    const isAdmitted = this.context.admits(request);
+    if (!isAdmitted && isForMembers(path, request))
+      return this.#sendText(request, response, 403, `${privateSiteMessage}\n`, 'text/plain', {
+        Connection: 'close',
+      });
     const { operator } = this.context;
     const operatorResponse = operator?.handle(path, request);
     if (operatorResponse !== undefined) {
@@ -126,8 +134,10 @@ export class RequestHandler {
           this.context.authority,
           'application/x-x509-ca-cert',
         );
-      case '/health':
-        return this.#sendJson(request, response, this.context.health(request));
+      case '/health': {
+        const health = this.context.health(request);
+        return this.#sendJson(request, response, isAdmitted ? health : { status: health.status });
+      }
       case '/metrics':
         return this.#sendText(
           request,
@@ -272,6 +282,13 @@ export class RequestHandler {
     response.writeHead(status, headers).end(request.method === 'HEAD' ? undefined : text);
   }
 }
+
+/** What tells of the site's use, or makes it download, store or relay something. */
+const isForMembers = (path: string, { method }: IncomingMessage): boolean =>
+  path === '/metrics' ||
+  path === '/turn.json' ||
+  (path === '/reports' && method === 'POST') ||
+  (path.startsWith(packagesPath) && path !== packagesPath + lockFileName);
 
 /** The comparison is weak (RFC 9110, 13.1.2): a proxy that compresses a file marks its tag `W/`. */
 const isCachedByClient = ({ headers }: IncomingMessage, { etag }: SiteFile): boolean =>

@@ -18,7 +18,7 @@ export interface SocketGateOptions {
    * Origins of other sites that may connect. The server's own origin always may, and so may
    * programs that send no origin.
    */
-  readonly origins: readonly string[];
+  readonly origins: () => readonly string[];
   readonly report: (message: string) => void;
 }
 
@@ -157,12 +157,8 @@ export class SocketGate {
   /** Only the host is compared, because a proxy in front may use https where we use http. */
   #originAllowed(request: IncomingMessage): boolean {
     const origin = request.headers.origin;
-    if (
-      origin === undefined ||
-      this.options.origins.includes(origin) ||
-      this.options.origins.includes('*')
-    )
-      return true;
+    const allowed = this.options.origins();
+    if (origin === undefined || allowed.includes(origin) || allowed.includes('*')) return true;
     try {
       return new URL(origin).host === request.headers.host;
     } catch {

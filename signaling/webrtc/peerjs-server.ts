@@ -73,6 +73,8 @@ export class Introductions implements SocketHandler {
     report: (message: string) => void,
     /** undefined if the site has only this server. */
     private readonly others?: ServerCluster,
+    /** On a private site: whether the directory has admitted the peer. */
+    private readonly isAdmitted?: (peer: PeerId) => Promise<boolean>,
   ) {
     this.#absentBytes = new TokenBucket(limits.absentByteRate, nowMs);
     this.#timers.track(() => {
@@ -108,6 +110,14 @@ export class Introductions implements SocketHandler {
     ) {
       return this.#refuse(guarded, 'forged', 'The token is not valid for this id');
     }
+    if (this.isAdmitted === undefined) return this.#serve(guarded, peer, request);
+    void this.isAdmitted(peer).then((isAdmitted) => {
+      if (!isAdmitted) this.#refuse(guarded, 'private', 'This peer has not joined');
+      else if (guarded.open) this.#serve(guarded, peer, request);
+    });
+  }
+
+  #serve(guarded: GuardedSocket, peer: PeerId, request: IncomingMessage): void {
     const socket = new PeerSocket(
       (text) => guarded.send(text),
       () => guarded.close(4001, 'the same peer reconnected'),
@@ -207,7 +217,7 @@ export class Introductions implements SocketHandler {
     socket.emit('message', text);
   }
 
-  #refuse(guarded: GuardedSocket, reason: 'malformed' | 'forged', msg: string): void {
+  #refuse(guarded: GuardedSocket, reason: 'malformed' | 'forged' | 'private', msg: string): void {
     this.metrics.refused(reason);
     guarded.send(JSON.stringify({ type: 'ERROR', payload: { msg } }));
     guarded.close(4000, reason);

@@ -10,6 +10,7 @@ import { RelayTransport } from './relay/relay-transport.ts';
 import type { RelayOnly } from './profile/relay-only-setting.ts';
 import { isLinkReplacedNow } from './server/replaced-link.ts';
 import { thisPagesSite, type SiteAccess } from './server/site-access.ts';
+import { asMemberOf } from './server/site-admission.ts';
 import type { Site } from './server/site-config.ts';
 import { hasOtherWireVersion } from './server/site-upgrade.ts';
 import { webDigest } from './profile/web-crypto.ts';
@@ -73,13 +74,14 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
     ...ports
   } = options;
   const { clock, random, signer } = ports;
-  const operator = createOperatorApi(site.operator, access.fetch);
+  const request = asMemberOf(joined.network, access.fetch);
+  const operator = createOperatorApi(site.operator, request);
   const ice = new IceServers({
     clock,
     fixed: site.iceServers,
     turn: site.turn,
     report,
-    ask: access.fetch,
+    ask: request,
     ...(checkIceServer && { tryOut: checkIceServer }),
   });
   const tokenOf = async (self: PeerId) =>

@@ -16,6 +16,7 @@ import { ErrorPage } from './error-page.tsx';
 import { ControlPrompt } from './settings/control-prompt.tsx';
 import { InvitationPage } from './invitation/invitation-page.tsx';
 import { InviteNotice } from './invitation/invite-notice.tsx';
+import { PrivateSitePage } from './invitation/private-site-page.tsx';
 import { useInvite } from './invitation/use-invite.ts';
 import { Shell } from './shell/shell.tsx';
 import { showStateInTitle } from './shell/tab-title.ts';
@@ -81,7 +82,11 @@ function Dashboard() {
     ({ resources }) => route.page === 'job' && route.id === resources?.value.anyway?.job,
   );
   const invite = useInvite();
-  if (startupError !== undefined)
+  const siteRefusal = useSnapshot((snapshot) => snapshot.siteRefusal);
+  // Pasting the link into a refused tab does not reload it.
+  if (siteRefusal !== undefined && invite?.kind !== 'invite')
+    return <PrivateSitePage refusal={siteRefusal} isLinkDamaged={invite?.kind === 'damaged'} />;
+  if (startupError !== undefined && siteRefusal === undefined)
     return <ErrorPage what="Lull could not start" toDo={startupError} />;
   if (invite?.kind === 'invite') return <InvitationPage invitation={invite} />;
   return (

@@ -61,6 +61,10 @@ export interface DashboardSnapshot {
   readonly siteOffered: string;
   /** Whether the site's operator has replaced the invite link of this tab's network. */
   readonly isLinkReplaced: boolean;
+  /** Whether the site admits only the network of its invite link. */
+  readonly isSitePrivate: boolean;
+  /** Why such a site does not admit this tab. */
+  readonly siteRefusal: string | undefined;
   /** How far this machine's clock is ahead (negative: behind); 0 unless it is being corrected. */
   readonly clockAheadMs: number;
   readonly self: { readonly peer: string; readonly identity: string; readonly name: string } | null;
@@ -121,6 +125,8 @@ export function createSnapshotStore(): SnapshotStore {
     siteVersion: '',
     siteOffered: '',
     isLinkReplaced: false,
+    isSitePrivate: false,
+    siteRefusal: undefined,
     clockAheadMs: 0,
     self: null,
     group: null,

@@ -562,7 +562,7 @@ const recorded = {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: 'bda63c2d16a10581',
+    directory: '16a173a442e17a25',
     executor: 'd183357bbfba1126',
     frame: 'f35b2af241253d8d',
     gossip: 'dd4b92dc110ff29b',

@@ -34,6 +34,8 @@ const configSchema = v.object({
   turn: v.optional(v.boolean(), false),
   relay: v.optional(v.boolean(), false),
   sharesEngines: v.optional(v.boolean(), false),
+  isPrivate: v.optional(v.boolean(), false),
+  tunnelOrigin: v.nullish(v.string(), null),
   rates: v.fallback(v.nullable(ratesSchema), null),
   billing: v.fallback(v.nullable(billingSchema), null),
   fingerprint: v.nullish(v.string(), null),
@@ -61,6 +63,10 @@ export interface Site {
   readonly sharesEngines: boolean;
   /** Of the key of `lull start --invite`. */
   readonly invite: KeyFingerprint | null;
+  /** Whether it admits only the network of that key. */
+  readonly isPrivate: boolean;
+  /** The present public address of `lull share`. */
+  readonly tunnelOrigin: string | null;
   readonly bootDocument: string;
 }
 
@@ -125,6 +131,8 @@ export async function loadSite(
       fingerprint,
       description: parsed.output.description,
       invite: parsed.output.invite,
+      isPrivate: parsed.output.isPrivate,
+      tunnelOrigin: parsed.output.tunnelOrigin,
       bootDocument: await boot.text(),
     });
   } catch {

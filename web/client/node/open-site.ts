@@ -5,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import * as v from 'valibot';
 import { hostOf, proxyFor } from '../../../signaling/http/outbound-proxy.ts';
 import { isLinkReplaced } from '../../adapters/server/replaced-link.ts';
+import { refusalBy } from '../../adapters/server/site-admission.ts';
 import { loadSite, type Site } from '../../adapters/server/site-config.ts';
 import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
 import { replacedLinkMessage } from '../../kernel/lib/identity/invite-link.ts';
@@ -77,7 +78,7 @@ export class NoSiteError extends LullError {}
 
 /**
  * @throws LullError 'unreachable', whose cause is the request's error or the refusing response;
- * 'refused' if the invite link has been replaced
+ * 'refused' if the invite link has been replaced, or the site is private and needs one
  */
 export async function openSite(
   requested: SiteAddress,
@@ -110,8 +111,10 @@ export async function openSite(
   };
   const site = await loadSite({ url, fetch });
   if (site.ok) {
-    if (networkKey !== null && (await isLinkReplaced(site.value, bytesOfHex(networkKey))))
-      throw new LullError('refused', replacedLinkMessage);
+    const key = networkKey === null ? undefined : bytesOfHex(networkKey);
+    if (await isLinkReplaced(site.value, key)) throw new LullError('refused', replacedLinkMessage);
+    const reason = await refusalBy(site.value, key);
+    if (reason !== undefined) throw new LullError('refused', `${origin}: ${reason}`);
     return { address, site: site.value };
   }
   if (selfSigned.has(failure?.code ?? '') && address.certificate === undefined) {
@@ -146,10 +149,15 @@ export async function openSite(
     );
   throw new LullError(
     'unreachable',
-    `${origin} cannot be reached: ${failure.name === 'AbortError' ? 'the request timed out' : failure.message}.`,
+    `${origin} cannot be reached: ${failure.name === 'AbortError' ? 'the request timed out' : failure.message}.${adviceOn(failure)}`,
     options,
   );
 }
+
+const adviceOn = ({ code }: NodeJS.ErrnoException): string =>
+  code === 'EHOSTUNREACH' && process.platform === 'darwin'
+    ? ' If it is on your own network, allow your terminal or editor under System Settings, Privacy & Security, Local Network.'
+    : '';
 
 /** The site's STUN and TURN servers. Never rejects. */
 export async function iceUrlsOf({ address, site }: OpenedSite): Promise<string[]> {

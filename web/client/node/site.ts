@@ -1,7 +1,11 @@
 // Parses site addresses and invite links, and makes requests that can trust a self-signed
 // certificate.
 import { getThrough, toResponse } from '../../../signaling/http/outbound-proxy.ts';
+import { webDigest } from '../../adapters/profile/web-crypto.ts';
+import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
 import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
+import { networkIdOf, publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
+import { networkHeader } from '../../kernel/protocol/signaling/directory.ts';
 import { badInput } from '../sdk/errors.ts';
 
 export const defaultSiteUrl = 'http://localhost:8787';
@@ -35,6 +39,14 @@ export function parseSiteUrl(url: string | URL): SiteAddress {
 export const siteLinkOf = ({ origin, networkKey }: SiteAddress): string =>
   networkKey === null ? origin : `${origin}/#join=${networkKey}`;
 
+/** The id by which the server knows the address's network. */
+export const networkOf = async ({ networkKey }: SiteAddress): Promise<string> =>
+  networkKey === null ? publicNetwork : networkIdOf(webDigest.sha256, bytesOfHex(networkKey));
+
+/** What shows a private site that a request is a member's. */
+export const memberHeaders = async (address: SiteAddress): Promise<Record<string, string>> =>
+  address.networkKey === null ? {} : { [networkHeader]: await networkOf(address) };
+
 /** TLS options that trust the site's own certificate, whoever has issued it. */
 export const trustOptions = ({ certificate }: SiteAddress) =>
   certificate === undefined ? {} : { ca: certificate, allowPartialTrustChain: true };
@@ -45,7 +57,7 @@ export function siteFetch(address: SiteAddress) {
     toResponse(
       await getThrough(address.proxy, new URL(path, address.origin), {
         ...trustOptions(address),
-        headers: Object.fromEntries(new Headers(headers)),
+        headers: { ...(await memberHeaders(address)), ...Object.fromEntries(new Headers(headers)) },
         signal: signal ?? AbortSignal.timeout(requestMsMax),
       }),
     );

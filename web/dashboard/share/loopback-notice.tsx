@@ -7,8 +7,8 @@ export function LoopbackNotice() {
   return (
     <Notice tone="dusk">
       Only this machine can open this link: the page is at <b>{location.host}</b>. Open the site by
-      the address that others use, and copy the link from there. If you run it yourself for people
-      in the same room, start it with <code>npm start -- --lan</code>: that prints such an address.
+      the address that others use, and copy the link from there. If you run it yourself, start it
+      with <code>lull share</code>, which gives it such an address.
     </Notice>
   );
 }

@@ -12,6 +12,7 @@ import { Dialog } from '../components/dialog.tsx';
 import { Checkbox, Field } from '../components/form-fields.tsx';
 import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps, useJobSummary } from '../shell/deps.ts';
+import { useLoaded } from '../shell/use-loaded.ts';
 import { LoopbackNotice } from './loopback-notice.tsx';
 import { QrCode } from './qr-code.tsx';
 
@@ -114,7 +115,7 @@ const InvitationFields = ({
 /** Shows `link` as text and as a QR code; `children` are options that change it. */
 export function ShareDialog({
   title,
-  link,
+  link: ownLink,
   copy,
   onClose,
   children,
@@ -125,9 +126,12 @@ export function ShareDialog({
   onClose: () => void;
   children?: ReactNode;
 }) {
+  // The owner of a tunnel opens the site at localhost, which others cannot.
+  const { value: tunnelOrigin } = useLoaded(useDeps().tunnelOrigin);
+  const link = tunnelOrigin ? ownLink.replace(location.origin, tunnelOrigin) : ownLink;
   return (
     <Dialog title={title} onClose={onClose}>
-      <LoopbackNotice />
+      {tunnelOrigin ? null : <LoopbackNotice />}
       {children}
       <QrCode text={link} label="QR code of the link" />
       <code className="share-link">{link}</code>

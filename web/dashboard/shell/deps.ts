@@ -57,6 +57,8 @@ export interface DashboardDeps {
   readonly profile: ProfileSource;
   /** Whether the site's operator has replaced the link with this key. */
   readonly isInviteReplaced: (networkKey: string) => Promise<boolean>;
+  /** The present address of the site's tunnel; null if it has none. */
+  readonly tunnelOrigin: () => Promise<string | null>;
   readonly openOperator: OpenOperator;
   readonly name: NameSource;
   readonly team: TeamSource;

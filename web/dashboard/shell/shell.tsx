@@ -243,6 +243,7 @@ function StorageNotice() {
 function PhaseNotice() {
   const phase = useSnapshot((snapshot) => snapshot.phase);
   const signaling = useSnapshot((snapshot) => snapshot.group?.signaling);
+  const isSitePrivate = useSnapshot((snapshot) => snapshot.isSitePrivate);
   if (phase.kind === 'failed')
     return <Notice tone="coral">Lull could not start: {phase.message}</Notice>;
   if (phase.kind === 'refused')
@@ -259,6 +260,7 @@ function PhaseNotice() {
         page, or when it is needed.
       </div>
     );
+  if (isSitePrivate && signaling === 'down') return <AbsentSiteNotice />;
   if (phase.kind === 'alone')
     return (
       <Notice tone="dusk">
@@ -274,6 +276,18 @@ function PhaseNotice() {
       </Notice>
     );
   return null;
+}
+
+/** A private site may be a laptop, whose tunnel has dropped or has got another address. */
+function AbsentSiteNotice() {
+  const sender = useDeps().profile.network?.cause?.from;
+  return (
+    <Notice tone="dusk">
+      This site does not answer. This tab rejoins by itself if it comes back. If it stays away, its
+      address may have changed: ask {sender ? <b>{sender}</b> : 'the person who invited you'} for
+      the new link.
+    </Notice>
+  );
 }
 
 export function Notice({

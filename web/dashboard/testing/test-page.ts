@@ -75,6 +75,7 @@ export function openPage(
     name,
     team,
     isInviteReplaced: async () => false,
+    tunnelOrigin: async () => null,
     summarizeTable,
     profile: publicProfile(tab),
     durable: { state: () => 'kept', subscribe: noChanges, ask: () => Promise.resolve() },

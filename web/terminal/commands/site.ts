@@ -18,9 +18,26 @@ export interface ServeCommand {
   /** The origin at which visitors reach the site. Implies `store`. */
   readonly publicUrl: string | undefined;
   readonly store: (StoreSettings & { readonly networks: readonly StoredNetwork[] }) | undefined;
-  /** The texts in the invite link. */
-  readonly invitation: Cause & { readonly name: string };
+  /** Whether the site serves only the network of its invite link. */
+  readonly isPrivate: boolean;
+  readonly invitation: Invitation;
 }
+
+/** The texts in the invite link. */
+export type Invitation = Cause & { readonly name: string };
+
+export const invitationFlags = {
+  '--from <name>': `Who asks, in at most ${senderCharsMax} characters.`,
+  '--purpose <text>': `What for, in at most ${purposeCharsMax} characters.`,
+  '--name <name>': `The network's name, in at most ${networkTitleCharsMax} characters.`,
+};
+
+/** @throws UsageError */
+export const invitationOf = (flags: Flags): Invitation => ({
+  from: textOf(flags, 'from', senderCharsMax),
+  purpose: textOf(flags, 'purpose', purposeCharsMax),
+  name: textOf(flags, 'name', networkTitleCharsMax),
+});
 
 export const start: CommandDefinition<ServeCommand> = {
   name: 'start',
@@ -31,7 +48,7 @@ export const start: CommandDefinition<ServeCommand> = {
     'lull start --port 8080',
     'lull start --lan',
     'lull start --store --quota 50000',
-    'lull start --public https://lull.example --invite',
+    'lull start --public https://lull.example --private',
     'lull start --lan --invite --from Ada --purpose Malaria',
   ],
   flags: {
@@ -46,14 +63,11 @@ export const start: CommandDefinition<ServeCommand> = {
       '--store':
         "Also store the public network's jobs, files and results on disk, as lull store does.",
       '--invite':
-        'Create a private network, store it on disk, and print its invite link, which is the same at every start. This server then knows its key.',
+        'Create a private network, store it on disk, and print its invite link, which is the same at every start. This server then knows its key. The public network stays open to everybody.',
+      '--private': 'Like --invite, but refuse everybody who lacks the link.',
       ...storeFlags,
     },
-    Invitation: {
-      '--from <name>': `Who asks, in at most ${senderCharsMax} characters.`,
-      '--purpose <text>': `What for, in at most ${purposeCharsMax} characters.`,
-      '--name <name>': `The network's name, in at most ${networkTitleCharsMax} characters.`,
-    },
+    Invitation: invitationFlags,
   },
   parse({ words, flags, ignore }) {
     if (words.length > 0)
@@ -62,18 +76,16 @@ export const start: CommandDefinition<ServeCommand> = {
     if (lan && address !== undefined) throw new UsageError('Use either --lan or --public.');
     const publicUrl = address === undefined ? undefined : parsePublicUrl(address);
     const networks: StoredNetwork[] = [];
-    if (flags.has('store') || publicUrl !== undefined) networks.push('public');
-    if (flags.has('invite')) networks.push('private');
+    const isPrivate = flags.has('private');
+    if (isPrivate) ignore(['store'], 'with --private, which has no public network');
+    else if (flags.has('store') || publicUrl !== undefined) networks.push('public');
+    if (isPrivate || flags.has('invite')) networks.push('private');
     else ignore(['from', 'purpose', 'name'], 'without --invite');
     const hasStore = networks.length > 0;
     if (!hasStore) ignore(['directory', 'quota'], 'without --store');
     const store = hasStore ? { ...storeSettingsOf(flags), networks } : undefined;
-    const invitation = {
-      from: textOf(flags, 'from', senderCharsMax),
-      purpose: textOf(flags, 'purpose', purposeCharsMax),
-      name: textOf(flags, 'name', networkTitleCharsMax),
-    };
-    return { kind: 'start', port: flags.last('port'), lan, publicUrl, store, invitation };
+    const [port, invitation] = [flags.last('port'), invitationOf(flags)];
+    return { kind: 'start', port, lan, publicUrl, store, isPrivate, invitation };
   },
 };
 
@@ -86,7 +98,7 @@ function textOf(flags: Flags, name: string, charsMax: number): string {
 }
 
 /** @throws UsageError */
-function parsePublicUrl(text: string): string {
+export function parsePublicUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol !== 'https:')
     throw new UsageError(

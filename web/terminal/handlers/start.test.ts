@@ -7,6 +7,8 @@ import { PassThrough } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { TestSocket } from '../../../signaling/testing/client.ts';
 import { makeSite } from '../../../signaling/testing/server-under-test.ts';
+import { openSite } from '../../client/node/open-site.ts';
+import { siteFetch } from '../../client/node/site.ts';
 import type { ServeTask } from '../../client/node/store/store-messages.ts';
 import type { CommandContext } from '../command-context.ts';
 import type { ServeCommand } from '../commands/site.ts';
@@ -60,6 +62,22 @@ test('--public runs a site and a store for that address, in one folder', async (
   });
   const socket = `${address.origin.replace('http', 'ws')}/directory`;
   await TestSocket.open(socket, { origin: 'https://lull.test' });
+});
+
+test.each([
+  { flag: '--invite', strangersGet: 200 },
+  { flag: '--private', strangersGet: 403 },
+])('with $flag, a stranger gets status $strangersGet', async ({ flag, strangersGet }) => {
+  const { address } = await start([flag]);
+  expect((await fetch(`${address.origin}/metrics`)).status).toBe(strangersGet);
+  const joining = openSite({ origin: address.origin, networkKey: null }, {});
+  expect(
+    await joining.then(
+      () => 200,
+      ({ code }) => code === 'refused' && 403,
+    ),
+  ).toBe(strangersGet);
+  expect((await siteFetch({ ...address, proxy: undefined })('/metrics')).status).toBe(200);
 });
 
 test('--store warns of its missing public address only if others can reach the site', async () => {

@@ -2,7 +2,7 @@
 import { serve } from '../../../signaling/serve.ts';
 import { builtFile } from '../../client/node/built-files.ts';
 import { labelFolder } from '../../client/node/network-folder.ts';
-import { defaultSiteUrl, parseSiteUrl } from '../../client/node/site.ts';
+import { defaultSiteUrl, memberHeaders, networkOf, parseSiteUrl } from '../../client/node/site.ts';
 import { fingerprintOf, openNetworkKey } from '../../client/node/store/network-key.ts';
 import { operatorFolderIn, recordOperatorFolder } from '../../client/node/store/operator-folder.ts';
 import { privateFolder } from '../../client/node/store/store-folder.ts';
@@ -32,6 +32,7 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
   // The key is in a folder that may depend on the server's port.
   const invite = deferred<KeyFingerprint | undefined>();
   if (!store?.networks.includes('private')) invite.resolve(undefined);
+  const onlyNetwork = deferred<string>();
   const storeIdentities = new Set<string>();
   const server = await serve(
     {
@@ -39,6 +40,7 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
       lan,
       identity,
       invite: invite.promise,
+      ...(command.isPrivate && { onlyNetwork: onlyNetwork.promise }),
       storeStates: () => states,
       storeIdentities,
       ...(store && { folderAt: async (url) => site?.directory ?? folderAt(url) }),
@@ -47,7 +49,8 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
   ).catch((error: Error) => console.error(error.message));
   if (server === undefined) return exitCodes.failed;
   if (site?.isBehindProxy) console.log(`Forward ${publicUrl} to that address, with WebSockets.`);
-  if (site !== undefined) console.log(`Check the site with: npx lull doctor ${publicUrl}`);
+  const checked = command.isPrivate ? '"<the invite link>"' : publicUrl;
+  if (site !== undefined) console.log(`Check the site with: npx lull doctor ${checked}`);
 
   const ending = new AbortController();
   const storeContext = { ...context, signal: AbortSignal.any([context.signal, ending.signal]) };
@@ -60,8 +63,10 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
       const address = parseSiteUrl(site?.isBehindProxy === false ? publicUrl! : server.url);
       const key = store.networks.includes('private') ? await openNetworkKey(folder) : null;
       if (key !== null) {
+        const member = { ...address, networkKey: key };
+        onlyNetwork.resolve(await networkOf(member));
         invite.resolve(await fingerprintOf(key));
-        printInvite(publicUrl ?? server.printedUrl, key, command);
+        printInvite(publicUrl ?? server.printedUrl, key, await memberHeaders(member), command);
       }
       const runStoreOf = async (network: StoredNetwork) => {
         const networkKey = network === 'private' ? key : null;
@@ -91,10 +96,23 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
   return exitCodes.success;
 }
 
-function printInvite(origin: string, key: string, { lan, invitation }: ServeCommand): void {
+function printInvite(
+  origin: string,
+  key: string,
+  headers: Readonly<Record<string, string>>,
+  { lan, isPrivate, invitation }: ServeCommand,
+): void {
   const fragment = inviteFragment({ key, name: invitation.name }, invitation);
-  if (lan) console.log('That address and its QR code lead to the public network.');
+  if (lan)
+    console.log(
+      `That address and its QR code ${isPrivate ? 'admit nobody without the invite link' : 'lead to the public network'}.`,
+    );
   console.log(`Invite link, for donors and as LULL_URL: ${origin}/${fragment}`);
   if (fragment.includes('&')) console.log('In a shell, put the link in quotes.');
   console.log("This server knows the network's key, so it can read its jobs and files.");
+  console.log(
+    isPrivate
+      ? `To read /metrics, send this header: ${Object.entries(headers).flat().join(': ')}`
+      : 'Without the link, anyone can still join the public network, use the relay and the package cache, and read /metrics. To refuse them, use --private instead of --invite.',
+  );
 }

@@ -11,7 +11,8 @@ import {
   type DirectorySocket,
 } from '../../../adapters/server/directory-client.ts';
 import { configureWebSockets, WebSocket } from '../shims/web-socket.ts';
-import type { SiteAddress } from '../site.ts';
+import { dormantNetworkOf } from '../../../kernel/protocol/signaling/tracker.ts';
+import { networkOf, type SiteAddress } from '../site.ts';
 import { messageOf } from '../../sdk/errors.ts';
 import { deferred } from '../../sdk/lib/deferred.ts';
 import { bytes as formatBytes } from '../../../data/text/format.ts';
@@ -32,9 +33,13 @@ export const checkWithoutRelay = ({ site }: SiteFacts): Finding =>
         'Set RELAY_GIB_PER_DAY above 0. An older site needs an upgrade or a TURN server.',
       );
 
-export async function checkRelay({ address, health }: SiteFacts): Promise<Finding> {
+export async function checkRelay({ address, site, health }: SiteFacts): Promise<Finding> {
   await configureWebSockets(address);
-  const peers = new RelayPeers(address);
+  // A private site admits no other network. In its dormant one, the two peers disturb no group.
+  const network = site.isPrivate
+    ? dormantNetworkOf(await networkOf(address))
+    : `doctor ${randomBytes(16).toString('hex')}`;
+  const peers = new RelayPeers(address, network);
   try {
     await Promise.race([peers.failure, passMessage(peers)]);
     const left = health.relayQuotaBytes;
@@ -64,7 +69,6 @@ async function passMessage(peers: RelayPeers): Promise<void> {
 }
 
 class RelayPeers {
-  readonly #network = `doctor ${randomBytes(16).toString('hex')}`;
   readonly #clock = browserClock(null);
   readonly #failure = deferred<never>();
   readonly #transports: RelayTransport[] = [];
@@ -73,7 +77,10 @@ class RelayPeers {
   /** Rejects when a peer loses its socket, or the time is up. */
   readonly failure = this.#failure.promise;
 
-  constructor(private readonly address: SiteAddress) {
+  constructor(
+    private readonly address: SiteAddress,
+    private readonly network: string,
+  ) {
     this.#clock.after(responseMsMax, () => this.#failure.reject(new Error('The time ran out.')));
   }
 
@@ -100,7 +107,7 @@ class RelayPeers {
     const welcomed = deferred<void>();
     directory.start(
       {
-        network: this.#network,
+        network: this.network,
         peer,
         identity,
         store: null,

@@ -6,7 +6,7 @@ import { TLSSocket } from 'node:tls';
 import * as v from 'valibot';
 import { getThrough, hostOf } from '../../../../signaling/http/outbound-proxy.ts';
 import { iceUrlsOf, type OpenedSite } from '../open-site.ts';
-import { trustOptions, type SiteAddress } from '../site.ts';
+import { memberHeaders, trustOptions, type SiteAddress } from '../site.ts';
 import { probeOverUdp, type UdpProbe } from '../udp-probe.ts';
 
 /** For any one exchange with the site. */
@@ -46,6 +46,7 @@ export async function inspectSite(opened: OpenedSite): Promise<SiteFacts> {
 async function requestHealth(address: SiteAddress) {
   const response = await getThrough(address.proxy, new URL('/health', address.origin), {
     ...trustOptions(address),
+    headers: await memberHeaders(address),
     signal: AbortSignal.timeout(responseMsMax),
   });
   const { socket } = response;

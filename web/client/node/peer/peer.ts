@@ -10,12 +10,11 @@ import { browserClock } from '../../../adapters/browser/browser-clock.ts';
 import { browserRandom } from '../../../adapters/browser/browser-random.ts';
 import { fetchSiteTime } from '../../../adapters/browser/clock-skew.ts';
 import { billingLoader, type Site } from '../../../adapters/server/site-config.ts';
-import { signerOfSeed, webDigest } from '../../../adapters/profile/web-crypto.ts';
+import { signerOfSeed } from '../../../adapters/profile/web-crypto.ts';
 import { workerCoder } from '../../../adapters/workers/worker-erasure-coder.ts';
 import { stubMachine, noSandbox } from '../../embed/stub-ports.ts';
 import { kernelStarter } from '../../../adapters/kernel-starter.ts';
 import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
-import { networkIdOf, publicNetwork } from '../../../kernel/lib/identity/network-key-derivation.ts';
 import type { Platform, Storage } from '../../../kernel/platform.ts';
 import type { InputCodec } from '../../sdk/inputs/upload-inputs.ts';
 import { createLull } from '../../sdk/lull.ts';
@@ -26,7 +25,7 @@ import { isOffline } from '../offline.ts';
 import { nativeWebRtc } from '../shims/native-webrtc.ts';
 import { configureWebSockets } from '../shims/web-socket.ts';
 import { allowIceServer, probeStunServers, useLoopback } from '../shims/webrtc.ts';
-import { siteFetch, type SiteAddress } from '../site.ts';
+import { networkOf, siteFetch, type SiteAddress } from '../site.ts';
 import { inThread, threadFile } from './in-thread.ts';
 import { cachedRewrite } from './rewrite-cache.ts';
 import { scratchStorage } from './scratch-storage.ts';
@@ -84,10 +83,7 @@ export async function startPeer({
   await configureWebSockets(address);
   if (isOffline()) useLoopback();
   const networkKey = address.networkKey === null ? undefined : bytesOfHex(address.networkKey);
-  const joined =
-    networkKey === undefined
-      ? { network: publicNetwork }
-      : { network: await networkIdOf(webDigest.sha256, networkKey), networkKey };
+  const joined = { network: await networkOf(address), ...(networkKey && { networkKey }) };
   const [signer] = await Promise.all([
     signerOfSeed(bytesOfHex(identity)),
     probeStunServers(site.iceServers),

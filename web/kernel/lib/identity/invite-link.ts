@@ -38,6 +38,7 @@ export interface SavedNetwork extends Invite {
 }
 
 export const replacedLinkMessage = 'The invite link has been replaced. Ask for the new one.';
+export const privateSiteMessage = 'This site is private. Ask its owner for the invite link.';
 
 export const networkTitleCharsMax = 60;
 export const senderCharsMax = 40;

@@ -25,6 +25,8 @@ export const directoryFrameCharsMax = 64 * 1024;
  * The server's heartbeat interval. A client that receives nothing for three intervals reconnects.
  */
 export const directoryBeatEveryMs = 10_000;
+/** In an HTTP request, the id of the sender's network, which a private site asks for. */
+export const networkHeader = 'Lull-Network';
 const networkNameCharsMax = 128;
 
 const hexOfBytes = (count: number, name: string) =>
@@ -77,6 +79,7 @@ const directoryRefusals = [
   'taken',
   'overloaded',
   'too-late',
+  'private',
 ] as const;
 export type DirectoryRefusal = (typeof directoryRefusals)[number];
 
