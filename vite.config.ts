@@ -28,6 +28,7 @@ const simulations = 'web/{sim,kernel/integration}/**/*.test.ts';
 const built = [
   'e2e/specs/clients/*.full.test.ts',
   'web/terminal/handlers/{store,service-user}.full.test.ts',
+  'web/terminal/share/run-share.full.test.ts',
 ];
 /** These load node-datachannel, which crashes if two threads of one process load it. */
 const native = ['web/client/node/shims/webrtc.test.ts', 'web/terminal/handlers/doctor.test.ts'];

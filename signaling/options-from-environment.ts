@@ -18,6 +18,9 @@ import { parseBootDocument, siteVocabulary } from '../web/kernel/boot-loader.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
+/** As good as no quota. */
+export const relayGibPerDayMax = 1_000_000;
+
 /** @throws Error with a one-line message for the user */
 export function optionsFromEnvironment(
   environment: Environment,
@@ -52,7 +55,7 @@ export function optionsFromEnvironment(
     'RELAY_GIB_PER_DAY',
     defaultServerLimits.relayBytesPerDayMax / 2 ** 30,
     0,
-    1_000_000,
+    relayGibPerDayMax,
   );
   return {
     port: integer(environment, 'PORT', 8787, 0, 65_535),

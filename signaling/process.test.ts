@@ -94,7 +94,7 @@ describe('the process', () => {
     const cases: [Record<string, string>, string][] = [
       [
         { PORT: String(port) },
-        `Port ${port} is in use. Stop the other program, or choose another port: npx lull start --port ${port + 1}\n`,
+        `Port ${port} is in use. Stop the other program, or choose another port: --port ${port + 1}\n`,
       ],
       [
         { ICE_SERVERS: 'nonsense' },

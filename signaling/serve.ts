@@ -3,38 +3,70 @@ import { X509Certificate } from 'node:crypto';
 import { networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { ServerCommand } from './parse-arguments.ts';
-import { optionsFromEnvironment } from './options-from-environment.ts';
+import { optionsFromEnvironment, relayGibPerDayMax } from './options-from-environment.ts';
 import { lanAddresses } from './lan/lan-address.ts';
 import { defaultCertificateFile } from './lan/lan-certificate.ts';
-import { setUpLan, formatLanInstructions } from './lan/lan-setup.ts';
+import { setUpLan, formatLanInstructions, type LanSetup } from './lan/lan-setup.ts';
 import { rateFiles, recordRates } from './rate-history.ts';
 import type { RateHistory } from '../web/kernel/protocol/operator/price-schema.ts';
 import { startServer, type RunningServer, type ServerOptions } from './server.ts';
 import { checkSettingNames } from './setting-names.ts';
 
 type ServeOptions = Omit<Extract<ServerCommand, { kind: 'start' }>, 'kind'> &
-  Pick<ServerOptions, 'identity' | 'invite' | 'storeStates' | 'storeIdentities'> & {
+  Pick<
+    ServerOptions,
+    | 'identity'
+    | 'invite'
+    | 'onlyNetwork'
+    | 'tunnelOrigin'
+    | 'onVisit'
+    | 'storeStates'
+    | 'storeIdentities'
+  > & {
     /** The folder of a site with a store, which may depend on its address. */
     readonly folderAt?: (url: string) => Promise<string>;
   };
 
+export interface StartedSite extends RunningServer {
+  /** The address for others, as far as the server knows it. */
+  readonly printedUrl: string;
+  readonly folder: string | undefined;
+  readonly lan: LanSetup | undefined;
+  /** Of the certificate that the local network is served with. */
+  readonly fingerprint: string | undefined;
+}
+
+/** Like `startSite`, but also prints the address. */
+export async function serve(...args: Parameters<typeof startSite>): Promise<StartedSite> {
+  const site = await startSite(...args);
+  const { printedUrl: url, lan, fingerprint } = site;
+  console.log(`Lull is at ${url}`);
+  if (lan === undefined) return site;
+  console.log(formatLanInstructions(lan, url, process.stdout.isTTY));
+  console.log(
+    `For terminals and scripts on other machines, set LULL_URL=${url} LULL_CERTIFICATE=${fingerprint}`,
+  );
+  return site;
+}
+
 /**
- * `distDirectory` contains site/ and previous/. `onListening` is called before the address is
- * printed.
+ * `distDirectory` contains site/ and previous/. `onListening` is called as soon as the port is open.
  * @throws Error with a one-line message for the user
  */
-export async function serve(
+export async function startSite(
   { environment, lan: isForLan, folderAt, ...overrides }: ServeOptions,
   distDirectory: string,
   onListening: (server: RunningServer) => void = () => undefined,
-): Promise<RunningServer & { readonly printedUrl: string; readonly folder: string | undefined }> {
+): Promise<StartedSite> {
   const siteDirectory = resolve(environment.SITE_DIRECTORY || join(distDirectory, 'site'));
   const previousSitesDirectory = resolve(
     environment.PREVIOUS_SITES || join(distDirectory, 'previous'),
   );
   const report = (message: string) => console.error(message);
   checkSettingNames(environment, report);
-  const options = optionsFromEnvironment(environment, report);
+  // Traffic in a local network costs nothing.
+  const relayQuota = environment.RELAY_GIB_PER_DAY || (isForLan ? String(relayGibPerDayMax) : '');
+  const options = optionsFromEnvironment({ ...environment, RELAY_GIB_PER_DAY: relayQuota }, report);
   const configured = {
     withAuthority: environment.LAN_CA === '1',
     host: environment.HOST ?? '',
@@ -66,17 +98,12 @@ export async function serve(
   const isPassing = options.port === 0 && rates === null && folder === undefined;
   const files = rateFiles(folder, server.port, environment);
   setRateHistory(isPassing ? [] : await recordRates(files, rates, Date.now(), report));
-  const url = lan === undefined ? server.url : `https://${lan.address}:${server.port}`;
-  console.log(`Lull is at ${url}`);
-  const served = { ...server, printedUrl: url, folder };
-  if (lan === undefined) return served;
+  if (lan === undefined)
+    return { ...server, printedUrl: server.url, folder, lan, fingerprint: undefined };
   if (lan.error !== '') report(lan.error);
-  console.log(await formatLanInstructions(lan, url, process.stdout.isTTY));
   const fingerprint = new X509Certificate(lan.options.tls!.cert).fingerprint256
     .replaceAll(':', '')
     .toLowerCase();
-  console.log(
-    `For terminals and scripts on other machines, set LULL_URL=${url} LULL_CERTIFICATE=${fingerprint}`,
-  );
-  return served;
+  const printedUrl = `https://${lan.address}:${server.port}`;
+  return { ...server, printedUrl, folder, lan, fingerprint };
 }

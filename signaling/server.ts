@@ -487,9 +487,9 @@ async function listenForStun(
 function listenErrorMessage(error: NodeJS.ErrnoException, port: number, host: string): string {
   switch (error.code ?? '') {
     case 'EADDRINUSE':
-      return `Port ${port} is in use. Stop the other program, or choose another port: npx lull start --port ${port + 1}`;
+      return `Port ${port} is in use. Stop the other program, or choose another port: --port ${port + 1}`;
     case 'EACCES':
-      return `Permission denied for port ${port}. Choose a port above 1023: npx lull start --port 8787`;
+      return `Permission denied for port ${port}. Choose a port above 1023: --port 8787`;
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
       return `HOST=${host} is not an address of this machine.`;

@@ -122,7 +122,7 @@ test('listens only on an explicit HOST, and fails without any address', async ()
   const cards = lanAddresses({ wlan0: at('192.168.1.20'), eth0: at('192.168.7.1') });
   const guessed = await setUpLan(cards, { host: '', tls: null }, file, now);
   expect([guessed.address, guessed.options.host]).toEqual(['192.168.1.20', '0.0.0.0']);
-  const output = await formatLanInstructions(guessed, 'https://192.168.1.20:8787', false);
+  const output = formatLanInstructions(guessed, 'https://192.168.1.20:8787', false);
   expect(output).toContain('try https://192.168.7.1:8787 (eth0)');
   const named = await setUpLan(cards, { host: '192.168.7.1', tls: null }, file, now);
   expect([named.address, named.options.host, named.others]).toEqual([
@@ -167,7 +167,7 @@ test('offers a CA that certifies only this site, and whose key is not saved', as
   const server = await serverUnderTest({}, lan.options);
   onTestFinished(() => server.close());
   const url = new URL(`https://127.0.0.1:${server.port}/lull.crt`);
-  expect(await formatLanInstructions(lan, url.origin, false)).toContain(url.href);
+  expect(formatLanInstructions(lan, url.origin, false)).toContain(url.href);
   const response = await getThrough(undefined, url, {
     ca: lan.options.authority,
     signal: new AbortController().signal,

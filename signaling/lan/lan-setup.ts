@@ -2,6 +2,7 @@
 // formats the instructions for visitors.
 import type { LanAddress } from './lan-address.ts';
 import { authorityOf, loadOrCreateLanCertificate } from './lan-certificate.ts';
+import { terminalQrCode } from './terminal-qr-code.ts';
 import type { ServerOptions } from '../server.ts';
 
 type ListenOptions = Pick<ServerOptions, 'host' | 'tls' | 'authority'>;
@@ -58,35 +59,29 @@ export async function setUpLan(
   };
 }
 
-/**
- * The text below the line that names the address. With `colours`, the QR code is dark on white in
- * any terminal; without, only in a dark one.
- */
-export async function formatLanInstructions(
+/** The text below the line that names the address. `link` may be an invite link. */
+export function formatLanInstructions(
   { others, options }: LanSetup,
-  url: string,
+  link: string,
   colours: boolean,
-): Promise<string> {
-  // Loaded only when it is needed.
-  const { renderUnicodeCompact } = await import('uqr');
-  const code = renderUnicodeCompact(url, { border: 2, invert: colours });
-  const port = new URL(url).port;
+): string {
+  const { origin, port } = new URL(link);
   const lines = [
     '',
-    ...code.split('\n').map((line) => (colours ? `\u001B[30;107m${line}\u001B[0m` : line)),
+    terminalQrCode(link, colours),
     '',
     'Open this address on any device in this network, or scan the QR code. Each browser warns once, because the site uses a self-signed',
     'certificate. Press "Advanced", then "Proceed" (Chrome, Edge) or "Accept the Risk and Continue" (Firefox); in Safari "Show Details", then "visit this website".',
   ];
   if (options.authority !== undefined)
     lines.push(
-      `On an iPhone or iPad, also open ${url}/lull.crt in Safari, install it under Settings > Profile Downloaded,`,
+      `On an iPhone or iPad, also open ${origin}/lull.crt in Safari, install it under Settings > Profile Downloaded,`,
       'and turn it on under Settings > General > About > Certificate Trust Settings. It is valid only for the addresses of this machine.',
     );
   else lines.push('If iPhones and iPads do not join, restart with LAN_CA=1.');
   if (others.length > 0)
     lines.push(
-      `If the address does not open, try ${others.map(({ card, address }) => `https://${address}:${port} (${card})`).join(', ')}.`,
+      `If the address does not open, try ${others.map(({ card, address }) => `https://${address}:${port}${link.slice(origin.length)} (${card})`).join(', ')}.`,
     );
   return lines.join('\n');
 }

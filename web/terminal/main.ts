@@ -5,6 +5,7 @@ import module from 'node:module';
 import { join } from 'node:path';
 import { cacheFolder } from '../client/node/folders.ts';
 import { needsNpmPackage } from '../client/node/needs-npm-package.ts';
+import { findSharedSite, sharedSiteNotice } from '../client/node/shared-site.ts';
 import { LullError } from '../client/sdk/errors.ts';
 import { watchNpmShell } from './npm-shell.ts';
 import { parseArguments, type Command } from './parse-arguments.ts';
@@ -66,8 +67,15 @@ async function main(): Promise<number> {
     // In the npm package, lull.mjs passes this command to the server.
     if (args[0] === 'operator' && !args.some((arg) => arg === '--help' || arg === '-h'))
       throw needsNpmPackage('Operating a site', env);
-    const command = parseArguments(args, env, (message) => report(`warning: ${message}`));
-    if (command.kind === 'start' || command.kind === 'store' || command.kind === 'donors')
+    const shared = env['LULL_URL'] ? undefined : await findSharedSite(env);
+    const command = parseArguments(
+      args,
+      shared ? { ...env, LULL_URL: shared.link } : env,
+      (message) => report(`warning: ${message}`),
+    );
+    if (shared && 'url' in command && command.url === shared.link && !args.includes('--quiet'))
+      report(sharedSiteNotice(shared));
+    if (['share', 'start', 'store', 'donors'].includes(command.kind))
       watchNpmShell(() => shutdown.abort(exitCodes.terminated));
     if (
       env['npm_lifecycle_event'] === 'lull' &&
@@ -120,6 +128,8 @@ async function dispatch(command: Command, context: CommandContext): Promise<numb
       return context.stdout.write(command.text);
     case 'start':
       return (await import('./handlers/start.ts')).runSite(command, context);
+    case 'share':
+      return (await import('./share/run-share.ts')).runShare(command, context);
     case 'doctor':
       return (await import('./handlers/doctor.ts')).runDoctor(command, context);
     case 'store':

@@ -13,6 +13,7 @@ import { parallelFlags } from './commands/parallel-flags.ts';
 import { prepare } from './commands/prepare.ts';
 import { rows } from './commands/rows.ts';
 import { peerCommands } from './commands/services.ts';
+import { share } from './commands/share.ts';
 import { operator, start } from './commands/site.ts';
 import { storageCommands } from './commands/storage.ts';
 import { backup, newLink } from './commands/store-maintenance.ts';
@@ -29,7 +30,18 @@ const sections = {
   Jobs: [map, run, ...jobCommands, open, ...storageCommands, usage, prepare, rows],
   Apps: appCommands,
   Peers: peerCommands,
-  Services: [start, doctor, store, backup, newLink, donors, gateway, operator, checkPackages],
+  Services: [
+    share,
+    start,
+    doctor,
+    store,
+    backup,
+    newLink,
+    donors,
+    gateway,
+    operator,
+    checkPackages,
+  ],
 };
 export const definitions = Object.values(sections).flat();
 

@@ -16,6 +16,7 @@ import { findNetworkFolder } from './network-folder.ts';
 import { openChannel } from './open-channel.ts';
 import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
 import { reduceRunner } from './reduce.ts';
+import { findSharedSite, sharedSiteNotice } from './shared-site.ts';
 import { defaultSiteUrl, parseSiteUrl, siteFetch } from './site.ts';
 import { outerNamesOf } from './outer-names.ts';
 import { namesOf, noticeUnknown, optionNames } from '../sdk/option-names.ts';
@@ -77,8 +78,8 @@ const printNotice = (message: string) => console.error(`lull: ${message}`);
 type Cleanups = (() => Promise<void>)[];
 
 /**
- * Connects to the site at `url`, which may be an invite link. Default: LULL_URL, then
- * http://localhost:8787, then an embedded site that computes on this machine's cores. Uses the
+ * Connects to the site at `url`, which may be an invite link. Default: LULL_URL, then this user's
+ * running `lull share`, then http://localhost:8787, then an embedded site that computes on this machine's cores. Uses the
  * command line's identity, unless `options.identity` is set.
  * @throws LullError 'bad-input' for invalid arguments; 'unreachable' if no site responds in time
  */
@@ -94,13 +95,19 @@ export async function connect(url?: string | URL, options?: NodeConnectOptions):
       for (const cleanup of cleanups.toReversed()) await cleanup();
     })());
   try {
-    const siteUrl = url ?? (process.env['LULL_URL'] || undefined);
+    const siteUrl = url ?? (process.env['LULL_URL'] || (await sharedLink(warn)));
     return await open(siteUrl, options ?? {}, cleanups, cleanUp);
   } catch (error) {
     await cleanUp();
     throwIfAborted(options?.signal);
     throw error;
   }
+}
+
+async function sharedLink(onNotice: (message: string) => void): Promise<string | undefined> {
+  const shared = await findSharedSite(process.env);
+  if (shared !== undefined) onNotice(sharedSiteNotice(shared));
+  return shared?.link;
 }
 
 async function open(

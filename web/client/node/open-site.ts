@@ -35,7 +35,7 @@ const isLocal = (url: URL): boolean =>
   isIP(hostOf(url)) !== 0 || /^[^.]+$|\.local(?:host)?$/.test(url.hostname);
 
 /** A proxy for the Internet often refuses an intranet site's port, so the direct route goes first. */
-async function necessaryProxy(url: URL, env: Environment): Promise<URL | undefined> {
+export async function necessaryProxy(url: URL, env: Environment): Promise<URL | undefined> {
   const proxy = isLocal(url) ? undefined : proxyFor(url, env);
   if (proxy === undefined) return undefined;
   const socket = connect(Number(url.port || (url.protocol === 'https:' ? 443 : 80)), url.hostname);

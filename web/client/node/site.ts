@@ -40,7 +40,7 @@ export const siteLinkOf = ({ origin, networkKey }: SiteAddress): string =>
   networkKey === null ? origin : `${origin}/#join=${networkKey}`;
 
 /** The id by which the server knows the address's network. */
-export const networkOf = async ({ networkKey }: SiteAddress): Promise<string> =>
+export const networkOf = async ({ networkKey }: Pick<SiteAddress, 'networkKey'>): Promise<string> =>
   networkKey === null ? publicNetwork : networkIdOf(webDigest.sha256, bytesOfHex(networkKey));
 
 /** What shows a private site that a request is a member's. */

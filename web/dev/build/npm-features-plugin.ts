@@ -9,6 +9,7 @@ const inWeb = (path: string) =>
 const npmFeatures = new Map(
   Object.entries({
     'terminal/handlers/start.ts': 'Hosting a site',
+    'terminal/share/run-share.ts': 'Hosting a site',
     'terminal/handlers/store.ts': 'A store node',
     'terminal/handlers/store-maintenance.ts': 'Maintaining a store',
     'terminal/handlers/donors.ts': 'Donating from a terminal',

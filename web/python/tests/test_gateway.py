@@ -10,6 +10,7 @@ import itertools
 import json
 import pathlib
 import shutil
+import socket
 import subprocess
 import sys
 import threading
@@ -132,6 +133,33 @@ def test_a_stopped_private_gateway_is_not_replaced_by_a_public_one(lull, gateway
     gateway.server_close()
     with pytest.raises(lull.LullError, match="has stopped"):
         lull.submit(abs, [1])
+
+
+def test_uses_the_site_of_lull_share_while_it_runs_unless_another_is_named(
+    lull, tmp_path, monkeypatch, capsys
+):
+    def started_with():
+        with mock.patch.object(lull, "start_gateway", side_effect=EOFError) as start:
+            pytest.raises(EOFError, lull.job, "j")
+        site, is_named, _, certificate = start.call_args.args
+        return site if is_named else None, certificate
+
+    with socket.socket() as share:
+        share.bind(("127.0.0.1", 0))
+        origin = f"https://localhost:{share.getsockname()[1]}"
+        link = f"{origin}/#join={KEY}"
+        (tmp_path / "lull").mkdir()
+        (tmp_path / "lull/shared-site.json").write_text(
+            json.dumps({"link": link, "certificate": "c"})
+        )
+        assert started_with() == (None, None)
+        share.listen()
+        with monkeypatch.context() as named:
+            named.setenv("LULL_URL", SITE)
+            assert started_with() == (SITE, None)
+        assert started_with() == (link, "c")
+    assert started_with()[0] == link
+    assert capsys.readouterr().err == f'lull: Using the site of "lull share" at {origin}.\n'
 
 
 @pytest.mark.parametrize("programs", [(), ("node",), ("node", "npx")])

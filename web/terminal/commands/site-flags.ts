@@ -11,7 +11,7 @@ export interface SiteFlagValues {
 
 export const urlFlag = {
   '--url <site>':
-    'Site URL, or the invite link of a private network. Default: LULL_URL, or http://localhost:8787.',
+    'Site URL, or the invite link of a private network. Default: LULL_URL, or else the running lull share, or else http://localhost:8787.',
 };
 export const identityFlag = {
   '--identity <file>':

@@ -38,7 +38,7 @@ export const backup: CommandDefinition<BackupCommand> = {
 export const newLink: CommandDefinition<NewLinkCommand> = {
   name: 'new-link',
   usage: '',
-  summary: 'Replace the invite link of lull start --invite',
+  summary: 'Replace the invite link of lull share or lull start',
   details:
     'Stop the site first. It prints the new link at its next start, and keeps its jobs and files. Holders of the old link are told that it has been replaced.',
   examples: ['lull new-link', 'lull new-link --directory /var/lib/lull'],

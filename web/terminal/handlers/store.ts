@@ -32,6 +32,8 @@ interface StoreOptions {
   readonly publicUrl?: string | undefined;
   /** Called when the store has locked its folder. Until then, another site could adopt it. */
   readonly onLocked: () => Promise<void>;
+  /** Whether to say nothing when the store has joined. */
+  readonly isQuiet?: boolean;
   readonly onJoined?: (identity: string) => void;
   readonly onState?: (state: StoreStatus['state']) => void;
 }
@@ -64,6 +66,7 @@ export async function superviseStore(
     folder,
     quotaMiB,
     publicUrl = opened.address.origin,
+    isQuiet = false,
     onLocked,
     onJoined,
     onState,
@@ -103,9 +106,10 @@ export async function superviseStore(
     else if (event.kind === 'warning') report(event.message);
     else {
       onJoined?.(event.identity);
-      console.log(
-        `The store ${event.name} keeps up to ${quotaMiB} MiB for ${network} in ${folder}`,
-      );
+      if (!isQuiet)
+        console.log(
+          `The store ${event.name} keeps up to ${quotaMiB} MiB for ${network} in ${folder}`,
+        );
     }
   };
 

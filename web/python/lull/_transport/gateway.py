@@ -20,6 +20,7 @@ from lull._base.interruptible import InterruptibleConnection
 from lull._base.secrets import Sensitive, load_secret, save_secret
 from lull._base.unknown_names import notice_near_misses
 from lull._transport.gateway_process import advertised_gateway, start_gateway
+from lull._transport.shared_site import find_shared_site
 
 _JSON = "application/json"
 # An older gateway ignores this, and sends bytes as base64.
@@ -168,8 +169,14 @@ class Gateway:
             raise LullError(
                 f"The gateway for {self._info['site']} has stopped. Start it again.", "unreachable"
             )
+        shared = find_shared_site()
+        if shared and isinstance(self._site, DefaultSite) and not self._info:
+            # The choice lasts, so that work never moves from there to a public network.
+            self._site, self._network = shared.link, _network_digest(shared.link)
+            notify(f'Using the site of "lull share" at {shared.origin}.')
         is_named = needs_site or not isinstance(self._site, DefaultSite)
-        address = start_gateway(self._link(), is_named, is_local=sys.modules[PACKAGE].local)
+        certificate = shared.certificate if shared and shared.link == self._link() else None
+        address = start_gateway(self._link(), is_named, sys.modules[PACKAGE].local, certificate)
         return address, {"network": self._network, **_probe(address)}
 
     def _link(self) -> str:

@@ -28,7 +28,7 @@ def advertised_gateway(folder: pathlib.Path | None = None) -> str | None:
     return Sensitive(line.strip().partition("=")[2]) if line.endswith("\n") else None
 
 
-def start_gateway(site: str, is_named: bool, is_local: bool) -> str:
+def start_gateway(site: str, is_named: bool, is_local: bool, certificate: str | None = None) -> str:
     """Returns its address. It exits when this process closes its standard input.
 
     Unless the user has named the site, the gateway computes on this machine if none is running.
@@ -49,6 +49,7 @@ def start_gateway(site: str, is_named: bool, is_local: bool) -> str:
                 **command_environment(),
                 "XDG_CONFIG_HOME": str(folder),
                 "LULL_URL": site if is_named else "",
+                **({"LULL_CERTIFICATE": certificate} if certificate else {}),
             },
             stdin=subprocess.PIPE,
             stdout=subprocess.DEVNULL,

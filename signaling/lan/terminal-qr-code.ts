@@ -1,0 +1,9 @@
+// Draws a link as a QR code in a terminal.
+import { renderUnicodeCompact } from 'uqr';
+
+/** With `colours`, the code is dark on white in any terminal; without, only in a dark one. */
+export const terminalQrCode = (link: string, colours: boolean): string =>
+  renderUnicodeCompact(link, { border: 2, invert: colours })
+    .split('\n')
+    .map((line) => (colours ? `\u001B[30;107m${line}\u001B[0m` : line))
+    .join('\n');

@@ -1,0 +1,31 @@
+"""Finds this user's running `lull share`, as web/client/node/shared-site.ts does."""
+
+from __future__ import annotations
+
+import json
+import socket
+import urllib.parse
+from typing import NamedTuple
+
+from lull._base.secrets import Sensitive, config_folder
+
+_CONNECT_TIMEOUT_SECONDS = 2
+
+
+class SharedSite(NamedTuple):
+    origin: str
+    link: Sensitive
+    certificate: str | None
+    """The fingerprint of a self-signed one."""
+
+
+def find_shared_site() -> SharedSite | None:
+    """A killed `lull share` leaves its file, so the file counts only while its port is open."""
+    try:
+        site = json.loads((config_folder() / "shared-site.json").read_bytes())
+        url = urllib.parse.urlsplit(site["link"])
+        socket.create_connection((url.hostname, url.port), _CONNECT_TIMEOUT_SECONDS).close()
+    except (OSError, ValueError, LookupError, TypeError):
+        return None
+    origin = f"{url.scheme}://{url.netloc}"
+    return SharedSite(origin, Sensitive(site["link"]), site.get("certificate"))

@@ -1,0 +1,45 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { Visitor } from '../../../signaling/directory/directory.ts';
+import { testPeer } from '../../../signaling/testing/client.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { Roster } from './roster.ts';
+
+const android = 'Mozilla/5.0 (Linux; Android 10; K) Chrome/140.0.0.0 Mobile Safari/537.36';
+const visitorWith = (headers: Visitor['headers']) => ({ identity: testPeer().identity, headers });
+
+function open() {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const lines: string[] = [];
+  return { lines, roster: new Roster((line) => lines.push(line.replace(/^\d\d:\d\d /, ''))) };
+}
+
+test('names who joins and leaves, but not who reloads', () => {
+  const { lines, roster } = open();
+  const friend = visitorWith({ host: 'a.test', origin: 'https://a.test', 'user-agent': android });
+  roster.onVisit(friend)();
+  expect(roster.hasVisitors).toBe(false);
+  vi.advanceTimersByTime(5_000);
+  const leave = roster.onVisit(friend);
+  vi.advanceTimersByTime(60_000);
+  expect(roster.hasVisitors).toBe(true);
+  leave();
+  vi.advanceTimersByTime(20_000);
+  const name = nameOf(friend.identity);
+  expect(lines).toEqual([
+    `${name} joined, with Chrome on Android. 1 here.`,
+    `${name} left. Nobody is here.`,
+  ]);
+});
+
+test.each([
+  [{ host: 'localhost:18787' }, 0],
+  [{ host: 'localhost:18787', origin: 'http://localhost:18787' }, 0],
+  [{ host: '127.0.0.1:18787', origin: 'https://a.test' }, 1],
+  [{ host: '127.0.0.1:18787', 'x-forwarded-for': '198.51.100.7' }, 1],
+  [{ host: 'localhost.a.test' }, 1],
+])('counts %o as %i from other machines', (headers, count) => {
+  const { lines, roster } = open();
+  roster.onVisit(visitorWith(headers));
+  expect(lines).toHaveLength(count);
+});

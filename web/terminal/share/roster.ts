@@ -1,0 +1,78 @@
+// Tells the user of `lull share` who joins and leaves from other machines.
+import type { Visitor } from '../../../signaling/directory/directory.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+
+/** A reload or a short loss of the connection is not worth two lines. */
+const leftAfterMs = 20_000;
+
+/** The first match counts, because most browsers also claim to be others. */
+const browsers = {
+  Edge: /Edg/,
+  Firefox: /Firefox|FxiOS/,
+  Chrome: /Chrome|CriOS/,
+  Safari: /Safari/,
+};
+const systems = {
+  iOS: /iPhone|iPad/,
+  Android: /Android/,
+  ChromeOS: /CrOS/,
+  Windows: /Windows/,
+  macOS: /Macintosh/,
+  Linux: /Linux/,
+};
+
+interface Presence {
+  sockets: number;
+  leaving?: NodeJS.Timeout;
+}
+
+export class Roster {
+  /** By identity. */
+  readonly #present = new Map<string, Presence>();
+
+  constructor(private readonly print: (line: string) => void) {}
+
+  get hasVisitors(): boolean {
+    return [...this.#present.values()].some(({ sockets }) => sockets > 0);
+  }
+
+  /** Returns what to call when the visitor's socket closes. */
+  onVisit({ identity, headers }: Visitor): () => void {
+    if (isLocal(headers)) return () => undefined;
+    const presence = this.#present.get(identity) ?? { sockets: 0 };
+    clearTimeout(presence.leaving);
+    presence.sockets++;
+    if (!this.#present.has(identity)) {
+      this.#present.set(identity, presence);
+      this.#announce(`${nameOf(identity)} joined, ${describe(headers)}.`);
+    }
+    return () => {
+      if (--presence.sockets > 0) return;
+      presence.leaving = setTimeout(() => {
+        this.#present.delete(identity);
+        this.#announce(`${nameOf(identity)} left.`);
+      }, leftAfterMs).unref();
+    };
+  }
+
+  #announce(event: string): void {
+    const time = new Date().toTimeString().slice(0, 5);
+    this.print(`${time} ${event} ${this.#present.size || 'Nobody is'} here.`);
+  }
+}
+
+/** A tunnel also connects over loopback, but passes on its own name or the visitor's address. */
+const isLocal = (headers: Visitor['headers']): boolean =>
+  headers['x-forwarded-for'] === undefined &&
+  [headers.host, headers.origin].every((address = 'localhost') =>
+    /^(?:https?:\/\/)?(?:localhost|127\.0\.0\.1|\[::1\])(?::|$)/.test(address),
+  );
+
+/** In fixed words, because the visitor chooses the headers. */
+function describe({ origin, 'user-agent': agent = '' }: Visitor['headers']): string {
+  if (origin === undefined) return 'with a script or a command';
+  const matchIn = (names: Readonly<Record<string, RegExp>>) =>
+    Object.keys(names).find((name) => names[name]!.test(agent));
+  const system = matchIn(systems);
+  return `with ${matchIn(browsers) ?? 'a browser'}${system === undefined ? '' : ` on ${system}`}`;
+}

@@ -1,0 +1,50 @@
+// The server's settings for `lull share`, and what they reveal to outside services.
+import { relayGibPerDayMax } from '../../../signaling/options-from-environment.ts';
+import { officialPackagesUrl } from '../../data/values/python/pyodide-lock-file.ts';
+import type { Environment } from '../../client/node/folders.ts';
+import type { ShareCommand } from '../commands/share.ts';
+
+/** A tunnel carries no UDP, so the site cannot answer STUN requests itself. */
+const publicStun = 'stun.cloudflare.com';
+
+export function shareEnvironment({ lan, port }: ShareCommand, env: Environment): Environment {
+  const defaults = {
+    // Everybody who uses the relay has been invited.
+    RELAY_GIB_PER_DAY: String(relayGibPerDayMax),
+    ...(!lan && {
+      TRUST_PROXY: '1',
+      STUN_PORT: 'off',
+      ICE_SERVERS: JSON.stringify([{ urls: `stun:${publicStun}:3478` }]),
+      SHARE_ENGINES: '1',
+    }),
+  };
+  return {
+    ...env,
+    ...Object.fromEntries(Object.entries(defaults).filter(([name]) => !env[name])),
+    // A user's shell may have these for other programs. Conda's compilers set HOST.
+    PORT: String(port),
+    HOST: '',
+    TLS_CERT: '',
+    TLS_KEY: '',
+    REDIS_URL: '',
+  };
+}
+
+/** One sentence for each service other than the tunnel's. */
+export function outsideServices({
+  ICE_SERVERS,
+  TURN_SERVERS,
+  PYTHON_MIRROR,
+}: Environment): string[] {
+  const hosts = new Set(`${ICE_SERVERS} ${TURN_SERVERS}`.match(/(?<=\b(?:stun|turn)s?:)[\w.-]+/g));
+  const mirror =
+    PYTHON_MIRROR === 'off' ? undefined : new URL(PYTHON_MIRROR || officialPackagesUrl).hostname;
+  return [
+    ...[...hosts].map(
+      (host) => `${host} helps machines to connect directly, and sees their IP addresses.`,
+    ),
+    ...(mirror === undefined
+      ? []
+      : [`${mirror} sees which Python packages this machine downloads for your donors.`]),
+  ];
+}

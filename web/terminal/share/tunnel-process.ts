@@ -1,0 +1,43 @@
+// Runs a tunnel's command.
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { stripVTControlCharacters } from 'node:util';
+import type { Environment } from '../../client/node/folders.ts';
+import { UsageError } from '../commands/definition.ts';
+
+const stopMsMax = 3_000;
+/** A program that it has started in turn may keep its output open. */
+const lastOutputMsMax = 500;
+
+/**
+ * Resolves when the program has ended, by itself or because of `signal`.
+ * @throws UsageError if it cannot be started
+ */
+export function runTunnelProcess(
+  [program, ...args]: readonly string[],
+  env: Environment,
+  onLine: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  // It stays in this terminal, where ssh asks for passwords. Its input stays open, because ssh
+  // ends its session at the end of that.
+  const child = spawn(program!, args, { env, stdio: 'pipe' });
+  for (const input of [child.stdout, child.stderr])
+    createInterface({ input }).on('line', (line) => onLine(stripVTControlCharacters(line)));
+  const stop = () => {
+    child.kill();
+    setTimeout(() => child.kill('SIGKILL'), stopMsMax).unref();
+  };
+  signal.addEventListener('abort', stop);
+  return new Promise<void>((resolve, reject) => {
+    child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
+      reject(
+        new UsageError(
+          `The tunnel's program "${program}" ${code === 'ENOENT' ? 'is not installed' : `cannot be run: ${message}`}.`,
+        ),
+      ),
+    );
+    child.on('exit', () => setTimeout(resolve, lastOutputMsMax).unref());
+    child.on('close', () => resolve());
+  }).finally(() => signal.removeEventListener('abort', stop));
+}

@@ -1,0 +1,48 @@
+// The two known programs as shell scripts that print their arguments and their documented output.
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { cloudflaredOutput, tailscaleOutput } from '../testing/tunnel-output.ts';
+import { runTunnelProcess } from './tunnel-process.ts';
+import { chooseTunnel, originsIn } from './tunnel-programs.ts';
+
+const standIns = {
+  tailscale: `printf '%s\\n' '${tailscaleOutput.serving.join("' '")}'`,
+  cloudflared: `printf '%s\\n' '${cloudflaredOutput.created.join("' '")}' >&2`,
+};
+
+async function withPrograms(...names: (keyof typeof standIns)[]) {
+  const folder = await mkdtemp(join(tmpdir(), 'lull-tunnels-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  for (const name of names)
+    await writeFile(join(folder, name), `#!/bin/sh\necho "$@"\n${standIns[name]}`, { mode: 0o755 });
+  return { PATH: folder };
+}
+
+test.each([
+  { asked: undefined, args: 'funnel {port}', ...tailscaleOutput },
+  { asked: ['cloudflared'], args: '--url http://127.0.0.1:{port}', ...cloudflaredOutput },
+])('with both installed, $asked runs with "$args"', async ({ asked, args, origin }) => {
+  const env = await withPrograms('tailscale', 'cloudflared');
+  const program = chooseTunnel(asked, env);
+  const lines: string[] = [];
+  await runTunnelProcess(
+    program.words,
+    env,
+    (line) => lines.push(line),
+    new AbortController().signal,
+  );
+  expect(lines).toContainEqual(expect.stringContaining(args));
+  expect(lines.flatMap(originsIn).filter((each) => program.origin.test(each))).toEqual([origin]);
+});
+
+test('without a program, names the command that installs one, and offers --lan', async () => {
+  const [none, other] = [await withPrograms(), await withPrograms('cloudflared')];
+  expect(() => chooseTunnel(undefined, none, 'win32')).toThrow(/winget install[^]*share --lan/);
+  expect(chooseTunnel(undefined, other).name).toBe('cloudflared');
+  expect(() => chooseTunnel(['tailscale'], other)).toThrow('tailscale is not installed');
+  await expect(
+    runTunnelProcess(['ssh', 'service'], none, () => {}, new AbortController().signal),
+  ).rejects.toThrow('"ssh" is not installed');
+});

@@ -1,0 +1,110 @@
+// The tunnel programs that `lull share` knows, and the choice between them.
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import type { Environment } from '../../client/node/folders.ts';
+import { UsageError } from '../commands/definition.ts';
+
+export interface TunnelProgram {
+  readonly name: string;
+  /** `{port}` stands for the site's port. */
+  readonly words: readonly string[];
+  /** Tells the user what the tunnel's service sees, and how long its address lasts. */
+  readonly disclosure: string;
+  /** Which of the https origins in the output may be the tunnel's. */
+  readonly origin: RegExp;
+  /** The address is first tried this long after that line. */
+  readonly ready?: { readonly line: RegExp; readonly afterMs: number };
+  /** The program is restarted when its address has failed for this long. */
+  readonly lostAfterMs: number;
+}
+
+export const tailscale: TunnelProgram = {
+  name: 'tailscale',
+  words: ['tailscale', 'funnel', '{port}'],
+  disclosure:
+    "Tailscale Funnel carries the traffic encrypted, and sees your donors' IP addresses. The link lasts, but a new name can take ten minutes to reach others.",
+  origin: /\.ts\.net$/,
+  lostAfterMs: 20_000,
+};
+
+export const cloudflared: TunnelProgram = {
+  name: 'cloudflared',
+  // Many networks block its default protocol, QUIC.
+  words: 'cloudflared tunnel --no-autoupdate --protocol http2 --url http://127.0.0.1:{port}'.split(
+    ' ',
+  ),
+  disclosure:
+    "Cloudflare's quick tunnel sees your donors' IP addresses and could alter the pages that they run. The link is new at every start.",
+  origin: /^https:\/\/(?!api\.)[\w-]+\.trycloudflare\.com$/,
+  // A resolver that is asked too early remembers the name as missing.
+  ready: { line: /Registered tunnel connection/, afterMs: 10_000 },
+  // It reconnects by itself, whereas a restart loses the address.
+  lostAfterMs: 60_000,
+};
+
+/** The one whose address lasts comes first. */
+const knownPrograms = [tailscale, cloudflared];
+
+/** The Mac app has its command here, and not on the PATH. */
+const macTailscale = '/Applications/Tailscale.app/Contents/MacOS/Tailscale';
+
+const installCommands: Partial<Record<NodeJS.Platform, string>> = {
+  darwin: 'brew install cloudflared',
+  win32: 'winget install --id Cloudflare.cloudflared',
+  linux: `sudo curl -L -o /usr/local/bin/cloudflared https://github.com/cloudflare/cloudflared/releases/latest/download/cloudflared-linux-${process.arch === 'x64' ? 'amd64' : process.arch} && sudo chmod +x /usr/local/bin/cloudflared`,
+};
+
+/** @throws UsageError if `words` asks for a known program, or for any, and it is not installed */
+export function chooseTunnel(
+  words: readonly string[] | undefined,
+  env: Environment,
+  platform = process.platform,
+): TunnelProgram {
+  const wanted = knownPrograms.filter(
+    ({ name }) => words === undefined || words.join(' ') === name,
+  );
+  if (words !== undefined && wanted.length === 0) return programOf(words);
+  for (const program of wanted) {
+    const path = locate(program.name, env, platform);
+    if (path !== undefined) return { ...program, words: program.words.with(0, path) };
+  }
+  const install = installCommands[platform];
+  throw new UsageError(
+    [
+      words === undefined
+        ? 'A link for the internet needs a tunnel program, and none is installed.'
+        : `${words[0]} is not installed.`,
+      `cloudflared needs no account. ${install === undefined ? 'See https://github.com/cloudflare/cloudflared' : `To install it:\n  ${install}`}`,
+      'Tailscale needs an account, and gives a link that lasts: https://tailscale.com/download',
+      'For people on your own network, "lull share --lan" needs neither.',
+    ].join('\n'),
+  );
+}
+
+function programOf(words: readonly string[]): TunnelProgram {
+  const known = knownPrograms.find(({ name }) => name === words[0]);
+  return {
+    name: words[0]!,
+    words,
+    disclosure:
+      "The tunnel's service sees your donors' IP addresses. If it holds the address's certificate, it could alter the pages that they run.",
+    origin: /^/,
+    lostAfterMs: known?.lostAfterMs ?? 20_000,
+  };
+}
+
+function locate(name: string, env: Environment, platform: NodeJS.Platform): string | undefined {
+  const file = platform === 'win32' ? `${name}.exe` : name;
+  const folders = (env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
+  const paths = folders.map((folder) => join(folder, file));
+  if (name === tailscale.name && platform === 'darwin') paths.push(macTailscale);
+  return paths.find((path) => existsSync(path));
+}
+
+/** The https addresses in a line that have no path. Terms of service and the like have one. */
+export const originsIn = (line: string): string[] =>
+  (line.match(/https:\/\/[\w.:/#?=&%-]*[\w/]/g) ?? [])
+    .filter((text) => URL.canParse(text))
+    .map((text) => new URL(text))
+    .filter(({ href, origin }) => href === `${origin}/`)
+    .map(({ origin }) => origin);
