@@ -35,7 +35,7 @@ test('a newcomer reads who asks, what for and at what cost, and gets no warning'
   const { page } = await openInvitation();
   await page.shows('<img src=x> Bed netsFrom “Ada”. The sender’s own words');
   await page.shows('Up to 7 of 8 cores, 2 GB of memory and 1 GB of storage.');
-  await page.shows(/not on battery.*10 GB down.*Python, about 21 MB/);
+  await page.shows(/not on battery.*10 GB down.*Python, about 24 MB/);
   expect(page.text).not.toMatch(/This browser leaves|replaced/);
 });
 

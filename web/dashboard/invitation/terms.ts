@@ -6,7 +6,7 @@ import { isMobile } from '../shell/is-mobile.ts';
 import type { Invitation } from '../sources/profile-source.ts';
 
 /** The files under `/engines` that a Python job loads. */
-const pythonDownloadMB = 21;
+const pythonDownloadMB = 24;
 
 const size = (mebibytes: number) => bytes(mebibytes * 2 ** 20);
 
