@@ -75,6 +75,8 @@ async function main(): Promise<number> {
     );
     if (shared && 'url' in command && command.url === shared.link && !args.includes('--quiet'))
       report(sharedSiteNotice(shared));
+    if (command.kind === 'gateway' || command.kind === 'share')
+      (await import('../client/node/system-certificates.ts')).trustSystemCertificates();
     if (['share', 'start', 'store', 'donors'].includes(command.kind))
       watchNpmShell(() => shutdown.abort(exitCodes.terminated));
     if (

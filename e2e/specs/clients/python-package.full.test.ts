@@ -79,6 +79,33 @@ test('on Deno, it trusts the pinned certificate of a classroom, and no other', a
   expect((await jobs('ab'.repeat(32))).stderr).toContain('does not match the fingerprint');
 });
 
+test("on Node and on Deno, it trusts the authorities of the system's store", async () => {
+  const shell = await openShell();
+  await installFromSite(shell, await startSite());
+  const file = join(shell.folder, 'site.pem');
+  const request = `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes`;
+  await succeed(shell, [
+    'sh',
+    '-ec',
+    `${request} -subj /CN=campus -keyout ca.key -out ca.pem
+    ${request} -subj /CN=site -keyout site.key -out site.crt -CA ca.pem -CAkey ca.key -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:false
+    cat site.key site.crt >site.pem`,
+  ]);
+  const site = await startSite({ TLS_CERT: file, TLS_KEY: file });
+  const LULL_URL = site.replace(/^http:..[^:]+/, 'https://localhost');
+  const withSystemStore = 'mount --bind ca.pem /etc/ssl/certs/ca-certificates.crt';
+  const jobs = (runtime: string, ...before: string[]) => {
+    const lines = [
+      ...before,
+      `exec env -i PATH='${dirname(runtime)}' HOME=. LULL_URL=${LULL_URL} venv/bin/lull jobs`,
+    ];
+    return shell.run(['unshare', '--mount', 'sh', '-ec', lines.join('\n')]);
+  };
+  const deno = (await cachedDeno()).program;
+  const runs = [jobs(deno), jobs(deno, withSystemStore), jobs(process.execPath, withSystemStore)];
+  expect((await Promise.all(runs)).map(({ code }) => code)).toEqual([3, 0, 0]);
+});
+
 // From a git URL, pip clones the last commit, in which npm installs and builds everything.
 test(
   "the repository gives the site's wheel, of less than 15 MB",

@@ -18,6 +18,10 @@ _NPM_SCRIPT = "web/terminal/lull.mjs"
 _THIS_FILE = pathlib.Path(__file__).absolute()
 # A clone's folder lacks it.
 _WHEEL_SCRIPT = _THIS_FILE.parent.parent / "_command/terminal/main.js"
+_LINUX_CERTIFICATE_FILES = (
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+)
 
 
 class LullCommand(NamedTuple):
@@ -54,11 +58,21 @@ def find_command() -> LullCommand | None:
 def command_environment() -> dict[str, str]:
     """The command may be a script, which searches for Node in turn."""
     return {
+        **_system_certificate_settings(),
         **os.environ,
         "PATH": os.pathsep.join(path_folders()),
         "NoDefaultCurrentDirectoryInExePath": "1",
         "DENO_NO_UPDATE_CHECK": "1",
     }
+
+
+def _system_certificate_settings() -> dict[str, str]:
+    """Unlike browsers, Node and Deno trust only their own lists of authorities by default."""
+    settings = {"NODE_USE_SYSTEM_CA": "1", "DENO_TLS_CA_STORE": "mozilla,system"}
+    # Node before 22.19 ignores that setting.
+    files = (os.environ.get("SSL_CERT_FILE", ""), *_LINUX_CERTIFICATE_FILES)
+    file = next(filter(os.path.isfile, files), None)
+    return settings if file is None else {**settings, "NODE_EXTRA_CA_CERTS": file}
 
 
 def missing_command(site: str) -> str:
