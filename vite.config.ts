@@ -19,7 +19,7 @@ const entries = { main: page('index.html'), embed: page('embed.html') };
 
 /** Set by `npm run dev`. */
 const devServer = process.env['LULL_DEV_SERVER'];
-const serverRoutes = String.raw`^/(directory|peerjs|reports|health|metrics|engines/packages|[\w.-]+\.(json|whl|tgz))(/|\?|$)`;
+const serverRoutes = String.raw`^/(directory|peerjs|reports|health|metrics|engines/packages|wheels|[\w.-]+\.(json|whl|tgz))(/|\?|$)`;
 
 const sources = '{web,worker,signaling,e2e}';
 /** Tests of the full suite that use only virtual time, and so can run in the background. */

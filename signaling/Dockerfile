@@ -4,13 +4,14 @@
 FROM node:22-slim AS build
 WORKDIR /source
 COPY . .
-RUN npm run build && npm pack --ignore-scripts
+RUN npm run wheels -- --clients && npm pack --ignore-scripts
 # Only the package, with the locked versions of its dependencies.
 RUN tar -xzf lull-*.tgz && cp package-lock.json package/ \
   && cd package && npm ci --omit=dev --ignore-scripts
 
 FROM node:22-slim
 COPY --from=build /source/package /opt/lull
+COPY --from=build /source/dist/wheels /opt/lull/dist/wheels
 RUN install -d -o node -g node /data && ln -s /opt/lull/web/terminal/lull.mjs /usr/local/bin/lull
 USER node
 ENV HOST=::

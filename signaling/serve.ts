@@ -1,5 +1,6 @@
 // Starts the server with the settings from the environment and prints its address.
 import { X509Certificate } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { ServerCommand } from './parse-arguments.ts';
@@ -80,6 +81,8 @@ export async function startSite(
         Date.now(),
       )
     : undefined;
+  // A Python wheel has the same folders, but no npm package around them.
+  const packageDirectory = resolve(distDirectory, '..');
   let setRateHistory!: (history: RateHistory) => void;
   const server = await startServer({
     rateHistory: new Promise((set) => (setRateHistory = set)),
@@ -88,7 +91,10 @@ export async function startSite(
     ...lan?.options,
     siteDirectory,
     previousSitesDirectory,
-    packageDirectory: resolve(distDirectory, '..'),
+    packageDirectory: existsSync(join(packageDirectory, 'package.json'))
+      ? packageDirectory
+      : undefined,
+    wheelsDirectory: resolve(distDirectory, 'wheels'),
     report,
   });
   onListening(server);

@@ -25,6 +25,7 @@ import { PythonPackageServer, type PackageSources } from './http/python-package-
 import { RequestHandler } from './http/request-handler.ts';
 import { openNpmPackage } from './http/npm-package.ts';
 import { packageVersionOf } from './http/package-paths.ts';
+import { PlatformWheels } from './http/platform-wheels.ts';
 import { selfSignedFingerprint } from './http/self-signed.ts';
 import { loadSite, withBootDocument, withPreviousSites } from './http/site-files.ts';
 import { redirectHttpToHttps } from './http/https-redirect.ts';
@@ -61,7 +62,9 @@ export interface ServerOptions extends PackageSources {
   /** Holds a copy of each earlier site whose tabs may still be open. */
   readonly previousSitesDirectory?: string;
   /** The clone or installed package to serve as the npm package. */
-  readonly packageDirectory?: string;
+  readonly packageDirectory?: string | undefined;
+  /** Where `npm run wheels` writes. */
+  readonly wheelsDirectory?: string;
   /** Passed on to the tabs unchanged. */
   readonly iceServers: readonly unknown[];
   /** If absent or null, this server does not answer STUN requests. */
@@ -236,6 +239,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     packages,
     packageVersion,
     npmPackage,
+    wheels: new PlatformWheels(options.wheelsDirectory, packageVersion),
     clock: (request, clientTime) =>
       clocks.exchange(requestAddress(request, options.proxyHops), clientTime),
     health: (request) => ({

@@ -22,7 +22,7 @@ export const settingHelp: Readonly<Record<string, string>> = {
   RATES: 'Prices for usage statements, as JSON.',
   STUN_PORT: 'The UDP port for STUN, or `off`. Default: `PORT`; off on loopback without a proxy.',
   STUN_PUBLIC_PORT: 'The external port, if a router maps it to `STUN_PORT`.',
-  RELAY_GIB_PER_DAY: `The relay's quota in whole GiB; 0 is off. Default: ${limits.relayBytesPerDayMax / 2 ** 30}.`,
+  RELAY_GIB_PER_DAY: `The relay's quota in whole GiB; 0 is off. Default: ${limits.relayBytesPerDayMax / 2 ** 30}, or no quota with \`--lan\`.`,
   TURN_SERVERS: "Your TURN server's addresses, comma-separated.",
   TURN_SECRET: 'Its `static-auth-secret`.',
   ICE_SERVERS: "More STUN and TURN servers, as WebRTC's JSON list.",

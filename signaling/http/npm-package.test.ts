@@ -81,6 +81,26 @@ test.each(['0.2.0', '1.2.3+b99999999'])('uv gets this build as version %s', asyn
   expect(new Uint8Array(await response.arrayBuffer())).toEqual(wheelAs(named));
 });
 
+test("pip's page lists this build's client wheels, also those built after the start", async () => {
+  const shelf = await makeSite({ 'index.html': '' });
+  onTestFinished(() => shelf.remove());
+  const server = await serverUnderTest({}, { wheelsDirectory: shelf.directory });
+  onTestFinished(() => server.close());
+  const textAt = async (path: string) => (await server.get(path)).text();
+  const links = async () => (await textAt('/wheels/')).match(/(?<=href=")[^"]+/g);
+  const portable = `../lull-${version}-py3-none-any.whl`;
+  expect(await links()).toEqual([portable]);
+
+  const [own, ...others] = [version, `${version}.site`, '1.2.3+b99999999'].map(
+    (each) => `lull-${each}-py3-none-win_amd64.whl`,
+  );
+  for (const name of [own!, ...others]) await writeFile(join(shelf.directory, name), name);
+  expect(await links()).toEqual([own, portable]);
+  expect(await textAt(`/wheels/${encodeURIComponent(own!)}`)).toBe(own);
+  for (const name of [...others, '..%2Findex.html'])
+    expect((await server.get(`/wheels/${name}`)).status).toBe(404);
+});
+
 test('a build that is newer than the running site is not served', async () => {
   const clone = await makeClone();
   const server = await serveFrom(clone);

@@ -17,6 +17,7 @@ import type { OperatorApi } from '../operator/operator-api.ts';
 import { selectBytes } from './byte-range.ts';
 import type { NpmPackage } from './npm-package.ts';
 import { currentPackagePath, wheelVersionIn } from './package-paths.ts';
+import { wheelsPath, type PlatformWheels } from './platform-wheels.ts';
 import type { PythonPackageServer } from './python-package-server.ts';
 import type { BuiltSite, SiteFile } from './site-files.ts';
 import { withVersion } from './wheel.ts';
@@ -36,6 +37,7 @@ export interface RequestHandlerContext {
   /** Of the npm package and the Python wheel. */
   readonly packageVersion: string;
   readonly npmPackage?: NpmPackage | undefined;
+  readonly wheels: PlatformWheels;
   /** The content of /clock.json. `clientTime` is the time by the client's clock. */
   readonly clock: (request: IncomingMessage, clientTime: number) => unknown;
   readonly allowedFeatures?: readonly string[] | undefined;
@@ -158,10 +160,20 @@ export class RequestHandler {
       return this.#sendCurrentPackage(request, response, path, packagePath);
     if (packagePath?.endsWith('.tgz'))
       return void this.#sendNpmPackage(request, response, path).catch(() => response.destroy());
-    const file = this.#find(path);
-    if (file === undefined)
+    this.#sendSiteFile(request, response, path).catch(() => response.destroy());
+  }
+
+  async #sendSiteFile(
+    request: IncomingMessage,
+    response: ServerResponse,
+    path: string,
+  ): Promise<void> {
+    const found = path.startsWith(wheelsPath)
+      ? { path, file: await this.context.wheels.get(path.slice(wheelsPath.length)) }
+      : this.#find(path);
+    if (found?.file === undefined)
       return this.#sendText(request, response, 404, 'Not found.\n', 'text/plain; charset=utf-8');
-    this.#sendFile(request, response, file.path, file.file).catch(() => response.destroy());
+    return this.#sendFile(request, response, found.path, found.file);
   }
 
   /**
@@ -207,7 +219,10 @@ export class RequestHandler {
     const file = await this.context.npmPackage?.();
     if (file !== undefined) return this.#sendFile(request, response, path, file);
     // npm prints this field. After a 5xx status, it would first retry for a minute.
-    const error = 'This site cannot serve its npm package. Ask its operator to restart it.';
+    const error =
+      this.context.npmPackage === undefined
+        ? "This site has no npm package, because it runs from a Python wheel. Get one from Lull's releases."
+        : 'This site cannot serve its npm package. Ask its operator to restart it.';
     this.#sendText(request, response, 404, JSON.stringify({ error }), 'application/json');
   }
 

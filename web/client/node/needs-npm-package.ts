@@ -2,10 +2,14 @@
 import { LullError } from '../sdk/errors.ts';
 import type { Environment } from './folders.ts';
 
-export function needsNpmPackage(feature: string, { LULL_URL = '' }: Environment): LullError {
+export function needsNpmPackage(
+  feature: string,
+  { LULL_URL = '' }: Environment,
+  isInHostingWheel = false,
+): LullError {
   const origin = URL.canParse(LULL_URL) ? new URL(LULL_URL).origin : '';
   return new LullError(
     'not-built',
-    `${feature} needs Lull's npm package, and only its Python package is installed. ${origin === '' ? "Your site's page " : origin}/examples has the commands that install it.`,
+    `${feature} needs Lull's npm package, and only its Python package is installed. ${origin === '' ? "Your site's page " : origin}/examples has the commands that install it.${isInHostingWheel ? ' Without Node, install the hosting wheel from a release of Lull: its version ends in ".site".' : ''}`,
   );
 }

@@ -81,7 +81,9 @@ export function installCommands(
     python: [
       // A system's own Python may refuse to install packages (PEP 668).
       `${shell.python} -m venv .venv`,
-      `${shell.venvPython} -m pip install "${isTrusted ? `lull[deno] @ ${origin}/${wheel}` : `./${wheel}[deno]`}"`,
+      // pip chooses the wheel for its platform. PyPI has a stranger's `lull`, but refuses versions
+      // with a plus sign.
+      `${shell.venvPython} -m pip install ${isTrusted ? `--find-links ${origin}/wheels/ "lull[deno]==${buildVersion}"` : `"./${wheel}[deno]"`}`,
       ...chooseSite,
       shell.writeFile(
         'squares.py',

@@ -30,7 +30,8 @@ export function InstallSteps() {
         {fingerprint === null ? null : (
           <p className="sm">
             npm and pip do not trust this site’s certificate, so first save{' '}
-            <Download file={wheel} /> or, for npm, <Download file={tarball} /> in your folder.
+            <Download file={wheel} /> or, for npm, <Download file={tarball} /> in your folder. If
+            Safari unpacks the second to <code>.tar</code>, use that name below.
           </p>
         )}
         {networkKey === null ? null : (

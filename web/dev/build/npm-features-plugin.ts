@@ -6,33 +6,40 @@ import { normalizePath, type Plugin } from 'vite';
 const inWeb = (path: string) =>
   normalizePath(fileURLToPath(new URL(`../../${path}`, import.meta.url)));
 
-const npmFeatures = new Map(
-  Object.entries({
-    'terminal/handlers/start.ts': 'Hosting a site',
-    'terminal/share/run-share.ts': 'Hosting a site',
-    'terminal/handlers/store.ts': 'A store node',
-    'terminal/handlers/store-maintenance.ts': 'Maintaining a store',
-    'terminal/handlers/donors.ts': 'Donating from a terminal',
-    'client/node/bundler/build-bundle.ts': 'Bundling JavaScript',
-    'client/node/embedded-site.ts': 'LULL_URL names no site, and computing without one',
-    'client/node/embedded-store.ts': 'A store node',
-    'client/node/local-donors.ts': 'Running a donor or an auditor on this machine',
-    'client/node/chromium/browser-channel.ts': 'Connecting through a browser',
-  }).map(([path, feature]) => [inWeb(path), feature]),
-);
-const largePackages = new Set(['lmdb', 'playwright-core', 'rolldown']);
+const featuresAt = (features: Record<string, string>) =>
+  new Map(Object.entries(features).map(([path, feature]) => [inWeb(path), feature]));
 
-export const withoutNpmFeatures = (): Plugin => ({
-  name: 'lull:without-npm-features',
-  enforce: 'pre',
-  resolveId(id, importer) {
-    if (largePackages.has(id.split('/')[0]!))
-      this.error(`${importer} imports ${id}, which the wheel lacks. List its feature as npm's.`);
-  },
-  load(id) {
-    const feature = npmFeatures.get(id);
-    if (feature === undefined) return undefined;
-    return `import { needsNpmPackage } from ${JSON.stringify(inWeb('client/node/needs-npm-package.ts'))};
-throw needsNpmPackage(${JSON.stringify(feature)}, process.env);`;
-  },
+const hostingFeatures = featuresAt({
+  'terminal/handlers/start.ts': 'Hosting a site',
+  'terminal/share/run-share.ts': 'Hosting a site',
+  'terminal/handlers/store.ts': 'A store node',
+  'terminal/handlers/store-maintenance.ts': 'Maintaining a store',
 });
+const npmFeatures = featuresAt({
+  'terminal/handlers/donors.ts': 'Donating from a terminal',
+  'client/node/bundler/build-bundle.ts': 'Bundling JavaScript',
+  'client/node/embedded-site.ts': 'LULL_URL names no site, and computing without one',
+  'client/node/embedded-store.ts': 'A store node',
+  'client/node/local-donors.ts': 'Running a donor or an auditor on this machine',
+  'client/node/chromium/browser-channel.ts': 'Connecting through a browser',
+});
+
+/** A wheel that `canHost` keeps the server and the store. */
+export function withoutNpmFeatures(canHost: boolean): Plugin {
+  const largePackages = ['playwright-core', 'rolldown', ...(canHost ? [] : ['lmdb'])];
+  return {
+    name: 'lull:without-npm-features',
+    enforce: 'pre',
+    resolveId(id, importer) {
+      if (largePackages.includes(id.split('/')[0]!))
+        this.error(`${importer} imports ${id}, which the wheel lacks. List its feature as npm's.`);
+    },
+    load(id) {
+      const hosting = canHost ? undefined : hostingFeatures.get(id);
+      const feature = hosting ?? npmFeatures.get(id);
+      if (feature === undefined) return undefined;
+      return `import { needsNpmPackage } from ${JSON.stringify(inWeb('client/node/needs-npm-package.ts'))};
+throw needsNpmPackage(${JSON.stringify(feature)}, process.env, ${hosting !== undefined});`;
+    },
+  };
+}
