@@ -23,6 +23,7 @@ jobs:
           - soak field
           - soak compatibility
           - soak windows
+          - soak share
           - soak browser-repeated
     uses: ./.github/workflows/run.yml
     with:

@@ -85,6 +85,7 @@ export const soak = [
   { name: 'field', command: ['node', 'web/dev/runners/run.mjs', 'e2e/field/main.ts'], env },
   { name: 'compatibility', command: compatibility },
   { name: 'windows', command: ['node', 'web/dev/runners/run.mjs', 'e2e/windows/main.ts'] },
+  { name: 'share', command: ['node', 'web/dev/runners/run.mjs', 'e2e/share/main.ts'] },
   {
     name: 'browser-repeated',
     command: [...playwright, '--workers', '1', '--grep-invert', '@soak', '--repeat-each', '3'],
