@@ -29,6 +29,7 @@ export const formats = new Map([
   [19, 'd414817a'],
   [20, 'c6df0667'],
   [21, '2c9f71ec'],
+  [22, '4dfaa173'],
 ]);
 
 /** The first format that has each of these. */
@@ -54,6 +55,7 @@ export const since = {
   storedValues: 19,
   signedStatements: 19,
   errorFields: 20,
+  attachedJobs: 22,
 } as const;
 
 /** Longer than one segment. */

@@ -197,6 +197,14 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
       code: 'export default ({ code, cause }) => { throw Object.assign(new Error("No data.", { cause: new Error(cause) }), { code }); };',
       inputs: { items: [errorFields] },
     });
+  if (has('attachedJobs')) {
+    const id = await submitOpenRange(page, 'Attached', waitingCode(1), 2);
+    await page.evaluate(async (job) => {
+      await globalThis.lull.job(job)!.attach();
+      await globalThis.lull.job(job)!.close();
+    }, id);
+    await read(id);
+  }
   if (has('withdrawals')) await read(await withdrawItems(page));
   if (has('reruns'))
     await run({
