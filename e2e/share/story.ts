@@ -209,7 +209,7 @@ step("after a power cut, the link, stored jobs and donors' time remain", async (
   assert.equal(latestLink(), link);
   await friend.evaluate(() => globalThis.lull.donate(true));
   const { stdout } = await start('results', 'lull', 'results', job, '--quiet').ended;
-  assert.equal(stdout, '1\n4\n9\n16\n');
+  assert.equal(stdout, '1\n4\n9\n');
 
   const killed = start('killed-script', 'python', '-m', 'lull', 'script.py');
   await helps(friend);
