@@ -28,10 +28,11 @@ export async function probeTunnel(
     if (v.is(v.object({ invite: v.object({ key: v.literal(keyFingerprint) }) }), config))
       return { kind: 'reached' };
     const reason = response.ok ? 'it leads to another site' : `status ${response.status}`;
-    return { kind: 'failed', reason };
+    // A quick tunnel of Cloudflare limits the number of simultaneous requests.
+    return { kind: response.status === 429 ? 'silent' : 'refused', reason };
   } catch (error) {
     const { code = '', name } = error as NodeJS.ErrnoException;
     const reason = /Abort|Timeout/.test(name) ? 'no response' : messageOf(error);
-    return { kind: isOffline() || offlineCodes.has(code) ? 'offline' : 'failed', reason };
+    return { kind: isOffline() || offlineCodes.has(code) ? 'offline' : 'silent', reason };
   }
 }

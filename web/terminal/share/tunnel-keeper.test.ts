@@ -6,6 +6,7 @@ import { chooseTunnel, cloudflared, tailscale, type TunnelProgram } from './tunn
 
 const ssh = chooseTunnel(['ssh', 'service'], {});
 const [one, two] = ['https://one.test', 'https://two.test'];
+const silence = { kind: 'silent', reason: 'no response' } as const;
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -17,7 +18,7 @@ function keep(program: TunnelProgram, fixedOrigin?: string) {
   onTestFinished(() => stop.abort());
   const tunnel = {
     working: '',
-    failure: { kind: 'failed', reason: 'status 502' } as ProbeResult,
+    failure: { kind: 'refused', reason: 'status 502' } as ProbeResult,
     hasVisitors: false,
     starts: 0,
     probed: new Set<string>(),
@@ -72,7 +73,7 @@ test('gives an address only once it leads to this site, whatever else is printed
   expect(tunnel.addresses).toEqual([]);
   tunnel.working = one;
   await tunnel.pass(1);
-  expect([...tunnel.probed]).toEqual(['https://admin.test', one]);
+  expect([...tunnel.probed]).toEqual([one, 'https://admin.test']);
   await tunnel.pass(600);
   expect(tunnel).toMatchObject({ addresses: [one], reports: [], starts: 1 });
 });
@@ -121,25 +122,29 @@ test('restarts a program that ends, and announces its next address', async () =>
   expect(tunnel).toMatchObject({ addresses: [one, two], starts: 2 });
 });
 
-test('follows an address that changes while the program runs', async () => {
+test("never moves to an address that a stranger's request has put in the output", async () => {
   const tunnel = await working();
-  tunnel.print(two);
-  await tunnel.pass(3);
   tunnel.working = two;
-  await tunnel.pass(10);
-  expect(tunnel).toMatchObject({ addresses: [one, two], starts: 1 });
-});
-
-test('restarts a program that has not noticed the loss of its tunnel', async () => {
-  const tunnel = await working();
-  tunnel.working = '';
-  await tunnel.pass(32);
-  expect(tunnel.starts).toBe(2);
-  expect(tunnel.reports).toEqual([expect.stringContaining('no longer leads here (status 502)')]);
+  tunnel.print(`GET /?${two} 404`);
+  await tunnel.pass(600);
+  expect(tunnel.addresses).toEqual([one]);
+  expect([...tunnel.probed]).toEqual([one]);
 });
 
 test.each([
-  ['donors are connected through it', { hasVisitors: true }],
+  { hasVisitors: true, failure: { kind: 'refused', reason: 'status 404' } },
+  { hasVisitors: false, failure: silence },
+])('restarts a program whose address is $failure.kind without its noticing', async (state) => {
+  const tunnel = Object.assign(await working(), state, { working: '' });
+  await tunnel.pass(32);
+  expect(tunnel.starts).toBe(2);
+  expect(tunnel.reports).toEqual([
+    expect.stringContaining(`no longer leads here (${state.failure.reason})`),
+  ]);
+});
+
+test.each([
+  ['donors fill the uplink', { hasVisitors: true, failure: silence }],
   ['this machine is offline', { failure: { kind: 'offline', reason: 'no network' } }],
 ])('keeps a program, and so its address, while %s', async (_, state) => {
   const tunnel = Object.assign(await working(), state, { working: '' });
@@ -147,10 +152,22 @@ test.each([
   expect(tunnel.starts).toBe(1);
 });
 
-test('gives an address that it cannot check, with a warning, and keeps the program', async () => {
-  const tunnel = keep(ssh, one);
-  tunnel.print(two);
-  await tunnel.pass(3_600);
-  expect(tunnel).toMatchObject({ addresses: [one], starts: 1 });
-  expect(tunnel.reports.at(-1)).toContain(`still cannot reach ${one} (status 502)`);
-});
+test.each([
+  { fixedOrigin: one, failure: silence, addresses: [one], advice: 'Try the link on a phone' },
+  { fixedOrigin: undefined, failure: silence, addresses: [], advice: 'with --public' },
+  {
+    fixedOrigin: one,
+    failure: { kind: 'refused', reason: 'status 502' },
+    addresses: [],
+    advice: '502',
+  },
+] as const)(
+  'gives an unchecked address only if it is certain, and may work for others: $advice',
+  async ({ fixedOrigin, failure, addresses, advice }) => {
+    const tunnel = Object.assign(keep(ssh, fixedOrigin), { failure });
+    tunnel.print(two);
+    await tunnel.pass(3_600);
+    expect(tunnel).toMatchObject({ addresses, starts: 1 });
+    expect(tunnel.reports.at(-1)).toContain(advice);
+  },
+);

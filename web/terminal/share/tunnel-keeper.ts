@@ -3,10 +3,15 @@
 import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { originsIn, type TunnelProgram } from './tunnel-programs.ts';
 
+/**
+ * `refused`: the address answers, but not with this site. `silent`: it does not answer, or is
+ * overloaded. `offline`: this machine has no network, which says nothing about the tunnel.
+ */
 export type ProbeResult =
   | { readonly kind: 'reached' }
-  /** If this machine is `offline`, the result says nothing about the tunnel. */
-  | { readonly kind: 'failed' | 'offline'; readonly reason: string };
+  | { readonly kind: 'refused' | 'silent' | 'offline'; readonly reason: string };
+
+type Failure = Exclude<ProbeResult, { kind: 'reached' }> & { readonly origin: string };
 
 export interface TunnelOptions {
   readonly program: TunnelProgram;
@@ -29,7 +34,7 @@ const showOutputAfterMs = 15_000;
 /** Some machines cannot reach their own tunnel, although others can. */
 const giveUncheckedAfterMs = 60_000;
 const linesKept = 8;
-const originsKept = 4;
+const originsKept = 8;
 
 /** Resolves when the program has ended after `signal`. Rejects if `run` does. */
 export async function keepTunnel(options: TunnelOptions, signal: AbortSignal): Promise<void> {
@@ -46,19 +51,21 @@ export async function keepTunnel(options: TunnelOptions, signal: AbortSignal): P
   }
 }
 
-/** One run of the program. */
+/**
+ * One run of the program, which has one address: the first printed one that works. Later lines may
+ * quote a stranger's request, and a link to the stranger's address would give away its key.
+ */
 class TunnelRun {
   readonly #ended = new AbortController();
   readonly #signal: AbortSignal;
   /** Ends the wait for the next probe. */
   #woken = new AbortController();
   #lines: string[] = [];
-  /** The addresses that were printed since one last began to work, newest first. */
+  /** In the order in which they were printed. */
   #candidates: string[];
   #readyAt: number;
-  /** The address that has worked. */
-  #origin: string | undefined;
   #loss: string | undefined;
+  hasWorked = false;
 
   constructor(
     private readonly options: TunnelOptions,
@@ -70,14 +77,12 @@ class TunnelRun {
     this.#readyAt = options.program.ready === undefined ? 0 : Infinity;
   }
 
-  get hasWorked(): boolean {
-    return this.#origin !== undefined;
-  }
-
   /** Resolves with a message that says why the run has ended. */
   async finish(): Promise<string> {
     const running = this.options.run((line) => this.#onLine(line), this.#signal);
-    void this.#watch();
+    void this.#findAddress().then((origin) =>
+      origin === undefined ? undefined : this.#watch(origin),
+    );
     await running.finally(() => this.#ended.abort());
     const { name } = this.options.program;
     return this.#loss === undefined
@@ -85,70 +90,87 @@ class TunnelRun {
       : `${this.#loss}, so ${name} is being restarted.`;
   }
 
+  /** Whether the first candidate is sure to be the tunnel's address. */
+  get #isCertain(): boolean {
+    return this.options.fixedOrigin !== undefined || this.options.program.origin !== undefined;
+  }
+
   #onLine(line: string): void {
     if (line.trim() === '') return;
-    const { program, fixedOrigin } = this.options;
+    const { ready, origin: pattern } = this.options.program;
     this.#lines = [...this.#lines, line].slice(-linesKept);
-    if (program.ready?.line.test(line))
-      this.#readyAt = Math.min(this.#readyAt, performance.now() + program.ready.afterMs);
-    const printed = originsIn(line).filter((origin) => program.origin.test(origin));
-    if (printed.length === 0 || fixedOrigin !== undefined) return;
-    this.#candidates = [...new Set([...printed, ...this.#candidates])].slice(0, originsKept);
+    if (ready?.line.test(line))
+      this.#readyAt = Math.min(this.#readyAt, performance.now() + ready.afterMs);
+    const printed = originsIn(line).filter((origin) => pattern?.test(origin) ?? true);
+    const all = [...new Set([...this.#candidates, ...printed])];
+    const kept = all.slice(0, this.#isCertain ? 1 : originsKept);
+    if (this.hasWorked || kept.length === this.#candidates.length) return;
+    this.#candidates = kept;
     this.#woken.abort();
   }
 
-  async #watch(): Promise<void> {
+  /** Undefined if the run ends first. */
+  async #findAddress(): Promise<string | undefined> {
     const { options } = this;
     const startedAt = performance.now();
-    let [hasShownOutput, hasGivenUnchecked] = [false, false];
-    let failingSince: number | undefined;
+    let [hasShownOutput, hasGivenUp] = [false, false];
     while (!this.#signal.aborted) {
       this.#woken = new AbortController();
-      const found = performance.now() < this.#readyAt ? undefined : await this.#probe();
-      if (this.#signal.aborted) return;
-      const now = performance.now();
-      if (found?.kind === 'reached') {
-        if (found.origin !== this.#origin) {
-          [this.#origin, this.#lines] = [found.origin, []];
-          this.#candidates = this.#candidates.slice(0, this.#candidates.indexOf(found.origin));
-          options.onAddress(found.origin, true);
-        }
-        failingSince = undefined;
-      } else if (this.#origin !== undefined) {
-        // A full uplink delays probes too, but its users stay connected.
-        failingSince =
-          found?.kind === 'offline' || options.hasVisitors() ? undefined : (failingSince ?? now);
-        if (now - (failingSince ?? now) >= options.program.lostAfterMs) {
-          this.#loss = `${this.#origin} no longer leads here (${found?.reason})`;
-          return this.#ended.abort();
-        }
-      } else if (!hasShownOutput && now - startedAt >= showOutputAfterMs) {
-        hasShownOutput = true;
-        options.report(this.#describeWait(found));
-      } else if (found && !hasGivenUnchecked && now - startedAt >= giveUncheckedAfterMs) {
-        hasGivenUnchecked = true;
-        options.report(
-          `This machine still cannot reach ${found.origin} (${found.reason}). Try the link on a phone before you send it.`,
-        );
-        options.onAddress(found.origin, false);
+      const origins = performance.now() < this.#readyAt ? [] : this.#candidates;
+      const probes = origins.map(async (origin) => ({ ...(await options.probe(origin)), origin }));
+      let failure: Failure | undefined;
+      for (const probe of probes) {
+        const result = await probe;
+        if (this.#signal.aborted) return undefined;
+        if (result.kind === 'reached') return result.origin;
+        failure = result;
       }
-      const isSettled = found?.kind === 'reached' || hasGivenUnchecked;
-      await sleep(isSettled ? probeEveryMs.working : probeEveryMs.failing, this.#woken.signal);
+      const elapsedMs = performance.now() - startedAt;
+      if (!hasShownOutput && elapsedMs >= showOutputAfterMs) {
+        hasShownOutput = true;
+        options.report(this.#describeWait(failure));
+      } else if (!hasGivenUp && failure?.kind === 'silent' && elapsedMs >= giveUncheckedAfterMs) {
+        hasGivenUp = true;
+        this.#giveUnchecked(failure);
+      }
+      await sleep(hasGivenUp ? probeEveryMs.working : probeEveryMs.failing, this.#woken.signal);
+    }
+    return undefined;
+  }
+
+  #giveUnchecked({ origin, reason }: Failure): void {
+    const advice = this.#isCertain
+      ? 'Try the link on a phone before you send it.'
+      : "If others can, name the tunnel's address with --public.";
+    this.options.report(`This machine still cannot reach ${origin} (${reason}). ${advice}`);
+    if (this.#isCertain) this.options.onAddress(origin, false);
+  }
+
+  /** Ends the run when the address is lost. */
+  async #watch(origin: string): Promise<void> {
+    const { options } = this;
+    [this.hasWorked, this.#lines] = [true, []];
+    options.onAddress(origin, true);
+    let failingSince: number | undefined;
+    for (;;) {
+      await sleep(
+        failingSince === undefined ? probeEveryMs.working : probeEveryMs.failing,
+        this.#signal,
+      );
+      if (this.#signal.aborted) return;
+      const result = await options.probe(origin);
+      // A full uplink silences probes too, but its users stay connected.
+      if (result.kind === 'refused' || (result.kind === 'silent' && !options.hasVisitors())) {
+        failingSince ??= performance.now();
+        if (performance.now() - failingSince < options.program.lostAfterMs) continue;
+        this.#loss = `${origin} no longer leads here (${result.reason})`;
+        return this.#ended.abort();
+      }
+      failingSince = undefined;
     }
   }
 
-  /** The result for the newest address that works, or else for the likeliest one. */
-  async #probe(): Promise<(ProbeResult & { readonly origin: string }) | undefined> {
-    const origins = [...new Set([...this.#candidates, ...(this.#origin ? [this.#origin] : [])])];
-    const results = origins.map(async (origin) => ({
-      ...(await this.options.probe(origin)),
-      origin,
-    }));
-    for (const pending of results) if ((await pending).kind === 'reached') return pending;
-    return this.hasWorked ? results.at(-1) : results[0];
-  }
-
-  #describeWait(failure: { readonly origin: string; readonly reason: string } | undefined): string {
+  #describeWait(failure: Failure | undefined): string {
     const { name } = this.options.program;
     return failure === undefined
       ? `Waiting for ${name} to open the tunnel and print its https address. ${this.#describeOutput()}`

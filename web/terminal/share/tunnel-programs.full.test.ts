@@ -34,7 +34,7 @@ test.each([
     new AbortController().signal,
   );
   expect(lines).toContainEqual(expect.stringContaining(args));
-  expect(lines.flatMap(originsIn).filter((each) => program.origin.test(each))).toEqual([origin]);
+  expect(lines.flatMap(originsIn).filter((each) => program.origin!.test(each))).toEqual([origin]);
 });
 
 test('without a program, names the command that installs one, and offers --lan', async () => {

@@ -10,8 +10,8 @@ export interface TunnelProgram {
   readonly words: readonly string[];
   /** Tells the user what the tunnel's service sees, and how long its address lasts. */
   readonly disclosure: string;
-  /** Which of the https origins in the output may be the tunnel's. */
-  readonly origin: RegExp;
+  /** The form of the tunnel's origin, if that is known. */
+  readonly origin?: RegExp;
   /** The address is first tried this long after that line. */
   readonly ready?: { readonly line: RegExp; readonly afterMs: number };
   /** The program is restarted when its address has failed for this long. */
@@ -88,7 +88,6 @@ function programOf(words: readonly string[]): TunnelProgram {
     words,
     disclosure:
       "The tunnel's service sees your donors' IP addresses. If it holds the address's certificate, it could alter the pages that they run.",
-    origin: /^/,
     lostAfterMs: known?.lostAfterMs ?? 20_000,
   };
 }
