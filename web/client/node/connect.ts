@@ -104,10 +104,13 @@ export async function connect(url?: string | URL, options?: NodeConnectOptions):
   }
 }
 
+/** The choice lasts, so that a later connection never goes to a public network instead. */
+let chosenSharedLink: string | undefined;
+
 async function sharedLink(onNotice: (message: string) => void): Promise<string | undefined> {
   const shared = await findSharedSite(process.env);
-  if (shared !== undefined) onNotice(sharedSiteNotice(shared));
-  return shared?.link;
+  if (shared !== undefined && shared.link !== chosenSharedLink) onNotice(sharedSiteNotice(shared));
+  return (chosenSharedLink = shared?.link ?? chosenSharedLink);
 }
 
 async function open(

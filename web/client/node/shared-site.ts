@@ -19,7 +19,8 @@ export type SharedSite = v.InferOutput<typeof sharedSiteSchema>;
 
 const connectMsMax = 2_000;
 
-const fileIn = (env: Environment) => join(configFolder(env), 'shared-site.json');
+export const sharedSiteFile = (env: Environment): string =>
+  join(configFolder(env), 'shared-site.json');
 
 /** Returns the function that withdraws it. */
 export async function advertiseSharedSite(
@@ -27,18 +28,18 @@ export async function advertiseSharedSite(
   env: Environment,
 ): Promise<() => Promise<void>> {
   makePrivateFolder(configFolder(env));
-  await writeFileAtomically(fileIn(env), JSON.stringify(site), 0o600);
-  return () => rm(fileIn(env), { force: true });
+  await writeFileAtomically(sharedSiteFile(env), JSON.stringify(site), 0o600);
+  return () => rm(sharedSiteFile(env), { force: true });
 }
 
 /** A killed `lull share` leaves its file, so the file counts only while its port is open. */
 export async function findSharedSite(env: Environment): Promise<SharedSite | undefined> {
-  const site = await readFile(fileIn(env), 'utf8')
+  const site = await readFile(sharedSiteFile(env), 'utf8')
     .then((text) => v.parse(sharedSiteSchema, JSON.parse(text)))
     .catch(() => undefined);
   if (site === undefined) return undefined;
   const url = new URL(site.link);
-  const socket = connect(Number(url.port), hostOf(url));
+  const socket = connect(Number(url.port || (url.protocol === 'https:' ? 443 : 80)), hostOf(url));
   return once(socket, 'connect', { signal: AbortSignal.timeout(connectMsMax) })
     .then(
       () => site,

@@ -136,7 +136,7 @@ def test_a_stopped_private_gateway_is_not_replaced_by_a_public_one(lull, gateway
 
 
 def test_uses_the_site_of_lull_share_while_it_runs_unless_another_is_named(
-    lull, tmp_path, monkeypatch, capsys
+    lull, gateway, tmp_path, monkeypatch, capsys
 ):
     def started_with():
         with mock.patch.object(lull, "start_gateway", side_effect=EOFError) as start:
@@ -148,15 +148,17 @@ def test_uses_the_site_of_lull_share_while_it_runs_unless_another_is_named(
         share.bind(("127.0.0.1", 0))
         origin = f"https://localhost:{share.getsockname()[1]}"
         link = f"{origin}/#join={KEY}"
-        (tmp_path / "lull").mkdir()
         (tmp_path / "lull/shared-site.json").write_text(
             json.dumps({"link": link, "certificate": "c"})
         )
+        gateway.info["attached"] = True
         assert started_with() == (None, None)
+        # From here on, a gateway for a public network is open too.
+        gateway.info["attached"] = False
         share.listen()
         with monkeypatch.context() as named:
-            named.setenv("LULL_URL", SITE)
-            assert started_with() == (SITE, None)
+            named.setenv("LULL_URL", OTHER)
+            assert started_with() == (OTHER, None)
         assert started_with() == (link, "c")
     assert started_with()[0] == link
     assert capsys.readouterr().err == f'lull: Using the site of "lull share" at {origin}.\n'

@@ -34,7 +34,7 @@ export const share: CommandDefinition<ShareCommand> = {
       '--tunnel <program>':
         'tailscale, cloudflared, or any command that forwards an https address to {port} and prints that address. Default: the first of the two that is installed.',
       '--public <url>': "The tunnel's address, if its command does not print it.",
-      '--lan': 'Share with the local network only, without a tunnel or any outside service.',
+      '--lan': 'Share with the local network only, without a tunnel or an outside STUN server.',
       '--port <n>': `Port to listen on. Default: ${portDefault}.`,
     },
     Store: {

@@ -4,10 +4,11 @@ import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { secretKeyFile } from '../../../signaling/operator/operator-files.ts';
 import { storesFolder, type Environment } from '../../client/node/folders.ts';
+import { findSharedSite } from '../../client/node/shared-site.ts';
 import { backUp } from '../../client/node/store/backup.ts';
 import { rotateNetworkKey } from '../../client/node/store/network-key.ts';
 import { operatorFolderIn } from '../../client/node/store/operator-folder.ts';
-import { storesIn } from '../../client/node/store/store-folder.ts';
+import { networkKeyFile, storesIn } from '../../client/node/store/store-folder.ts';
 import type { CommandContext } from '../command-context.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { BackupCommand, NewLinkCommand } from '../commands/store-maintenance.ts';
@@ -36,6 +37,12 @@ export async function runNewLink(
   { env, stdout }: CommandContext,
 ): Promise<void> {
   const folder = resolve(directory ?? (await onlyStoreFolder(env)));
+  // Without the native modules, `lull share` has no store whose lock would show that it runs.
+  const key = await networkKeyFile(folder)
+    .read()
+    .catch(() => undefined);
+  if (key !== undefined && (await findSharedSite(env))?.link.endsWith(key))
+    throw new UsageError(`"lull share" is using ${folder}. Stop it first.`);
   await rotateNetworkKey(folder);
   await stdout.write(
     `The network in ${folder} has a new invite link, which the site prints at its next start.\nMake a new backup: restoring an earlier one brings back the old link.\n`,
@@ -46,7 +53,7 @@ async function onlyStoreFolder(env: Environment): Promise<string> {
   const parent = storesFolder(env);
   const folders = (await readdir(parent).catch(() => []))
     .map((name) => join(parent, name))
-    .filter((folder) => storesIn(folder).length > 0);
+    .filter((folder) => storesIn(folder).length > 0 || existsSync(networkKeyFile(folder).path));
   if (folders.length === 1) return folders[0]!;
   throw new UsageError(
     folders.length === 0

@@ -7,7 +7,11 @@ import { terminalQrCode } from '../../../signaling/lan/terminal-qr-code.ts';
 import { builtFile } from '../../client/node/built-files.ts';
 import { storesFolder } from '../../client/node/folders.ts';
 import { openSite } from '../../client/node/open-site.ts';
-import { advertiseSharedSite, findSharedSite } from '../../client/node/shared-site.ts';
+import {
+  advertiseSharedSite,
+  findSharedSite,
+  sharedSiteFile,
+} from '../../client/node/shared-site.ts';
 import { networkOf, siteLinkOf, type SiteAddress } from '../../client/node/site.ts';
 import { fingerprintOf, openNetworkKey } from '../../client/node/store/network-key.ts';
 import { operatorFolderIn, recordOperatorFolder } from '../../client/node/store/operator-folder.ts';
@@ -22,7 +26,7 @@ import { Roster } from './roster.ts';
 import { outsideServices, shareEnvironment } from './share-settings.ts';
 import { keepTunnel } from './tunnel-keeper.ts';
 import { runTunnelProcess } from './tunnel-process.ts';
-import { chooseTunnel } from './tunnel-programs.ts';
+import { chooseTunnel, tailscale } from './tunnel-programs.ts';
 
 const nextSteps = [
   'On this machine, "python -m lull script.py" and Lull\'s commands now use your donors.',
@@ -35,7 +39,10 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
   const report = stderrReporter(context);
   const program = command.lan ? undefined : chooseTunnel(command.tunnel, env);
   if ((await findSharedSite(env)) !== undefined)
-    throw new LullError('refused', '"lull share" is already running. Its terminal shows the link.');
+    throw new LullError(
+      'refused',
+      `"lull share" is already running, and its terminal shows the link. If it is not, delete ${sharedSiteFile(env)}.`,
+    );
 
   const folder = resolve(command.directory ?? join(storesFolder(env), 'share'));
   const key = await openNetworkKey(folder);
@@ -115,7 +122,11 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
     if (program === undefined) printLanLink(server, fragment, context);
     else {
       const words = program.words.map((word) => word.replaceAll('{port}', String(server.port)));
-      console.log(`Opening a tunnel with ${program.name}.`);
+      const choice =
+        command.tunnel === undefined && program === tailscale
+          ? ' For a link without an account, add --tunnel cloudflared.'
+          : '';
+      console.log(`Opening a tunnel with ${program.name}.${choice}`);
       work.push(
         keepTunnel(
           {

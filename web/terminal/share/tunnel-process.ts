@@ -29,6 +29,9 @@ export function runTunnelProcess(
     setTimeout(() => child.kill('SIGKILL'), stopMsMax).unref();
   };
   signal.addEventListener('abort', stop);
+  // After a crash or a second Ctrl-C, a surviving tunnel would expose the port's next user.
+  const kill = () => child.kill('SIGKILL');
+  process.once('exit', kill);
   return new Promise<void>((resolve, reject) => {
     child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
       reject(
@@ -39,5 +42,8 @@ export function runTunnelProcess(
     );
     child.on('exit', () => setTimeout(resolve, lastOutputMsMax).unref());
     child.on('close', () => resolve());
-  }).finally(() => signal.removeEventListener('abort', stop));
+  }).finally(() => {
+    signal.removeEventListener('abort', stop);
+    process.off('exit', kill);
+  });
 }

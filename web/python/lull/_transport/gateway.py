@@ -159,6 +159,11 @@ class Gateway:
                     "refused",
                 )
             return address, info
+        shared = find_shared_site()
+        if shared and isinstance(self._site, DefaultSite) and not self._info:
+            # The choice lasts, so that work never moves from there to a public network.
+            self._site, self._network = shared.link, _network_digest(shared.link)
+            notify(f'Using the site of "lull share" at {shared.origin}.')
         if address := advertised_gateway():
             with contextlib.suppress(LullError):
                 info = _probe(address)
@@ -169,11 +174,6 @@ class Gateway:
             raise LullError(
                 f"The gateway for {self._info['site']} has stopped. Start it again.", "unreachable"
             )
-        shared = find_shared_site()
-        if shared and isinstance(self._site, DefaultSite) and not self._info:
-            # The choice lasts, so that work never moves from there to a public network.
-            self._site, self._network = shared.link, _network_digest(shared.link)
-            notify(f'Using the site of "lull share" at {shared.origin}.')
         is_named = needs_site or not isinstance(self._site, DefaultSite)
         certificate = shared.certificate if shared and shared.link == self._link() else None
         address = start_gateway(self._link(), is_named, sys.modules[PACKAGE].local, certificate)

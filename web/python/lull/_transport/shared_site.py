@@ -24,7 +24,8 @@ def find_shared_site() -> SharedSite | None:
     try:
         site = json.loads((config_folder() / "shared-site.json").read_bytes())
         url = urllib.parse.urlsplit(site["link"])
-        socket.create_connection((url.hostname, url.port), _CONNECT_TIMEOUT_SECONDS).close()
+        port = url.port or (443 if url.scheme == "https" else 80)
+        socket.create_connection((url.hostname, port), _CONNECT_TIMEOUT_SECONDS).close()
     except (OSError, ValueError, LookupError, TypeError):
         return None
     origin = f"{url.scheme}://{url.netloc}"
