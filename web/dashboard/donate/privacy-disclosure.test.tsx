@@ -57,6 +57,7 @@ const exposed: Record<string, readonly Topic[]> = {
   'blocks swarm: get lookup': ['work', 'submissions'],
   'blocks tombstones: get insert query update': ['submissions'],
   'clock time: get': ['machine'],
+  'executor engines: get lookup': ['work'],
   'executor running: subscribe': ['state', 'capacity', 'work'],
   'groups bridges: query': ['identity', 'connection', 'capacity'],
   'groups neighbours: insert': ['connection'],
