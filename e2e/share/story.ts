@@ -100,9 +100,9 @@ async function accept(link: string): Promise<Page> {
 const metricsOf = (page: Page) => page.evaluate(() => globalThis.lull.metrics());
 
 /** More than the calls that it may already have. */
-async function helps(page: Page): Promise<void> {
+async function helps(page: Page, parts = 3): Promise<void> {
   const computed = async () => (await metricsOf(page)).contributed.parts;
-  await expect.poll(computed).toBeGreaterThan((await computed()) + 2);
+  await expect.poll(computed).toBeGreaterThanOrEqual((await computed()) + parts);
 }
 
 async function stopsComputing(page: Page, { output }: RunningProgram): Promise<void> {
@@ -116,6 +116,7 @@ async function finish({ ended }: RunningProgram): Promise<number> {
   await laptop.shell.write({ enough: '' });
   const { code, stdout, stderr } = await ended;
   assert.equal(code, 0, stderr);
+  assert.match(stderr, /donors took/);
   const totals = stdout.trim().split('\n').map(BigInt);
   const sumOfSteps = BigInt((steps * (steps - 1)) / 2);
   assert.deepEqual(
@@ -218,5 +219,7 @@ step("after a power cut, the link, stored jobs and donors' time remain", async (
   await startSharing('share-after-second-cut');
   const next = start('next-script', 'python', '-m', 'lull', 'script.py');
   t.diagnostic(`help: ${await timed(() => helps(friend))}`);
+  // A script checks a donor's first results against its own.
+  await helps(friend, 12);
   await finish(next);
 });
