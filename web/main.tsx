@@ -13,7 +13,7 @@ import { missingFeature } from './adapters/browser/feature-check.ts';
 import { sessionStorageIfAllowed, tabChannel } from './adapters/storage/site-data.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
-import { isLinkReplaced } from './adapters/server/replaced-link.ts';
+import { isLinkReplacedNow } from './adapters/server/replaced-link.ts';
 import { thisPagesSite } from './adapters/server/site-access.ts';
 import { asMemberOf, refusalBy } from './adapters/server/site-admission.ts';
 import { billingLoader, loadSite } from './adapters/server/site-config.ts';
@@ -96,10 +96,8 @@ async function run(): Promise<void> {
     ...kernelSources(() => host.bus()),
     durable,
     profile,
-    isInviteReplaced: async (key) => {
-      const loaded = await loadingSite;
-      return loaded.ok && isLinkReplaced(loaded.value, bytesOfHex(key));
-    },
+    // A link that is pasted into an open tab may be newer than the tab's copy of the settings.
+    isInviteReplaced: (key) => isLinkReplacedNow(thisPagesSite(), bytesOfHex(key)),
     openOperator: async (...key) =>
       (await import('./startup/operator-session.ts')).operatorSession(
         () => host.bus(),

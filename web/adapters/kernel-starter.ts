@@ -87,8 +87,8 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
   const tokenOf = async (self: PeerId) =>
     introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
   // Both changes need a restart of the server, so they are looked for whenever it is joined.
-  const checkSite = async (version: string) => {
-    onSite?.(version);
+  // A private site refuses the old link's network instead.
+  const checkSite = async (version = site.siteVersion) => {
     if (await isLinkReplacedNow(access, joined.networkKey)) onOutdated('link-replaced');
     else if (version !== site.siteVersion && (await hasOtherWireVersion(access.fetch)))
       onOutdated('site-upgraded');
@@ -133,7 +133,11 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       clock,
       random,
       url: directoryUrlOf(access.url),
-      onSite: (version) => void checkSite(version),
+      onSite(version) {
+        onSite?.(version);
+        void checkSite(version);
+      },
+      onNotAdmitted: () => void checkSite(),
     });
     const platform: Platform = {
       ...ports,

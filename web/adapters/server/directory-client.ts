@@ -81,6 +81,8 @@ export interface PeerDirectoryOptions {
   readonly openSocket?: (url: string) => DirectorySocket;
   /** Called on every welcome, with the site version that the server is serving. */
   readonly onSite?: (version: string) => void;
+  /** Called whenever a private site refuses this peer's network. */
+  readonly onNotAdmitted?: () => void;
 }
 
 /** The directory on the server that `page` came from. */
@@ -114,6 +116,7 @@ export function peerDirectory({
   random,
   openSocket = openWebSocket,
   onSite = () => undefined,
+  onNotAdmitted = () => undefined,
 }: PeerDirectoryOptions): PeerDirectory {
   let running: Connection | undefined;
   let tracker: TrackerListener | undefined;
@@ -139,7 +142,7 @@ export function peerDirectory({
     start(join, listener) {
       running?.stop();
       running = new Connection(
-        { url, clock, random, openSocket, onSite },
+        { url, clock, random, openSocket, onSite, onNotAdmitted },
         join,
         listener,
         () => tracker,
@@ -277,6 +280,7 @@ class Connection {
       case 'beat':
         return;
       case 'refused':
+        if (frame.code === 'private') this.options.onNotAdmitted();
         // Use the longest backoff, unless the refusal is temporary.
         if (frame.code !== 'overloaded' && frame.code !== 'too-late')
           this.#failures = Number.POSITIVE_INFINITY;

@@ -243,7 +243,8 @@ function StorageNotice() {
 function PhaseNotice() {
   const phase = useSnapshot((snapshot) => snapshot.phase);
   const signaling = useSnapshot((snapshot) => snapshot.group?.signaling);
-  const isSitePrivate = useSnapshot((snapshot) => snapshot.isSitePrivate);
+  // A private site that refuses a replaced link is not absent.
+  const mayBeAbsent = useSnapshot((snapshot) => snapshot.isSitePrivate && !snapshot.isLinkReplaced);
   if (phase.kind === 'failed')
     return <Notice tone="coral">Lull could not start: {phase.message}</Notice>;
   if (phase.kind === 'refused')
@@ -260,7 +261,7 @@ function PhaseNotice() {
         page, or when it is needed.
       </div>
     );
-  if (isSitePrivate && signaling === 'down') return <AbsentSiteNotice />;
+  if (mayBeAbsent && signaling === 'down') return <AbsentSiteNotice />;
   if (phase.kind === 'alone')
     return (
       <Notice tone="dusk">
