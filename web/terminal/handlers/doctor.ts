@@ -62,7 +62,16 @@ async function diagnose(
   await report('version', checkVersion(facts));
   await report('websockets', sockets);
   await report('headers', headers);
-  await report('address', checkAddress(facts));
+  const { tunnelOrigin } = facts.site;
+  const bypassesTunnel = tunnelOrigin !== null && tunnelOrigin !== address.origin;
+  await report(
+    'address',
+    bypassesTunnel
+      ? skipped(
+          'This request does not take the tunnel. To check that, pass the link to lull doctor.',
+        )
+      : checkAddress(facts),
+  );
   await report('stun', checkStun(facts));
   if (facts.site.hasTurn) await report('turn', checkTurn(facts));
   let cannotJoin =

@@ -29,13 +29,14 @@ test("makes a private link, shows who joins, and serves this machine's programs"
   const link = await share.says(/https:\S+#join=\w+/);
   const { origin } = new URL(link);
   const connecting = `await (await (await import('${root}dist/terminal/index.js')).connect()).close()`;
-  const [stranger, friend, command, script, second, newLink] = await Promise.all([
+  const [stranger, friend, command, script, second, newLink, doctor] = await Promise.all([
     node(program, 'jobs', '--url', origin).ended,
     lab.run(process.execPath, [program, 'jobs'], { env: { ...env, LULL_URL: link } }).ended,
     node(program, 'jobs').ended,
     node('--input-type=module', '-e', connecting).ended,
     node(program, ...shareArgs).ended,
     node(program, 'new-link').ended,
+    node(program, 'doctor').ended,
   ]);
   expect(stranger).toMatch(/^exit 1.*This site is private/s);
   expect(friend).toMatch(/^exit 0(?!.*lull share)/s);
@@ -43,6 +44,7 @@ test("makes a private link, shows who joins, and serves this machine's programs"
     expect(local).toMatch(/^exit 0: lull: Using the site of "lull share" at http:..localhost:/);
   expect(second).toMatch(/^exit 1.*already running/);
   expect(newLink).toMatch(/^exit 2.*Stop it first/);
+  expect(doctor).toMatch(/^exit 0/);
   const file = join(lab.home, 'lull/shared-site.json');
   expect((await stat(file)).mode & 0o077).toBe(0);
 
