@@ -10,6 +10,6 @@ export function needsNpmPackage(
   const origin = URL.canParse(LULL_URL) ? new URL(LULL_URL).origin : '';
   return new LullError(
     'not-built',
-    `${feature} needs Lull's npm package, and only its Python package is installed. ${origin === '' ? "Your site's page " : origin}/examples has the commands that install it.${isInHostingWheel ? ' Without Node, install the hosting wheel from a release of Lull: its version ends in ".site".' : ''}`,
+    `${feature} needs Lull's npm package, and only its Python package is installed. ${origin === '' ? "Your site's page " : origin}/examples has the commands that install it.${isInHostingWheel ? ' In a clone, run the command with "npm run lull --". Without Node, install a hosting wheel, whose version ends in ".site".' : ''}`,
   );
 }

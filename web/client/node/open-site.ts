@@ -138,7 +138,7 @@ export async function openSite(
   if (failure?.code === 'ECONNREFUSED')
     throw new NoSiteError(
       'unreachable',
-      `No site is running at ${origin}. Specify another URL, or start a site with "npx lull start".`,
+      `No site is running at ${origin}. Specify another URL, or run "lull share" or "lull start".`,
       options,
     );
   if (failure === undefined)

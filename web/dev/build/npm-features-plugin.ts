@@ -18,7 +18,8 @@ const hostingFeatures = featuresAt({
 const npmFeatures = featuresAt({
   'terminal/handlers/donors.ts': 'Donating from a terminal',
   'client/node/bundler/build-bundle.ts': 'Bundling JavaScript',
-  'client/node/embedded-site.ts': 'LULL_URL names no site, and computing without one',
+  'client/node/embedded-site.ts':
+    '"lull share" is not running and LULL_URL names no site. Computing without one',
   'client/node/embedded-store.ts': 'A store node',
   'client/node/local-donors.ts': 'Running a donor or an auditor on this machine',
   'client/node/chromium/browser-channel.ts': 'Connecting through a browser',

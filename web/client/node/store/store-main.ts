@@ -51,7 +51,8 @@ async function serve({ folder, address, site, quotaMiB }: ServeTask): Promise<vo
 }
 
 function explain(error: Error): never {
-  const [reason] = error.message.split('\n');
+  // The rest is advice for npm's users.
+  const [reason] = error.message.split(/\n|\. /);
   throw new LullError(
     'refused',
     `A store needs the packages lmdb and node-datachannel, but one of them failed to load: ${reason}`,
