@@ -93,6 +93,12 @@ export const forTypeScript: Adaptations = {
     { file: /bundle-module\.test\.ts$/, from: /$/, to: "process.env.SCALE = '1000';" },
   ],
   '0.5.0': [
+    // The stand-in for a job lacks a method that the gateway now calls.
+    {
+      file: /attached-jobs\.test\.ts$/,
+      from: /open: true,(?=\n +progress,)/,
+      to: '$& attach: async () => {},',
+    },
     // These exports are no longer refused, so the table must know of them.
     {
       file: /module-cases\.ts$/,
