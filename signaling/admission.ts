@@ -21,7 +21,7 @@ export class Admission {
     return id !== undefined && [id, dormantNetworkOf(id)].some((own) => isSame(own, network));
   }
 
-  /** Its address proves nothing: behind a tunnel, every request comes from this machine. */
+  /** A request's address proves nothing: behind a tunnel, all come from this machine. */
   admitsRequest({ headers }: IncomingMessage): boolean {
     return this.admitsNetwork(String(headers[networkHeader.toLowerCase()] ?? ''));
   }

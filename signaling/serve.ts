@@ -33,7 +33,7 @@ export interface StartedSite extends RunningServer {
   readonly printedUrl: string;
   readonly folder: string | undefined;
   readonly lan: LanSetup | undefined;
-  /** Of the certificate that the local network is served with. */
+  /** The SHA-256 fingerprint of the certificate that `--lan` serves. */
   readonly fingerprint: string | undefined;
 }
 

@@ -52,12 +52,12 @@ export class TunnelService {
     this.#run('nginx -c "$PWD/nginx.conf"');
   }
 
-  /** For `lull share --tunnel`. */
+  /** The command to pass to `lull share --tunnel`. */
   get command(): string {
     return `ssh -F ${this.folder}/ssh.conf -R ${forwardedPort}:127.0.0.1:{port} service`;
   }
 
-  /** With which Chromium trusts the certificate. */
+  /** The flag that makes Chromium trust the service's certificate. */
   get browserFlag(): string {
     const { publicKey } = new X509Certificate(readFileSync(join(this.folder, 'tls.pem')));
     const hash = createHash('sha256').update(publicKey.export({ type: 'spki', format: 'der' }));

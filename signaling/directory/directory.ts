@@ -73,7 +73,7 @@ interface MemberConnection {
 /** A peer that has joined through this server. */
 export interface Visitor {
   readonly identity: IdentityId;
-  /** Of its WebSocket. Only browsers send an `origin`. */
+  /** The headers of the visitor's WebSocket request. Only browsers send an `origin`. */
   readonly headers: IncomingMessage['headers'];
 }
 

@@ -1,7 +1,7 @@
 // Draws a link as a QR code in a terminal.
 import { renderUnicodeCompact } from 'uqr';
 
-/** With `colours`, the code is dark on white in any terminal; without, only in a dark one. */
+/** The QR code needs `colours` to be dark on white in any terminal, and not only a dark one. */
 export const terminalQrCode = (link: string, colours: boolean): string =>
   renderUnicodeCompact(link, { border: 2, invert: colours })
     .split('\n')

@@ -17,7 +17,7 @@ export const platforms: readonly Platform[] = systems.flatMap((system) =>
   (['x64', 'arm64'] as const).map((cpu) => ({ ...system, cpu })),
 );
 
-/** As in the names of node-datachannel's packages, such as `linux-x64-gnu`. */
+/** The platform's name in node-datachannel's packages, such as `linux-x64-gnu`. */
 export const platformName = ({ os, cpu, abi }: Platform): string =>
   [os, cpu, abi ?? []].flat().join('-');
 
