@@ -116,9 +116,11 @@ function formatRates({
 
 /**
  * With exact figures. An unmeasured amount is an empty cell. A row with costs in several units has
- * a line for each, and its amounts in the first.
+ * a line for each, and its amounts in the first. New columns go last, because scripts select them by
+ * position.
  */
 export function usageCsv({ by, rows, rates }: Usage): string {
+  const isDated = by === 'job';
   const linesOf = (row: UsageRow) => {
     const others = Object.entries(row.otherCosts ?? {});
     const costs =
@@ -129,11 +131,14 @@ export function usageCsv({ by, rows, rates }: Usage): string {
       ...resources.map((field) => (index === 0 ? row[field] : null)),
       cost,
       unit,
+      ...(isDated ? [isoTimeOf(row)] : []),
     ]);
   };
-  return [[by, 'name', ...resources, 'cost', 'unit'], ...rows.flatMap(linesOf)]
-    .map((row) => csvLine(row))
-    .join('');
+  const header = [by, 'name', ...resources, 'cost', 'unit', ...(isDated ? ['createdAt'] : [])];
+  return [header, ...rows.flatMap(linesOf)].map((row) => csvLine(row)).join('');
 }
+
+/** Null also for a time that no date can hold, which a submitter is free to sign. */
+const isoTimeOf = ({ createdAt = NaN }: UsageRow): string | null => new Date(createdAt).toJSON();
 
 export const usageJson = (usage: Usage): string => `${JSON.stringify(usage)}\n`;

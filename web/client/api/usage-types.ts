@@ -58,6 +58,10 @@ export interface UsageRow extends Amounts {
    */
   readonly id: string;
   readonly name: string;
+  /** Only with `by: 'job'`. */
+  readonly kind?: 'job' | 'app';
+  /** Only with `by: 'job'`: when it was submitted, in ms since 1970. Old statements lack it. */
+  readonly createdAt?: number;
 }
 
 export interface Usage {

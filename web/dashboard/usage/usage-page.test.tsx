@@ -19,8 +19,11 @@ test("a donor's figures and statements tell its own jobs from other people's, an
   expect(await page.download('Download CSV')).toMatch(`${theirs.id},theirs,`);
 
   const card = await page.expand('Usage statements');
-  await card.shows(/theirs1212 s.*mine33.0 s.*Total1515 s/);
-  expect(await card.download('Save as CSV')).toMatch(`${theirs.id},theirs,`);
+  await card.shows(/theirstoday \d\d:\d\d1212 s.*minetoday \d\d:\d\d33.0 s.*Total1515 s/);
+  expect((await card.find('link', 'theirs')).getAttribute('href')).toBe(`/jobs/${theirs.id}`);
+  const [header, first] = (await card.download('Save as CSV')).split(/\r?\n/);
+  expect(header).toMatch(/^job,name,.*,cost,unit,createdAt$/);
+  expect(first).toMatch(new RegExp(`^${theirs.id},theirs,.*,\\d{4}-[\\d-]+T[\\d:.]+Z$`));
   const json: unknown = JSON.parse(await card.download('Save as JSON'));
   expect(json).toMatchObject({ by: 'job', total: { calls: 15, cpuMs: 15_000 } });
   await card.fill('Rows', 'submitter');

@@ -1,9 +1,12 @@
 // Renders a usage statement as a table, with CSV and JSON downloads.
 import { useState } from 'react';
-import type { Amounts, Usage } from '../../client/api/usage-types.ts';
+import type { Amounts, Usage, UsageRow } from '../../client/api/usage-types.ts';
 import { PeerName } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
+import { formatDateTime } from '../formatting/date-time.ts';
 import { useSnapshot } from '../shell/deps.ts';
+import { useWallClock } from '../shell/use-wall-clock.ts';
+import { Link } from '../shell/router.tsx';
 import { bytes, count } from '../../data/text/format.ts';
 import { save } from '../downloads/save-blob.ts';
 import {
@@ -20,6 +23,7 @@ const rowsMore = 100;
 
 export function UsageTable({ usage }: { usage: Usage }) {
   const self = useSnapshot((snapshot) => snapshot.self?.identity);
+  const now = useWallClock();
   const [shown, setShown] = useState(rowsAtFirst);
   const { by, rows, total, files = [] } = usage;
   if (rows.length === 0)
@@ -50,6 +54,8 @@ export function UsageTable({ usage }: { usage: Usage }) {
                 <td>
                   {by === 'donor' || by === 'submitter' ? (
                     <PeerName identity={row.id} self={self} />
+                  ) : by === 'job' ? (
+                    <JobLabel row={row} now={now} />
                   ) : (
                     <bdi title={row.name}>{row.name}</bdi>
                   )}
@@ -100,6 +106,18 @@ export function UsageTable({ usage }: { usage: Usage }) {
     </>
   );
 }
+
+/** Jobs may share a name, so the date tells them apart. */
+const JobLabel = ({ row: { id, name, kind, createdAt }, now }: { row: UsageRow; now: number }) => (
+  <>
+    <Link to={kind === 'app' ? `/apps/${id}` : `/jobs/${id}`} title={name}>
+      <bdi>{name}</bdi>
+    </Link>
+    {createdAt === undefined ? null : (
+      <div className="mute sm">{formatDateTime(Math.min(createdAt, now), now)}</div>
+    )}
+  </>
+);
 
 const Files = ({ files }: { files: NonNullable<Usage['files']> }) => (
   <div className="scroll statement-files" role="group" aria-label="Usage by file" tabIndex={0}>

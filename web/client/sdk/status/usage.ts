@@ -41,7 +41,7 @@ const optionsSchema = v.strictObject({
   files: v.optional(v.boolean(), false),
 } satisfies Record<keyof UsageOptions, v.GenericSchema>);
 
-type Label = Pick<UsageRow, 'id' | 'name'>;
+type Label = Pick<UsageRow, 'id' | 'name' | 'kind' | 'createdAt'>;
 
 export async function usageOf(
   bus: Bus,
@@ -89,9 +89,10 @@ export async function usageOf(
     complete = false;
   for (const statement of statements)
     for (const line of statement.lines.filter(matchesFilter)) {
-      const { id, name } = by === 'team' ? teamOf(line, teams) : labelOf(by, statement, line);
-      if (!sums.has(id)) sums.set(id, { id, name, sum: new PricedSum({ unmetered: 0 }) });
-      for (const sum of [total, sums.get(id)!.sum])
+      const label = by === 'team' ? teamOf(line, teams) : labelOf(by, statement, line);
+      if (!sums.has(label.id))
+        sums.set(label.id, { ...label, sum: new PricedSum({ unmetered: 0 }) });
+      for (const sum of [total, sums.get(label.id)!.sum])
         sum.add(line.used, ratesOf(history, statement, line));
       if (statement.unconfirmed) unconfirmed.add(statement.id);
       if (statement.pending > 0 && line.used.unmetered !== 0) complete = false;
@@ -139,11 +140,18 @@ export async function settleUsage(bus: Bus, of?: string, waitMs = settleMsMax): 
 }
 
 function labelOf(by: Exclude<Usage['by'], 'team'>, statement: Statement, line: UsageLine): Label {
-  if (by === 'job') return statement;
+  if (by === 'job') return jobLabelOf(statement);
   if (by === 'month') return { id: line.month, name: line.month };
   const id = by === 'donor' || by === 'giver' ? line.giver : line.taker;
   return { id, name: nameOf(id) };
 }
+
+const jobLabelOf = ({ id, name, submitter, createdAt }: Statement): Label => ({
+  id,
+  name,
+  kind: submitter === undefined ? 'app' : 'job',
+  ...(createdAt !== undefined && { createdAt }),
+});
 
 function teamIn(link: string): Team {
   const team = parseTeam(link.slice(link.indexOf('#')));
