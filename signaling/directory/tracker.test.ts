@@ -1,6 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { GroupId, IdentityId, PeerId } from '../../web/kernel/lib/ids.ts';
 import { censusGroupsMax } from '../../web/kernel/protocol/contracts/census.ts';
+import { listedTabsMax } from '../../web/kernel/protocol/contracts/roster-listing.ts';
 import { directoryFrameCharsMax } from '../../web/kernel/protocol/signaling/directory.ts';
 import {
   dormantNetworkOf,
@@ -82,6 +83,27 @@ describe('the core', () => {
     expect(samples()).toEqual(before);
     await clock.advance(62_000);
     expect(samples().filter((groups, i) => groups !== before[i]).length).toBeGreaterThan(50);
+  });
+
+  test('the largest listing fits a frame, and is rate-limited', () => {
+    const { connect } = core();
+    const clients = Array.from({ length: listedTabsMax }, () => connect());
+    const { send, frames } = clients[0]!;
+    const list = () =>
+      send({ type: 'query', id: 0, query: { kind: 'listing', opened: [], since: 0 } });
+    list();
+    for (const client of clients)
+      client.send({ type: 'announce', change: { report: 'x'.repeat(768) } });
+    for (let asked = 0; asked < 10; asked++) list();
+    const results = frames.filter((frame) => frame.type === 'result');
+    expect(results[1]!.result.listing!.changed.filter(({ report }) => report)).toHaveLength(
+      listedTabsMax,
+    );
+    // Real ids are longer than these.
+    expect(JSON.stringify(results[1]).length + 200 * listedTabsMax).toBeLessThan(
+      directoryFrameCharsMax,
+    );
+    expect(results.at(-1)!.result.listing).toBeUndefined();
   });
 
   test('the largest census fits a frame, counts every group, and is rate-limited', () => {
@@ -171,6 +193,23 @@ describe('over sockets', () => {
     await dormant.client.nextWhere(({ type }) => type === 'wake', 'the wake');
     expect(await wake(caller, 2)).toEqual([]);
     expect(await wake(await enter(two.wsUrl, 'other'), 1)).toEqual([]);
+  });
+
+  test('a viewer gets the report of a tab on another server', async () => {
+    const broker = new MemoryBroker();
+    const [one, two] = [await start(broker), await start(broker)];
+    const donor = await join(one.wsUrl, testPeer(), { tracker: true });
+    donor.client.socket.on('message', (data: Buffer) => {
+      if (data.includes('watched'))
+        donor.client.send({ type: 'announce', change: { report: 'sealed' } });
+    });
+    const { client } = await join(two.wsUrl, testPeer(), { tracker: true });
+    await until(async () => {
+      client.send({ type: 'query', id: 1, query: { kind: 'listing', opened: [], since: 0 } });
+      const frame = await client.nextWhere(({ type }) => type === 'result', 'the result');
+      const { changed } = (frame as { result: TrackerResult }).result.listing!;
+      return changed.some(({ peer, report }) => peer === donor.peer.peer && report === 'sealed');
+    }, 'the report');
   });
 
   test("servers share announcements, catch up after a broker outage, and drop a stopped server's", async () => {

@@ -7,6 +7,8 @@ import { TokenBucket, type Rate } from '../../web/kernel/lib/async/token-bucket.
 import { contactsMax, groupMembersMax } from '../../web/kernel/protocol/contracts/groups.ts';
 import {
   censusOf,
+  groupCountMax,
+  sumOfStats,
   type Census,
   type GroupStats,
 } from '../../web/kernel/protocol/contracts/census.ts';
@@ -16,6 +18,7 @@ import {
 } from '../../web/kernel/protocol/contracts/tracker.ts';
 import {
   dormantNetworkOf,
+  isDormantNetwork,
   keysPerPeerMax,
   wokenMax,
   type Announcement,
@@ -23,6 +26,14 @@ import {
   type TrackerRequest,
   type TrackerResult,
 } from '../../web/kernel/protocol/signaling/tracker.ts';
+import type { MachineTab } from '../../web/kernel/protocol/donors/machines.ts';
+import {
+  listedTabsMax,
+  type Listing,
+  type ListingRequest,
+} from '../../web/kernel/protocol/contracts/roster-listing.ts';
+import { ReportBoard } from './report-board.ts';
+import { selectGroups, surveyOf, type NetworkSurvey, type RosterGroup } from './roster-groups.ts';
 import { DemandFeed, type DemandFeedHost } from './demand-feed.ts';
 import type { ServerLimits } from '../limits.ts';
 
@@ -35,11 +46,15 @@ const announcersPerGroup = 3;
 const holdersExaminedMax = (sampledGroupsMax + 1) * groupMembersMax;
 /** A census is far larger than its request. */
 const censusRate: Rate = { burst: 5, perSecond: 1 };
+/** So is a listing. This counts its rows and entries. */
+const listingRate: Rate = { burst: 10 * listedTabsMax, perSecond: 2 * listedTabsMax };
+/** Every open page asks for the totals, so those of a large network are shared for this long. */
+const surveyReusedMs = 1_000;
 
 /** The directory's groups, including the members that do not use the tracker. */
 export interface GroupRoster {
   groupsOf(network: string): readonly GroupId[];
-  membersOf(network: string, group: GroupId): readonly { readonly peer: PeerId }[];
+  membersOf(network: string, group: GroupId): readonly MachineTab[];
   /** The group that absorbed `group`, if that is still known. */
   successorOf(network: string, group: GroupId): GroupId | undefined;
 }
@@ -65,6 +80,7 @@ interface Network {
   readonly holders: Map<string, Client[]>;
   readonly feed: DemandFeed;
   clients: number;
+  survey?: NetworkSurvey & { readonly at: number };
 }
 
 interface Client {
@@ -75,14 +91,16 @@ interface Client {
   readonly keys: Set<string>;
   group: GroupId;
   elected: boolean;
-  report?: { readonly stats: GroupStats; readonly at: number } | undefined;
+  stats?: { readonly value: GroupStats; readonly at: number } | undefined;
   censusBucket?: TokenBucket;
+  listingBucket?: TokenBucket;
 }
 
 export class Tracker {
   readonly #networks = new Map<string, Network>();
   readonly #clients = new Map<PeerId, Client>();
   readonly #keysByAddress = new Map<string, number>();
+  readonly #reports = new ReportBoard(() => this.host.clock.now());
   #keyCount = 0;
 
   constructor(private readonly host: TrackerHost) {}
@@ -117,6 +135,7 @@ export class Tracker {
     this.apply(peer, { remove: [...client.keys], demand: null });
     network.feed.unsubscribe(client);
     this.#clients.delete(peer);
+    this.#reports.remove(peer);
     if (--network.clients === 0) this.#networks.delete(network.name);
     this.#elect(network, client.group);
   }
@@ -127,7 +146,8 @@ export class Tracker {
     if (client === undefined || client.group === into) return;
     for (const group of [client.group, into]) this.#elect(client.network, group);
     client.group = into;
-    client.report = undefined;
+    // A dormant tab's figures are its own, so they move with it.
+    if (!isDormantNetwork(client.network.name)) client.stats = undefined;
     client.network.feed.refresh();
   }
 
@@ -157,14 +177,20 @@ export class Tracker {
     }
   }
 
-  apply(peer: PeerId, { remove = [], add = [], demand, stats, woken = [] }: Announcement): void {
+  apply(peer: PeerId, change: Announcement): void {
+    const { remove = [], add = [], demand, stats, report, watch, woken = [] } = change;
     const client = this.#clients.get(peer);
     if (client === undefined) return;
     for (const key of remove) this.#removeKey(client, key);
     for (const key of add) this.#addKey(client, key);
     if (demand !== undefined) client.network.feed.setDemand(client, demand);
-    if (stats !== undefined) client.report = { stats, at: this.host.clock.now() };
+    if (stats !== undefined) client.stats = { value: stats, at: this.host.clock.now() };
+    if (report !== undefined) this.#reports.onReport(peer, report);
     for (const dormant of woken) this.host.send(dormant, { type: 'wake' });
+    for (const watched of watch?.peers.filter((other) => this.#clients.has(other)) ?? []) {
+      this.#reports.onAsked(watched);
+      this.host.send(watched, { type: 'watched', everyMs: watch!.everyMs });
+    }
   }
 
   /** The full state of this server's own clients. */
@@ -176,7 +202,7 @@ export class Tracker {
         change: {
           add: [...client.keys],
           demand: client.network.feed.demandOf(client),
-          stats: client.report?.stats,
+          stats: client.stats?.value,
         },
       }));
   }
@@ -271,6 +297,10 @@ export class Tracker {
       case 'census':
         client.censusBucket ??= new TokenBucket(censusRate, () => this.host.clock.now());
         return client.censusBucket.take() ? { census: this.#census(network) } : {};
+      case 'totals':
+        return { totals: this.#survey(network).totals };
+      case 'listing':
+        return { listing: this.#listing(client, query) };
     }
   }
 
@@ -300,16 +330,68 @@ export class Tracker {
     return { group, contacts: ranked.slice(0, contactsMax) };
   }
 
-  #census(network: Network): Census {
-    const { roster } = this.host;
+  #census({ name }: Network): Census {
     return censusOf(
-      roster.groupsOf(network.name).map((group) => {
-        const members = roster.membersOf(network.name, group);
-        const [latest] = members
-          .flatMap(({ peer }) => this.#clients.get(peer)?.report ?? [])
-          .toSorted((a, b) => b.at - a.at);
-        return { group, members: members.length, stats: latest?.stats ?? null };
-      }),
+      this.#activeGroups(name).map(({ group, tabs, stats }) => ({
+        group,
+        members: tabs.length,
+        stats,
+      })),
     );
+  }
+
+  /** Each has the figures of the member that reported last. */
+  #activeGroups(network: string): RosterGroup[] {
+    const { roster } = this.host;
+    return roster.groupsOf(network).map((group) => {
+      const tabs = roster.membersOf(network, group);
+      const [latest] = tabs
+        .flatMap(({ peer }) => this.#clients.get(peer)?.stats ?? [])
+        .toSorted((a, b) => b.at - a.at);
+      return { group, isDormant: false, tabs, stats: latest?.value ?? null };
+    });
+  }
+
+  /** Only donors count. A visitor whose tab is dormant has left, as far as others can tell. */
+  #dormantGroups(network: string): RosterGroup[] {
+    const { roster } = this.host;
+    const name = dormantNetworkOf(network);
+    const statsOf = ({ peer }: MachineTab) => this.#clients.get(peer)?.stats?.value ?? null;
+    return roster.groupsOf(name).map((group) => {
+      const tabs = roster.membersOf(name, group).filter((tab) => statsOf(tab)?.donors === 1);
+      const { cores } = sumOfStats(tabs.map(statsOf));
+      const stats = {
+        donors: tabs.length,
+        cores: Math.min(cores, groupCountMax),
+        busy: 0,
+        jobs: 0,
+      };
+      return { group, isDormant: true, tabs, stats };
+    });
+  }
+
+  #survey(network: Network): NetworkSurvey {
+    const { name, survey: last } = network;
+    const at = this.host.clock.now();
+    if (last !== undefined && !last.isListedWhole && at - last.at < surveyReusedMs) return last;
+    const groups = [...this.#activeGroups(name), ...this.#dormantGroups(name)].filter(
+      ({ tabs }) => tabs.length > 0,
+    );
+    network.survey = { ...surveyOf(groups), at };
+    return network.survey;
+  }
+
+  /** Undefined if the client has asked for too much. */
+  #listing(client: Client, { opened, since }: ListingRequest): Listing | undefined {
+    client.listingBucket ??= new TokenBucket(listingRate, () => this.host.clock.now());
+    if (client.listingBucket.tokens <= 0) return undefined;
+    const survey = this.#survey(client.network);
+    const { rows, tabs } = selectGroups(survey, [client.group, ...opened]);
+    const watch = this.#reports.dueWatch(tabs);
+    this.apply(client.peer, { watch });
+    if (watch.peers.length > 0) this.host.replicate?.(client.peer, { watch });
+    const reports = this.#reports.read(tabs, since);
+    client.listingBucket.reserve(rows.length + reports.changed.length + tabs.length / 8);
+    return { totals: survey.totals, groups: rows, ...reports };
   }
 }

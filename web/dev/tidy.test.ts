@@ -417,6 +417,8 @@ test('the kernel imports only packages without side effects', () => {
     'saxes',
     '@noble/hashes/sha2.js',
     '@noble/hashes/hmac.js',
+    '@noble/ciphers/chacha.js',
+    '@scure/base',
   ]);
   const wrong = code
     .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
@@ -557,13 +559,13 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 21,
+  version: 22,
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: '16a173a442e17a25',
-    executor: 'd183357bbfba1126',
+    directory: '51fac7e5d1deeac9',
+    executor: 'b4ddd7caf75a99e5',
     frame: 'f35b2af241253d8d',
     gossip: 'dd4b92dc110ff29b',
     groups: 'f69d18166cece6db',
@@ -571,10 +573,10 @@ const recorded = {
     ledger: '2448b6522e8ad32a',
     shards: 'b5a3f2abfa76c8e5',
     membership: 'b34fe95c59b9db7b',
-    names: 'f48d3ff9eb8b9bfc',
+    names: '16cb4ccec7641eac',
     network: 'aab06b1e7ee0714c',
     queue: '63c7926e36ead991',
-    tracker: '2c93bc6aa702e32a',
+    tracker: 'f2eb724ce1182eaf',
     resources: '114ba6bc2eeb1586',
     scheduler: '7261ad5bb5ab1d5d',
     signed: '541103eced0e5725',

@@ -411,6 +411,8 @@ export interface MachineListener {
 
 /** Information about the machine. Optional members are missing in some browsers. */
 export interface Machine {
+  /** The kind of browser, such as 'Firefox'. Absent outside one. */
+  readonly browser?: string;
   readonly cores: number;
   /** Null if the browser does not report it. */
   readonly memoryMiB: number | null;

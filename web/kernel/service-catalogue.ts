@@ -12,6 +12,7 @@ import { membershipService } from './services/membership/service.ts';
 import { namesService } from './services/names/service.ts';
 import { queueService } from './services/queue/service.ts';
 import { resourcesService } from './services/resources/service.ts';
+import { rosterService } from './services/roster/service.ts';
 import { schedulerService } from './services/scheduler/service.ts';
 import { shardsService } from './services/shards/service.ts';
 import { storageService } from './services/storage/service.ts';
@@ -40,6 +41,7 @@ export const unlistedServices: readonly string[] = [
   'shards',
   'dormancy',
   'storage',
+  'roster',
 ];
 /** An older boot document may still name these, which is ignored. */
 export const retiredServices: readonly string[] = ['lending'];
@@ -86,6 +88,7 @@ export const serviceDependencies: Readonly<Record<string, readonly string[]>> = 
     'scheduler',
     'tracker',
   ],
+  roster: ['executor', 'membership', 'names', 'scheduler', 'tracker'],
 };
 
 export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFactory>([
@@ -106,4 +109,5 @@ export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFact
   ['usage', usageService],
   ['dormancy', dormancyService],
   ['storage', storageService],
+  ['roster', rosterService],
 ]);

@@ -1,6 +1,7 @@
 // The Machine port in a browser: user input, visibility and the sensors in this folder. A page
 // receives input only in its own window, so the tabs of a profile broadcast it: typing in one stops
 // the workers of all.
+import { browserNameOf } from '../../kernel/lib/identity/browser-name.ts';
 import type { Machine } from '../../kernel/platform.ts';
 import { batterySensor } from './battery-sensor.ts';
 import { connectionSensor } from './connection-sensor.ts';
@@ -27,6 +28,7 @@ export function browserMachine(): Machine {
   const visible = () => document.visibilityState === 'visible';
   return {
     ...machineSize(),
+    browser: browserNameOf(navigator.userAgent) ?? 'other',
     visible,
     signals: () => ({
       battery: battery.read(),

@@ -259,6 +259,7 @@ class Connection {
       case 'elected':
       case 'rejected':
       case 'wake':
+      case 'watched':
       case 'demand':
       case 'result':
         return this.tracker()?.frame(frame);

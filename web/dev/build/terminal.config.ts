@@ -27,9 +27,9 @@ const entryTypes = (): Plugin => ({
   },
 });
 
-// These two are bundled, so that importing the entry loads no other package.
+// These three are bundled, so that importing the entry loads no other package.
 const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).filter(
-  (name) => name !== 'valibot' && name !== '@noble/hashes',
+  (name) => !['valibot', '@noble/hashes', '@noble/ciphers'].includes(name),
 );
 
 // Builds the command line and the package's Node entry point. Dependencies stay external;

@@ -5,6 +5,7 @@ import { createClient } from './create-client.ts';
 export const executorClient = createClient(executorContract, {
   run: ['runs', 'submit'],
   listRuns: ['runs', 'query'],
+  getItemTime: ['itemTime', 'get'],
   truncateRun: ['runs', 'update'],
   skipItems: ['skips', 'update'],
   stopRuns: ['runs', 'delete'],

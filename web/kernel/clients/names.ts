@@ -4,4 +4,6 @@ import { createClient } from './create-client.ts';
 
 export const namesClient = createClient(namesContract, {
   setOwnName: ['own', 'replace'],
+  recordNames: ['known', 'update'],
+  listNames: ['known', 'query'],
 });

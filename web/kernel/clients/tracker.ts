@@ -11,5 +11,8 @@ export const trackerClient = createClient(trackerContract, {
   setWakeKeys: ['dormant', 'replace'],
   wakeTabs: ['dormant', 'lookup'],
   getCensus: ['census', 'get'],
+  getTotals: ['totals', 'get'],
+  getListing: ['listing', 'query'],
+  sendReport: ['listing', 'update'],
   getGroupStatus: ['status', 'get'],
 });

@@ -21,7 +21,7 @@ import type {
   Signer,
   TrackerListener,
 } from '../platform.ts';
-import type { TrackerRequest } from '../protocol/signaling/tracker.ts';
+import type { TrackerFrame, TrackerRequest } from '../protocol/signaling/tracker.ts';
 import { seededRandom } from './seeded-random.ts';
 
 export interface MemoryDirectoryOptions {
@@ -57,6 +57,8 @@ const socketDropMs = 25_000;
 
 export class MemoryDirectory {
   readonly tracker: Tracker;
+  /** Sees every frame that the tracker sends. */
+  onTrackerFrame?: (peer: PeerId, frame: TrackerFrame) => void;
   protected readonly delayMs: number;
   #registry: GroupRegistry;
   readonly #placed = new Set<PeerId>();
@@ -82,7 +84,10 @@ export class MemoryDirectory {
         membersOf: (network, group) => this.#registry.membersOf(network, group),
         successorOf: (network, group) => this.#registry.successorOf(network, group),
       },
-      send: (peer, frame) => this.#notify([{ peer }], ({ tracker }) => tracker()?.frame(frame)),
+      send: (peer, frame) => {
+        this.onTrackerFrame?.(peer, frame);
+        this.#notify([{ peer }], ({ tracker }) => tracker()?.frame(frame));
+      },
     });
     this.#regroup();
   }

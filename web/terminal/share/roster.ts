@@ -1,17 +1,12 @@
 // Tells the user of `lull share` who joins and leaves from other machines.
 import type { Visitor } from '../../../signaling/directory/directory.ts';
+import { browserNameOf } from '../../kernel/lib/identity/browser-name.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 
 /** A reload or a short loss of the connection is not worth two lines. */
 const leftAfterMs = 20_000;
 
-/** The first match counts, because most browsers also claim to be others. */
-const browsers = {
-  Edge: /Edg/,
-  Firefox: /Firefox|FxiOS/,
-  Chrome: /Chrome|CriOS/,
-  Safari: /Safari/,
-};
+/** The first match counts, because Android also claims to be Linux. */
 const systems = {
   iOS: /iPhone|iPad/,
   Android: /Android/,
@@ -71,8 +66,6 @@ const isLocal = (headers: Visitor['headers']): boolean =>
 /** In fixed words, because the visitor chooses the headers. */
 function describe({ origin, 'user-agent': agent = '' }: Visitor['headers']): string {
   if (origin === undefined) return 'with a script or a command';
-  const matchIn = (names: Readonly<Record<string, RegExp>>) =>
-    Object.keys(names).find((name) => names[name]!.test(agent));
-  const system = matchIn(systems);
-  return `with ${matchIn(browsers) ?? 'a browser'}${system === undefined ? '' : ` on ${system}`}`;
+  const system = Object.entries(systems).find(([, token]) => token.test(agent))?.[0];
+  return `with ${browserNameOf(agent) ?? 'a browser'}${system === undefined ? '' : ` on ${system}`}`;
 }

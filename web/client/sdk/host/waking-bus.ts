@@ -17,6 +17,8 @@ const retryMs = 500;
 const retriesMax = 30;
 const recentJobsMax = 8;
 
+/** A page repeats these for as long as it is open, so they must not keep its tab online. */
+const passive = new Set(['ledger archive', 'roster totals']);
 const uploads = new Set(['blocks objects insert', 'blocks puts create']);
 const reads = new Set([
   'blocks objects get',
@@ -70,8 +72,7 @@ export function wakingBus(bus: Bus, clock: Clock): Bus {
     tell: (...args) => bus.tell(...args),
     watch: (...args) => bus.watch(...args),
     ask: async (...args) => {
-      // A page repeats this for as long as it shows finished jobs.
-      if (args[0].name === 'ledger' && args[1] === 'archive') return bus.ask(...args);
+      if (passive.has(`${args[0].name} ${args[1]}`)) return bus.ask(...args);
       if (clock.now() - renewedAt >= renewEveryMs) renew();
       pending++;
       // A donor's "stop" or new limit must not wait for the network.

@@ -1,13 +1,13 @@
 // The size and load of each group of a network, as the groups report them. For display only.
 import * as v from 'valibot';
 import { groupMembersMax } from './groups.ts';
-import type { Member } from './membership.ts';
+import type { ObservedPeer } from '../donors/peer-state.ts';
 import { groupIdSchema, listOf, natural } from '../schemas.ts';
 
 /** As many as fit into one frame of the directory. The totals count all groups. */
 export const censusGroupsMax = 512;
-const countMax = 9_999;
-const count = v.pipe(natural, v.maxValue(countMax));
+export const groupCountMax = 9_999;
+const count = v.pipe(natural, v.maxValue(groupCountMax));
 
 /** `cores` are those offered, and `jobs` the running jobs whose home is the group. */
 export const groupStatsSchema = v.object({
@@ -37,26 +37,25 @@ export type Census = v.InferOutput<typeof censusSchema>;
 
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 
+export function sumOfStats(all: readonly (GroupStats | null)[]): GroupStats {
+  const total = (field: keyof GroupStats) => sum(all.map((stats) => stats?.[field] ?? 0));
+  return {
+    donors: total('donors'),
+    cores: total('cores'),
+    busy: total('busy'),
+    jobs: total('jobs'),
+  };
+}
+
 export function censusOf(groups: Census['groups']): Census {
-  const total = (field: keyof GroupStats) => sum(groups.map(({ stats }) => stats?.[field] ?? 0));
   const members = sum(groups.map((group) => group.members));
   return {
-    totals: {
-      groups: groups.length,
-      members,
-      donors: total('donors'),
-      cores: total('cores'),
-      busy: total('busy'),
-      jobs: total('jobs'),
-    },
+    totals: { groups: groups.length, members, ...sumOfStats(groups.map(({ stats }) => stats)) },
     groups: groups.slice(0, censusGroupsMax),
   };
 }
 
-export function groupStatsOf(
-  members: readonly Pick<Member, 'status' | 'offer'>[],
-  jobs: number,
-): GroupStats {
+export function groupStatsOf(members: readonly ObservedPeer[], jobs: number): GroupStats {
   const donors = members.flatMap(({ status, offer }) =>
     status === 'alive' && offer !== null && offer.state !== 'off' ? [offer.sandbox] : [],
   );
@@ -64,14 +63,14 @@ export function groupStatsOf(
     donors: donors.length,
     // Workers that are winding down still count as offered.
     cores: Math.min(
-      countMax,
+      groupCountMax,
       sum(
         donors.map(({ workersAllowed, workersRunning }) =>
           Math.max(workersAllowed, workersRunning),
         ),
       ),
     ),
-    busy: Math.min(countMax, sum(donors.map(({ workersRunning }) => workersRunning))),
-    jobs: Math.min(countMax, jobs),
+    busy: Math.min(groupCountMax, sum(donors.map(({ workersRunning }) => workersRunning))),
+    jobs: Math.min(groupCountMax, jobs),
   };
 }

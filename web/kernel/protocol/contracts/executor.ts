@@ -55,6 +55,10 @@ const runningSchema = v.strictObject({
 });
 export type Running = v.InferOutput<typeof runningSchema>;
 
+/** The mean time of the latest `items` of a job on this tab. */
+const itemTimeSchema = v.strictObject({ job: jobIdSchema, items: natural, itemMs: amount });
+export type ItemTime = v.InferOutput<typeof itemTimeSchema>;
+
 export const memoryNeedsMax = 256;
 
 const memoryNeedSchema = v.strictObject({
@@ -388,6 +392,10 @@ export const executorContract = contract({
           logs: listOf(v.strictObject({ index: natural, text: text(4_000) }), trialLogsMax),
         }),
       ),
+    },
+    /** Of the job that this tab computed last; null if it has computed nothing. */
+    itemTime: {
+      get: operation('local', empty, v.strictObject({ itemTime: v.nullable(itemTimeSchema) })),
     },
   },
   publishes: {

@@ -8,8 +8,13 @@ import { bytes, empty, identityIdSchema, listOf, natural, text } from '../schema
 
 /** Untrusted text. `sanitizeDisplayName` is applied wherever it is shown. */
 const nameText = text(200);
-/** For the members of a group and of its neighbours. */
+/** Enough for a group and its neighbours, or for a roster. */
 export const namesMax = 512;
+
+export const namesSchema = listOf(
+  v.strictObject({ identity: identityIdSchema, name: nameText }),
+  namesMax,
+);
 
 const signedNameSchema = v.strictObject({
   identity: identityIdSchema,
@@ -38,13 +43,17 @@ export const namesContract = contract({
   name: 'names',
   resources: {
     own: { replace: operation('local', v.strictObject({ name: nameText, at: natural }), empty) },
+    known: {
+      /** From the roster: names that their users have reported themselves, or '' for none. */
+      update: operation('local', v.strictObject({ names: namesSchema }), empty),
+      /** The same as the publication. */
+      query: operation('local', empty, v.strictObject({ names: namesSchema })),
+    },
     /** Names cannot be pulled, so the sender decides how far they spread. */
     gossip: { insert: gossipOperations.insert },
   },
   publishes: {
     /** Only identities that have a name. */
-    names: v.strictObject({
-      names: listOf(v.strictObject({ identity: identityIdSchema, name: nameText }), namesMax),
-    }),
+    names: v.strictObject({ names: namesSchema }),
   },
 });

@@ -12,6 +12,12 @@ import {
   peerIdSchema,
   text,
 } from '../schemas.ts';
+import {
+  listingRequestSchema,
+  listingSchema,
+  rosterTotalsSchema,
+  sealedReportSchema,
+} from './roster-listing.ts';
 import { contactsMax, groupMembersMax } from './groups.ts';
 import { memberSchema } from './membership.ts';
 
@@ -113,6 +119,20 @@ export const trackerContract = contract({
     census: {
       get: operation('local', empty, v.strictObject({ census: v.nullable(censusSchema) })),
     },
+    /** The roster's totals; null while offline. */
+    totals: {
+      get: operation('local', empty, v.strictObject({ totals: v.nullable(rosterTotalsSchema) })),
+    },
+    listing: {
+      /** The groups, and the sealed reports of their tabs; null while offline. */
+      query: operation(
+        'local',
+        listingRequestSchema,
+        v.strictObject({ listing: v.nullable(listingSchema) }),
+      ),
+      /** Replaces this tab's report. */
+      update: operation('local', v.strictObject({ report: sealedReportSchema }), empty),
+    },
     /** From the ledger: the jobs that this group works on. */
     jobs: {
       replace: operation('local', v.strictObject({ jobs: v.array(runningJobSchema) }), empty),
@@ -123,6 +143,8 @@ export const trackerContract = contract({
   publishes: {
     /** Another tab needs this dormant one. */
     wake: empty,
+    /** Somebody is looking at the roster, so the server asks for this tab's report. */
+    watched: v.strictObject({ everyMs: natural }),
     /**
      * Other groups that want workers: all of them, or a rotating sample. Offline, the last list
      * stays.

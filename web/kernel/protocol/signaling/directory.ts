@@ -20,7 +20,7 @@ import {
 } from '../schemas.ts';
 
 /** The longest frame that the server sends: the welcome into a full group. */
-export const directoryFrameCharsMax = 64 * 1024;
+export const directoryFrameCharsMax = 512 * 1024;
 /**
  * The server's heartbeat interval. A client that receives nothing for three intervals reconnects.
  */

@@ -6,6 +6,13 @@ import type { Rate } from '../../lib/async/token-bucket.ts';
 import { censusSchema, groupStatsSchema } from '../contracts/census.ts';
 import { groupContactsSchema, groupDemandSchema, sampledGroupsMax } from '../contracts/tracker.ts';
 import { groupIdSchema, listOf, natural, peerIdSchema } from '../schemas.ts';
+import {
+  listingRequestSchema,
+  listingSchema,
+  rosterTotalsSchema,
+  sealedReportSchema,
+  watchSchema,
+} from '../contracts/roster-listing.ts';
 
 export const trackerQueryString = '?tracker=1';
 export const keysPerPeerMax = 2_048;
@@ -22,6 +29,8 @@ export const wokenMax = 24;
  * have the usual quotas and reach the site's other servers.
  */
 export const dormantNetworkOf = (network: string): string => `${network}/dormant`;
+export const isDormantNetwork = (network: string): boolean =>
+  network.endsWith(dormantNetworkOf(''));
 
 const keyHashSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/));
 const keyHashesSchema = listOf(keyHashSchema, keysPerPeerMax);
@@ -32,7 +41,11 @@ export const announcementSchema = v.object({
   add: v.optional(keyHashesSchema),
   /** A hash of the jobs that want workers; null if there are none. */
   demand: v.optional(v.nullable(keyHashSchema)),
+  /** Those of the tab's group. A dormant tab announces its own. */
   stats: v.optional(groupStatsSchema),
+  report: v.optional(sealedReportSchema),
+  /** Between servers: the tabs whose reports this peer's query needs. */
+  watch: v.optional(watchSchema),
   /** Between servers: the dormant tabs that this peer's query has chosen. */
   woken: v.optional(listOf(peerIdSchema, wokenMax)),
 });
@@ -46,13 +59,15 @@ const querySchema = v.variant('kind', [
    */
   v.object({ kind: v.literal('contacts'), group: groupIdSchema, successorKey: keyHashSchema }),
   v.object({ kind: v.literal('census') }),
+  v.object({ kind: v.literal('totals') }),
+  v.object({ kind: v.literal('listing'), ...listingRequestSchema.entries }),
   /** Wakes dormant tabs that announce one of the keys. */
   v.object({ kind: v.literal('wake'), keys: listOf(keyHashSchema, keysPerFrameMax) }),
 ]);
 export type TrackerQuery = v.InferOutput<typeof querySchema>;
 
 export const trackerRequestSchema = v.variant('type', [
-  v.object({ type: v.literal('announce'), change: v.omit(announcementSchema, ['woken']) }),
+  v.object({ type: v.literal('announce'), change: v.omit(announcementSchema, ['woken', 'watch']) }),
   v.object({ type: v.literal('subscribe'), subscribed: v.boolean() }),
   v.object({ type: v.literal('query'), id: natural, query: querySchema }),
 ]);
@@ -61,6 +76,8 @@ export type TrackerRequest = v.InferOutput<typeof trackerRequestSchema>;
 const resultSchema = v.object({
   groups: v.optional(listOf(groupContactsSchema, sampledGroupsMax)),
   census: v.optional(censusSchema),
+  totals: v.optional(rosterTotalsSchema),
+  listing: v.optional(listingSchema),
   woken: v.optional(listOf(peerIdSchema, wokenMax)),
 });
 export type TrackerResult = v.InferOutput<typeof resultSchema>;
@@ -70,6 +87,7 @@ export const trackerFrameSchema = v.variant('type', [
   v.object({ type: v.literal('elected') }),
   /** Another tab needs this dormant one. */
   v.object({ type: v.literal('wake') }),
+  v.object({ type: v.literal('watched'), everyMs: natural }),
   /** These keys exceeded a quota and were not stored. */
   v.object({ type: v.literal('rejected'), keys: keyHashesSchema }),
   v.object({ type: v.literal('demand'), groups: listOf(groupDemandSchema, sampledGroupsMax) }),

@@ -7,11 +7,14 @@ import type { InputBatch, JobInput, JobManifest } from '../../protocol/jobs/job-
 import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { ItemJoiner, SegmentReader } from '../../formats/input-spans.ts';
+import type { ItemTimeMeter } from './item-time-meter.ts';
 import type { LoadableJob, SandboxPool } from './sandbox-pool.ts';
 
 export interface RunDeps {
   readonly clock: Clock;
   readonly pool: SandboxPool;
+  /** Absent for a check, whose items are not those of the job. */
+  readonly itemTimes?: ItemTimeMeter;
   manifest(job: JobId): Promise<JobManifest>;
   code(manifest: JobManifest): Promise<Uint8Array | string>;
   /** The batches of input that hold the range. */

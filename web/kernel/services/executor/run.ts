@@ -603,7 +603,9 @@ export class Run {
             `The item failed after resuming from a checkpoint, so it restarts from an earlier point: ${error.message}`,
           );
         this.#collector.add(results, span);
-        this.#computedMs += results.tookMs.reduce((sum, ms) => sum + ms, 0);
+        const tookMs = results.tookMs.reduce((sum, ms) => sum + ms, 0);
+        this.#computedMs += tookMs;
+        this.deps.itemTimes?.record(this.request.job, results.ends.length, tookMs);
         this.deps.pool.polls.record(this.request.job, results.tookMs);
         this.#next += results.ends.length;
         this.#states.done(this.#next);

@@ -23,6 +23,7 @@ import type { RunDeps } from './run-deps.ts';
 import { Run } from './run.ts';
 import { SandboxPool } from './sandbox-pool.ts';
 import { JobDataSource } from './job-data-source.ts';
+import { ItemTimeMeter } from './item-time-meter.ts';
 import { RunPublisher } from './run-publisher.ts';
 import { RunQueue } from './run-queue.ts';
 import { SharedMemory } from './shared-memory.ts';
@@ -63,6 +64,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const runs = new RunQueue(clock, memory);
   const { cores } = runs;
   const publisher = new RunPublisher(context, () => runs.all());
+  const itemTimes = new ItemTimeMeter();
   const phases = new PhaseRecorder(clock, () => ({
     workers: runs.usable,
     rests: pace.shareOfTime < 100,
@@ -159,7 +161,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           const run = new Run(
             nextId++,
             { job, record, ranges, ...(saved && { saved }), isPausable: check === undefined },
-            check ? runDepsOfCheck(check, ranges[0]!, deps, comparators) : deps,
+            check ? runDepsOfCheck(check, ranges[0]!, deps, comparators) : { ...deps, itemTimes },
           );
           runs.add(run);
           phases.begin(run, abandoned);
@@ -196,6 +198,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           return {};
         },
       },
+      itemTime: { get: () => ({ itemTime: itemTimes.read() }) },
       skips: {
         update: ({ record, ranges }) => {
           const run = runs.find(record);

@@ -1,5 +1,6 @@
 // The names service: gossips users' display names within the group and, over bridges, to the
-// neighbouring groups, but no further. Nothing is sent until a user has chosen a name.
+// neighbouring groups. The roster adds those of other groups. Nothing is sent until a user has
+// chosen a name.
 //
 //   a tab with a name   -> every member it meets, and again when the name changes
 //   an active bridge    -> its group's names to the neighbour, and the neighbour's to its members
@@ -7,7 +8,6 @@ import { Disseminator, type Audience } from '../../gossip/disseminator.ts';
 import { Gossip } from '../../gossip/gossip.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
-import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
 import {
   namesContract,
   namesMax,
@@ -16,6 +16,7 @@ import {
   type SignedName,
 } from '../../protocol/contracts/names.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
+import { NameBook } from './name-book.ts';
 
 const toEntry = (record: SignedName) => ({ key: record.identity, version: [record.at], record });
 
@@ -28,6 +29,7 @@ export const namesService: ServiceFactory<typeof namesContract> = (
   const cached = new Map<IdentityId, SignedName>();
   /** Names received over a bridge, which this tab forwards to its own group. */
   const imported = new Set<IdentityId>();
+  const book = new NameBook(context);
   const gossip = new Gossip(context, namesTopic, { accept });
   const disseminator = new Disseminator(
     context,
@@ -55,21 +57,13 @@ export const namesService: ServiceFactory<typeof namesContract> = (
     disseminator.schedule();
   }
 
-  const publish = () => {
-    const names = [...cached.values()].flatMap(({ identity, name: chosen }) => {
-      const shown = sanitizeDisplayName(chosen);
-      return shown === '' ? [] : [{ identity, name: shown }];
-    });
-    context.publish('names', { names });
-  };
-
   const cache = (name: SignedName) => {
     // Reinsert, so that the least recently updated name is evicted first.
     cached.delete(name.identity);
     cached.set(name.identity, name);
     evictOldest(cached, namesMax);
     for (const identity of imported) if (!cached.has(identity)) imported.delete(identity);
-    publish();
+    book.record([name]);
   };
 
   return {
@@ -83,11 +77,18 @@ export const namesService: ServiceFactory<typeof namesContract> = (
           return {};
         },
       },
+      known: {
+        update: ({ names }) => {
+          book.record(names.filter(({ identity }) => identity !== self.identity));
+          return {};
+        },
+        query: () => ({ names: book.list() }),
+      },
       gossip: gossip.handlers,
     },
-    start: () => {
-      publish();
+    async start() {
       disseminator.start();
+      await book.load();
     },
   };
 };

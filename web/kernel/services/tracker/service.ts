@@ -46,6 +46,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
   let dormantKeys: DormantKeys = { keys: [], servesData: false };
   let subscribed = false;
   let syncedAt = -Infinity;
+  let reportedAt = -Infinity;
   /** What the tracker knows of this tab on the current connection. */
   const newSession = () => ({ elected: false, demand: null as string | null, stats: '' });
   let session = newSession();
@@ -70,11 +71,18 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
   };
 
   const reportStats = () => {
-    const stats = groupStatsOf(members, jobs.filter(({ home }) => home).length);
+    const stats = client.isDormant
+      ? groupStatsOf(members.slice(0, 1), 0)
+      : groupStatsOf(members, jobs.filter(({ home }) => home).length);
     const text = JSON.stringify([self.group(), stats]);
     if (session.stats !== text) client.send({ type: 'announce', change: { stats } });
     session.stats = text;
-    schedule(timers.stats, statsEveryMs);
+    reportedAt = clock.now();
+  };
+  /** A dormant tab is in no group, so it speaks for itself. */
+  const reportStatsSoon = () => {
+    if (session.elected || client.isDormant)
+      schedule(timers.stats, reportedAt + statsEveryMs - clock.now());
   };
 
   const onState = (online: boolean) => {
@@ -84,6 +92,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     finder.setOnline(online);
     client.setOnline(online);
     if (subscribed) client.send({ type: 'subscribe', subscribed });
+    if (online && client.isDormant) reportStats();
     syncSoon();
   };
 
@@ -101,6 +110,8 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
         return subscribed ? context.publish('demand', { groups: frame.groups }) : undefined;
       case 'wake':
         return context.publish('wake', {});
+      case 'watched':
+        return context.publish('watched', { everyMs: frame.everyMs });
       case 'result':
         return client.settle(frame.id, frame.result);
     }
@@ -158,9 +169,22 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
       census: {
         get: async () => ({ census: (await client.query({ kind: 'census' })).census ?? null }),
       },
+      totals: {
+        get: async () => ({ totals: (await client.query({ kind: 'totals' })).totals ?? null }),
+      },
+      listing: {
+        query: async (request) => ({
+          listing: (await client.query({ kind: 'listing', ...request })).listing ?? null,
+        }),
+        update: (change) => {
+          client.send({ type: 'announce', change });
+          return {};
+        },
+      },
       jobs: {
         replace: (request) => {
           jobs = request.jobs;
+          reportStatsSoon();
           return {};
         },
       },
@@ -178,6 +202,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
       context.watch(membershipContract, 'view', (next) => {
         members = next.members;
         client.isDormant = next.signaling === 'dormant';
+        reportStatsSoon();
       });
       directory.tracker?.listen({ state: onState, frame: onFrame });
       scope.defer(() => {

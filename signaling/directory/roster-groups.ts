@@ -1,0 +1,58 @@
+// Sums up the groups of a network, and chooses those whose tabs a viewer gets listed. Pure.
+import type { GroupId } from '../../web/kernel/lib/ids.ts';
+import {
+  censusGroupsMax,
+  sumOfStats,
+  type GroupStats,
+} from '../../web/kernel/protocol/contracts/census.ts';
+import { machinesOf, type MachineTab } from '../../web/kernel/protocol/donors/machines.ts';
+import {
+  listedTabsMax,
+  type Listing,
+  type RosterTotals,
+} from '../../web/kernel/protocol/contracts/roster-listing.ts';
+
+export interface RosterGroup {
+  readonly group: GroupId;
+  readonly isDormant: boolean;
+  readonly tabs: readonly MachineTab[];
+  readonly stats: GroupStats | null;
+}
+
+export interface NetworkSurvey {
+  readonly groups: readonly RosterGroup[];
+  readonly totals: RosterTotals;
+  readonly isListedWhole: boolean;
+}
+
+export function surveyOf(groups: readonly RosterGroup[]): NetworkSurvey {
+  const tabs = groups.flatMap((group) => group.tabs);
+  const totals = {
+    machines: machinesOf(tabs).length,
+    groups: groups.filter(({ isDormant }) => !isDormant).length,
+    ...sumOfStats(groups.map(({ stats }) => stats)),
+  };
+  return { groups, totals, isListedWhole: tabs.length <= listedTabsMax };
+}
+
+/** The rows of a listing, those of the listed groups first, and the tabs of those groups. */
+export function selectGroups(
+  { groups, isListedWhole }: NetworkSurvey,
+  opened: readonly GroupId[],
+): { readonly rows: Listing['groups']; readonly tabs: readonly MachineTab[] } {
+  const listed = groups.filter(({ group }) => isListedWhole || opened.includes(group));
+  const others = isListedWhole ? [] : groups.filter(({ group }) => !opened.includes(group));
+  const rowOf = ({ group, isDormant, tabs, stats }: RosterGroup) => ({
+    group,
+    ...(isDormant && { isDormant }),
+    tabs: tabs.length,
+    stats,
+  });
+  return {
+    rows: [
+      ...listed.map((group) => ({ ...rowOf(group), peers: group.tabs.map(({ peer }) => peer) })),
+      ...others.slice(0, censusGroupsMax - listed.length).map(rowOf),
+    ],
+    tabs: listed.flatMap(({ tabs }) => tabs),
+  };
+}

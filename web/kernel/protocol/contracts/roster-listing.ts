@@ -1,0 +1,83 @@
+// The tracker's part of the roster. Each tab describes itself in a status report, which the server
+// asks for only while somebody looks, and passes on without being able to read it.
+import * as v from 'valibot';
+import { censusGroupsMax, groupStatsSchema } from './census.ts';
+import { groupMembersMax } from './groups.ts';
+import {
+  groupIdSchema,
+  identityIdSchema,
+  listOf,
+  natural,
+  peerIdSchema,
+  storeIdSchema,
+  text,
+} from '../schemas.ts';
+
+/** A network of up to this many tabs is listed whole. A larger one is listed by groups. */
+export const listedTabsMax = 400;
+export const openedGroupsMax = 4;
+/** While somebody looks, the server repeats its request for reports this often. */
+export const watchRenewalMs = 5_000;
+/** A request for reports holds for this long. */
+export const watchLeaseMs = 3 * watchRenewalMs;
+
+export const sealedReportSchema = text(768);
+
+export const rosterTotalsSchema = v.object({
+  machines: natural,
+  /** Machines whose users have agreed to compute, whether or not they may now. */
+  donors: natural,
+  /** The cores that may compute now, and those of them that do. */
+  cores: natural,
+  busy: natural,
+  groups: natural,
+  jobs: natural,
+});
+export type RosterTotals = v.InferOutput<typeof rosterTotalsSchema>;
+
+export const listingRequestSchema = v.object({
+  /** The groups to list besides the caller's own, if the network is too large to list whole. */
+  opened: listOf(groupIdSchema, openedGroupsMax),
+  /** The `version` of the caller's last listing, or 0. */
+  since: natural,
+});
+export type ListingRequest = v.InferOutput<typeof listingRequestSchema>;
+
+/** The server vouches for the first three, which the tab proved when it joined. */
+const listingEntrySchema = v.object({
+  peer: peerIdSchema,
+  identity: identityIdSchema,
+  store: v.nullable(storeIdSchema),
+  report: v.nullable(sealedReportSchema),
+});
+export type ListingEntry = v.InferOutput<typeof listingEntrySchema>;
+
+export const listingSchema = v.object({
+  totals: rosterTotalsSchema,
+  groups: listOf(
+    v.object({
+      group: groupIdSchema,
+      /** Set for a group of dormant donors, which have no links with each other. */
+      isDormant: v.optional(v.literal(true)),
+      tabs: natural,
+      /** What a member has reported; null until one has. */
+      stats: v.nullable(groupStatsSchema),
+      /** Only for a group that is listed. */
+      peers: v.optional(listOf(peerIdSchema, groupMembersMax)),
+    }),
+    censusGroupsMax,
+  ),
+  /** The listed tabs that have not answered a request for their report. */
+  silent: listOf(peerIdSchema, listedTabsMax),
+  /** The entries of the listed tabs that have changed since the caller's version. */
+  changed: listOf(listingEntrySchema, listedTabsMax),
+  version: natural,
+});
+export type Listing = v.InferOutput<typeof listingSchema>;
+
+/** Asks tabs for their reports: at once, and then at most every `everyMs` for mere figures. */
+export const watchSchema = v.object({
+  peers: listOf(peerIdSchema, listedTabsMax),
+  everyMs: natural,
+});
+export type Watch = v.InferOutput<typeof watchSchema>;

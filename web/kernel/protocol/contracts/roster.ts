@@ -1,0 +1,93 @@
+// Contract of the roster service: every machine of the network, as each describes itself. It is for
+// display only, and no decision rests on it.
+import * as v from 'valibot';
+import { contract, operation } from '../contract.ts';
+import { offerSchema } from '../donors/offer.ts';
+import { peerStates } from '../donors/peer-state.ts';
+import {
+  amount,
+  empty,
+  groupIdSchema,
+  identityIdSchema,
+  listOf,
+  natural,
+  peerIdSchema,
+  text,
+} from '../schemas.ts';
+import { openedGroupsMax, rosterTotalsSchema } from './roster-listing.ts';
+import { groupStatsSchema } from './census.ts';
+
+/** So many hex digits of a job's id tell the jobs of a network apart. */
+export const jobPrefixChars = 12;
+
+/** All that a tab tells the viewers of the roster. */
+export const statusReportSchema = v.object({
+  /** The display name; '' if its user has chosen none. */
+  name: text(200),
+  /** '' outside a browser. */
+  browser: text(20),
+  offer: v.nullable(v.pick(offerSchema, ['state', 'reason', 'sandbox'])),
+  /** Committed since the tab was opened. */
+  items: natural,
+  /** The mean time of the latest `items` of the job that it computed last. */
+  itemTime: v.nullable(v.object({ job: text(jobPrefixChars), itemMs: amount, items: natural })),
+});
+export type StatusReport = v.InferOutput<typeof statusReportSchema>;
+
+const rosterMachineSchema = v.strictObject({
+  identity: identityIdSchema,
+  /** Its leader tab. */
+  peer: peerIdSchema,
+  tabs: natural,
+  group: groupIdSchema,
+  self: v.boolean(),
+  name: v.string(),
+  displayName: v.nullable(v.string()),
+  browser: v.nullable(v.string()),
+  state: v.picklist(peerStates),
+  reason: v.string(),
+  isDormant: v.boolean(),
+  isDonor: v.boolean(),
+  cores: natural,
+  busy: natural,
+  items: natural,
+  itemMs: v.nullable(amount),
+  speed: v.nullable(amount),
+  isSlow: v.boolean(),
+});
+export type RosterMachine = v.InferOutput<typeof rosterMachineSchema>;
+
+const rosterSchema = v.strictObject({
+  totals: rosterTotalsSchema,
+  groups: v.array(
+    v.strictObject({
+      group: groupIdSchema,
+      isDormant: v.boolean(),
+      isListed: v.boolean(),
+      tabs: natural,
+      ...groupStatsSchema.entries,
+    }),
+  ),
+  /** Those of the listed groups, this one first. */
+  machines: v.array(rosterMachineSchema),
+  /** 'groups': only some groups are listed. 'offline': only this tab's group is known. */
+  extent: v.picklist(['whole', 'groups', 'offline']),
+});
+export type Roster = v.InferOutput<typeof rosterSchema>;
+
+export const rosterContract = contract({
+  name: 'roster',
+  resources: {
+    /** Has the listed tabs report for a while. It wakes none of them. */
+    machines: {
+      query: operation(
+        'local',
+        v.strictObject({ opened: v.optional(listOf(groupIdSchema, openedGroupsMax)) }),
+        rosterSchema,
+      ),
+    },
+    /** From what the server knows anyway, so no other tab is asked. */
+    totals: { get: operation('local', empty, rosterTotalsSchema) },
+  },
+  publishes: {},
+});

@@ -1,0 +1,46 @@
+// Measures how long this tab's latest items took, for the roster's comparison of machines.
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../lib/ids.ts';
+import type { ItemTime } from '../../protocol/contracts/executor.ts';
+
+// The mean covers at least this much, so it follows a change within seconds, but not a single item.
+const windowMsMin = 10_000;
+const windowItemsMin = 16;
+/** Shorter batches are merged, which bounds their number. */
+const batchMsMin = 250;
+const jobsMax = 8;
+
+interface Batch {
+  items: number;
+  ms: number;
+}
+
+export class ItemTimeMeter {
+  /** The jobs that take turns on this tab's cores, the latest last. */
+  readonly #batchesByJob = new Map<JobId, Batch[]>();
+
+  record(job: JobId, items: number, ms: number): void {
+    const batches = this.#batchesByJob.get(job) ?? [];
+    this.#batchesByJob.delete(job);
+    evictOldest(this.#batchesByJob.set(job, batches), jobsMax);
+    const last = batches.at(-1);
+    if (last === undefined || last.ms >= batchMsMin) batches.push({ items, ms });
+    else Object.assign(last, sumOf([last, { items, ms }]));
+    while (fillsWindow(sumOf(batches.slice(1)))) batches.shift();
+  }
+
+  /** Of the job that this tab computed last; null if it has computed nothing. */
+  read(): ItemTime | null {
+    const [job, batches] = [...this.#batchesByJob].at(-1) ?? [];
+    if (job === undefined || batches === undefined) return null;
+    const { items, ms } = sumOf(batches);
+    return { job, items, itemMs: Number((ms / Math.max(1, items)).toPrecision(3)) };
+  }
+}
+
+const fillsWindow = ({ items, ms }: Batch) => items >= windowItemsMin && ms >= windowMsMin;
+
+const sumOf = (batches: readonly Batch[]): Batch => ({
+  items: batches.reduce((sum, { items }) => sum + items, 0),
+  ms: batches.reduce((sum, { ms }) => sum + ms, 0),
+});

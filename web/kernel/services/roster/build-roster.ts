@@ -1,0 +1,117 @@
+// Turns the tabs' reports into the roster: one line for each machine, and totals that are the sums
+// of those lines. Pure.
+import { groupBy } from '../../lib/collections/group-by.ts';
+import { nameOf } from '../../lib/identity/generated-names.ts';
+import { plainLine } from '../../lib/identity/invite-link.ts';
+import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
+import type { GroupId, PeerId } from '../../lib/ids.ts';
+import { groupStatsOf, sumOfStats } from '../../protocol/contracts/census.ts';
+import type { Roster, RosterMachine, StatusReport } from '../../protocol/contracts/roster.ts';
+import { machinesOf, type Machine, type MachineTab } from '../../protocol/donors/machines.ts';
+import {
+  describePeerState,
+  peerStateOf,
+  type ObservedPeer,
+} from '../../protocol/donors/peer-state.ts';
+import type { Listing } from '../../protocol/contracts/roster-listing.ts';
+
+export interface ListedTab extends MachineTab {
+  readonly group: GroupId;
+  readonly isDormant: boolean;
+  readonly isSilent: boolean;
+  readonly report: StatusReport | null;
+}
+
+export interface OpenedListing extends Pick<Listing, 'totals' | 'groups'> {
+  readonly tabs: readonly ListedTab[];
+}
+
+/** A machine is slow at this share of the usual speed, or less. */
+const slowSpeed = 0.5;
+/** The mean of fewer items may say more about those items than about the machine. */
+const slowItemsMin = 8;
+/** Below this, an item's time is mostly the clock's coarseness. */
+const itemMsMin = 0.05;
+
+const observedOf = ({ isSilent, report }: ListedTab): ObservedPeer => ({
+  status: isSilent ? 'suspect' : 'alive',
+  offer: report?.offer ?? null,
+});
+
+export function rosterOf({ totals, groups, tabs }: OpenedListing, self: PeerId): Roster {
+  // A dormant tab names no store, but it is the one that donates, so it has to come first.
+  const machines = machinesOf(tabs.toSorted((a, b) => Number(b.isDormant) - Number(a.isDormant)));
+  const usualMs = usualItemTimes(machines.map(({ member }) => member));
+  const tabsByGroup = groupBy(tabs, ({ group }) => group);
+  const rows = groups.map(({ group, isDormant = false, tabs: count, stats, peers }) => ({
+    group,
+    isDormant,
+    isListed: peers !== undefined,
+    tabs: count,
+    ...(peers === undefined
+      ? sumOfStats([stats])
+      : groupStatsOf((tabsByGroup.get(group) ?? []).map(observedOf), stats?.jobs ?? 0)),
+  }));
+  const isWhole = rows.every(({ isListed }) => isListed);
+  return {
+    totals: isWhole ? { ...totals, ...sumOfStats(rows), machines: machines.length } : totals,
+    groups: rows,
+    machines: machines
+      .map((machine) => lineOf(machine, self, usualMs))
+      .toSorted((a, b) => Number(b.self) - Number(a.self)),
+    extent: isWhole ? 'whole' : 'groups',
+  };
+}
+
+/** The median time of an item, by job. Of two middle values it is the faster, so that of two machines the other is slow. */
+function usualItemTimes(tabs: readonly ListedTab[]): Map<string, number> {
+  const itemTimes = tabs.flatMap(({ report }) => report?.itemTime ?? []);
+  return new Map(
+    [...groupBy(itemTimes, ({ job }) => job)]
+      .filter(([, ofJob]) => ofJob.length > 1)
+      .map(([job, ofJob]) => [
+        job,
+        ofJob.map(({ itemMs }) => itemMs).toSorted((a, b) => a - b)[(ofJob.length - 1) >> 1]!,
+      ]),
+  );
+}
+
+function lineOf(
+  { member: tab, peers }: Machine<ListedTab>,
+  self: PeerId,
+  usualMs: ReadonlyMap<string, number>,
+): RosterMachine {
+  const { identity, peer, group, isDormant, report } = tab;
+  const observed = observedOf(tab);
+  const state = peerStateOf(observed);
+  const { donors, cores, busy } = groupStatsOf([observed], 0);
+  const itemTime = report?.itemTime;
+  const usual = itemTime && usualMs.get(itemTime.job);
+  const speed =
+    itemTime && typeof usual === 'number'
+      ? Math.max(usual, itemMsMin) / Math.max(itemTime.itemMs, itemMsMin)
+      : null;
+  return {
+    identity,
+    peer,
+    tabs: peers.length,
+    group,
+    self: peers.includes(self),
+    name: nameOf(identity),
+    displayName: sanitizeDisplayName(report?.name ?? '') || null,
+    browser: plainLine(report?.browser ?? '', 20) || null,
+    state,
+    reason:
+      isDormant && state === 'idle'
+        ? 'That tab is dormant, and wakes when there is work.'
+        : describePeerState(observed),
+    isDormant,
+    isDonor: donors > 0,
+    cores,
+    busy,
+    items: report?.items ?? 0,
+    itemMs: itemTime?.itemMs ?? null,
+    speed,
+    isSlow: speed !== null && speed <= slowSpeed && itemTime!.items >= slowItemsMin,
+  };
+}

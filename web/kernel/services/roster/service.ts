@@ -1,0 +1,119 @@
+// The roster service lists the machines of all groups, including dormant donors. Each tab speaks
+// only for itself, through the tracker: a listing that members passed on would let them speak for
+// each other, and would not reach the dormant tabs without waking them.
+import { executorClient } from '../../clients/executor.ts';
+import { namesClient } from '../../clients/names.ts';
+import { trackerClient } from '../../clients/tracker.ts';
+import type { GroupId, IdentityId } from '../../lib/ids.ts';
+import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
+import { namesContract } from '../../protocol/contracts/names.ts';
+import {
+  jobPrefixChars,
+  rosterContract,
+  type Roster,
+  type StatusReport,
+} from '../../protocol/contracts/roster.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
+import { isWorking } from '../../protocol/donors/peer-state.ts';
+import type { ServiceFactory } from '../../service.ts';
+import { rosterOf } from './build-roster.ts';
+import { ListingReader } from './listing-reader.ts';
+import { ReportCipher } from './report-cipher.ts';
+import { Reporter } from './reporter.ts';
+
+export const rosterService: ServiceFactory<typeof rosterContract> = (context) => {
+  const { self, platform } = context;
+  const cipher = new ReportCipher(self, platform.random);
+  const reporter = new Reporter(context, cipher, ownReport);
+  const reader = new ListingReader(context, cipher);
+  /** This tab comes first. */
+  let members: readonly Member[] = [];
+  let names: ReadonlyMap<IdentityId, string> = new Map();
+  let items = 0;
+  let lastState = '';
+
+  /** What this tab knows of a member of its own group. */
+  const reportOf = ({ identity, offer }: Member): StatusReport => ({
+    name: names.get(identity) ?? '',
+    browser: '',
+    offer: offer && { state: offer.state, reason: offer.reason, sandbox: offer.sandbox },
+    items: 0,
+    itemTime: null,
+  });
+
+  async function ownReport(): Promise<StatusReport> {
+    const reply = await executorClient.getItemTime(context);
+    const itemTime = reply.ok ? reply.value.body.itemTime : null;
+    return {
+      ...reportOf(members[0]!),
+      browser: platform.machine.browser ?? '',
+      items,
+      itemTime: itemTime && { ...itemTime, job: itemTime.job.slice(0, jobPrefixChars) },
+    };
+  }
+
+  function reportIfChanged(): void {
+    const offer = members[0]?.offer ?? null;
+    const state = JSON.stringify([
+      names.get(self.identity),
+      offer?.state,
+      offer?.reason,
+      offer?.sandbox.workersAllowed,
+      isWorking({ offer }),
+    ]);
+    if (state !== lastState) reporter.onStateChange();
+    lastState = state;
+  }
+
+  /** Without the server, the group's own view is all there is. */
+  function rosterOfOwnGroup(): Roster {
+    const group = self.group();
+    const tabs = members.map((member) => ({
+      ...member,
+      group,
+      isDormant: false,
+      isSilent: member.status === 'suspect',
+      report: reportOf(member),
+    }));
+    const groups = [{ group, tabs: tabs.length, stats: null, peers: tabs.map(({ peer }) => peer) }];
+    const totals = { machines: 0, donors: 0, cores: 0, busy: 0, groups: 1, jobs: 0 };
+    return { ...rosterOf({ totals, groups, tabs }, self.peer), extent: 'offline' };
+  }
+
+  async function listMachines(opened: GroupId[]): Promise<Roster> {
+    const listing = await reader.read(opened);
+    if (listing === undefined) return rosterOfOwnGroup();
+    const reported = listing.tabs.flatMap(({ identity, report }) =>
+      report === null ? [] : [{ identity, name: report.name }],
+    );
+    await namesClient.recordNames(context, { names: reported });
+    return rosterOf(listing, self.peer);
+  }
+
+  return {
+    contract: rosterContract,
+    handlers: {
+      machines: { query: ({ opened = [] }) => listMachines(opened) },
+      totals: {
+        get: async () => {
+          const reply = await trackerClient.getTotals(context);
+          return (reply.ok ? reply.value.body.totals : null) ?? rosterOfOwnGroup().totals;
+        },
+      },
+    },
+    start() {
+      context.watch(membershipContract, 'view', (view) => {
+        members = view.members;
+        if (view.signaling !== 'up') reader.reset();
+        reportIfChanged();
+      });
+      context.watch(namesContract, 'names', (known) => {
+        names = new Map(known.names.map(({ identity, name }) => [identity, name]));
+        reportIfChanged();
+      });
+      context.watch(schedulerContract, 'given', (given) => (items = given.items));
+      context.watch(trackerContract, 'watched', ({ everyMs }) => reporter.onWatch(everyMs));
+    },
+  };
+};
