@@ -3,6 +3,7 @@ import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
 import type { RequestVerb } from '../../kernel/protocol/transport/request-verbs.ts';
 import type { AutoClosing } from './disposable.ts';
 import type { PeerInfo } from './network-types.ts';
+import type { Roster } from './roster-types.ts';
 
 export interface FoundPeer extends PeerInfo {
   readonly group: string;
@@ -58,6 +59,11 @@ export interface RegisteredService extends AutoClosing {
 export interface Services {
   /** Like `peers`, for every group that responds. This tab comes first. */
   findPeers(): Promise<FoundPeer[]>;
+  /**
+   * The machines of all groups and their totals, as on the Network page. It wakes no dormant donor.
+   * A large network lists only this tab's group, and `group`.
+   */
+  roster(group?: string): Promise<Roster>;
   /** The services of a peer, given by its id or URI. Default: this tab. */
   services(peer?: string): Promise<ServiceInfo[]>;
   /**

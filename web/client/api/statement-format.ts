@@ -41,6 +41,9 @@ export const usageRowTitles: Readonly<Record<Usage['by'], string>> = {
   taker: 'Used by',
 };
 
+export const isByIdentity = (by: Usage['by']): boolean =>
+  ['donor', 'submitter', 'giver', 'taker'].includes(by);
+
 /**
  * The columns of the resources that were measured. The cost comes first, so that a narrow screen
  * still shows it.
@@ -120,7 +123,8 @@ function formatRates({
  * position.
  */
 export function usageCsv({ by, rows, rates }: Usage): string {
-  const isDated = by === 'job';
+  const last =
+    by === 'job' ? ['createdAt' as const] : isByIdentity(by) ? ['displayName' as const] : [];
   const linesOf = (row: UsageRow) => {
     const others = Object.entries(row.otherCosts ?? {});
     const costs =
@@ -131,10 +135,10 @@ export function usageCsv({ by, rows, rates }: Usage): string {
       ...resources.map((field) => (index === 0 ? row[field] : null)),
       cost,
       unit,
-      ...(isDated ? [isoTimeOf(row)] : []),
+      ...last.map((column) => (column === 'createdAt' ? isoTimeOf(row) : row[column])),
     ]);
   };
-  const header = [by, 'name', ...resources, 'cost', 'unit', ...(isDated ? ['createdAt'] : [])];
+  const header = [by, 'name', ...resources, 'cost', 'unit', ...last];
   return [header, ...rows.flatMap(linesOf)].map((row) => csvLine(row)).join('');
 }
 

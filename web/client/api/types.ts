@@ -13,5 +13,6 @@ export type * from './job-types.ts';
 export type * from './lull-types.ts';
 export type * from './network-types.ts';
 export type { RequestVerb } from '../../kernel/protocol/transport/request-verbs.ts';
+export type * from './roster-types.ts';
 export type * from './service-types.ts';
 export type * from './task-types.ts';

@@ -58,6 +58,8 @@ export interface UsageRow extends Amounts {
    */
   readonly id: string;
   readonly name: string;
+  /** The name that a donor or submitter has chosen, if this peer has learned it. */
+  readonly displayName?: string;
   /** Only with `by: 'job'`. */
   readonly kind?: 'job' | 'app';
   /** Only with `by: 'job'`: when it was submitted, in ms since 1970. Old statements lack it. */

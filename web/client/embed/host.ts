@@ -75,6 +75,7 @@ const costly = new Set<string>([
   'findApps',
   'findJobs',
   'findPeers',
+  'roster',
   'services',
 ]);
 const appHandlesMax = 256;
@@ -270,6 +271,8 @@ export class EmbedHost {
         return void (await this.#lull.findJobs());
       case 'findPeers':
         return this.#lull.findPeers();
+      case 'roster':
+        return this.#lull.roster(...argsOf(method, args));
       case 'services':
         return this.#lull.services(...argsOf(method, args));
       case 'request':

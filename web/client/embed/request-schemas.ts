@@ -181,6 +181,7 @@ const argsSchemas = {
   'app.upgrade': appImage,
   'app.configure': v.strictTuple([namesOf(appSettings)]),
   exportIdentity: nothing,
+  roster: v.strictTuple([v.optional(text(64))]),
   services: v.strictTuple([v.union([v.literal('self'), peerIdSchema])]),
   request: v.strictTuple([
     v.strictObject({

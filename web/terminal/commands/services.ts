@@ -5,6 +5,7 @@ import { siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts'
 
 export interface PeersCommand extends SiteFlagValues {
   readonly kind: 'peers';
+  readonly machines: boolean;
   readonly json: boolean;
 }
 
@@ -30,11 +31,24 @@ const peers: CommandDefinition<PeersCommand> = {
   name: 'peers',
   usage: '',
   summary: 'List the other peers of the network, with their URIs',
-  examples: ['lull peers'],
-  flags: { Output: { '--json': 'Print one line of JSON per peer.' }, Site: siteFlags },
+  examples: ['lull peers', 'lull peers --machines'],
+  flags: {
+    Output: {
+      '--machines':
+        'List the machines of the Network page instead: their states, cores and speeds.',
+      '--json': 'Print one line of JSON per peer or machine.',
+    },
+    Site: siteFlags,
+  },
   parse(invocation) {
     checkWordCount(invocation.words, 0);
-    return { kind: 'peers', ...parseSiteFlags(invocation), json: invocation.flags.has('json') };
+    const { flags } = invocation;
+    return {
+      kind: 'peers',
+      ...parseSiteFlags(invocation),
+      machines: flags.has('machines'),
+      json: flags.has('json'),
+    };
   },
 };
 

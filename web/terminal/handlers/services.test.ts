@@ -20,3 +20,11 @@ test("what one command prints leads the next to a peer's storage", async () => {
   }
   await expect(run('request', `${peer}/tracker/status`)).rejects.toThrow(/^refused: /);
 });
+
+test('--machines prints the lines and totals of the Network page, without the command itself', async () => {
+  const network = await RunningNetwork.open('machines', 2);
+  const terminal = await TestTerminal.open(() => network.inNode());
+  const { stdout } = await terminal.run(['peers', '--machines'], runPeerCommand);
+  expect(stdout.match(/^\S+ +idle +0 \/ 1 /gm)).toHaveLength(2);
+  expect(stdout).toContain('2 machines, 2 donors, 0 of 2 cores busy.');
+});

@@ -5,6 +5,12 @@ import { parseAppCall } from '../../data/text/parse-app-call.ts';
 import { exitCodes, withNet, type CommandContext } from '../command-context.ts';
 import type { PeersCommand, RequestCommand, ServicesCommand } from '../commands/services.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';
+import {
+  formatTotals,
+  isOnlyThisCommand,
+  machineCells,
+  machineColumns,
+} from '../output/roster-table.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { formatColumns } from '../output/text-table.ts';
 
@@ -15,7 +21,7 @@ export function runPeerCommand(
 ): Promise<number> {
   return withNet(command, context, async (net) => {
     const text = await (command.kind === 'peers'
-      ? listPeers(net, command)
+      ? (command.machines ? listMachines : listPeers)(net, command)
       : command.kind === 'services'
         ? listServices(net, command)
         : request(net, command));
@@ -38,6 +44,13 @@ async function listPeers(net: Services, { json }: PeersCommand): Promise<string>
     ['URI', 'Name', 'Stores'],
     peers.map(({ uri, name, offer }) => [uri, name, offer?.storage.keeps ? 'yes' : 'no']),
   );
+}
+
+async function listMachines(net: Services, { json }: PeersCommand): Promise<string> {
+  const roster = await net.roster();
+  const machines = roster.machines.filter((machine) => !isOnlyThisCommand(machine));
+  if (json) return jsonLines(machines);
+  return `${table(machineColumns, machines.map(machineCells))}\n${formatTotals(roster)}\n`;
 }
 
 async function listServices(net: Services, { peer, json }: ServicesCommand): Promise<string> {

@@ -39,7 +39,7 @@ function usageText(usage: Usage): string {
       : 'No peer with these figures is responding.\n';
   const columns = usageColumnsOf(usage);
   const amounts = [...rows, { ...total, name: 'Total' }].map((row) => [
-    row.name,
+    'displayName' in row ? `${row.name} "${row.displayName}"` : row.name,
     ...columns.map((column) => formatUsageCell(column, row)),
   ]);
   const byFile = files.map((file) => [

@@ -34,6 +34,7 @@ export const laterMethods: readonly string[] = [
   'removeService',
   'results-input',
   'attach',
+  'roster',
 ];
 
 /** Such a site sends only a message. Node must recognise an audit, or it would never start one. */

@@ -71,6 +71,7 @@ export const netMethods = [
   'findJobs',
   'exportIdentity',
   'findPeers',
+  'roster',
   'services',
   'request',
   'serve',

@@ -13,6 +13,7 @@ export function remoteServices(call: <T>(...args: Parameters<PortCalls['call']>)
   return {
     backend: {
       findPeers: () => call('findPeers', []),
+      roster: (group) => call('roster', [group]),
       services: (peer) => call('services', [peer]),
       request: (target, value) => call('request', [target, value]),
       async serve(service, listener) {

@@ -16,6 +16,7 @@ import { valueOf } from '../errors.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import { wakeTabs } from '../host/waking-bus.ts';
 import { findPeers } from './find-peers.ts';
+import { readRoster } from './read-roster.ts';
 import type { HandlerReply, RequestListener, ServiceBackend } from './service-backend.ts';
 
 /** Requests that one service of this page has yet to answer. */
@@ -42,6 +43,7 @@ export function kernelBackend(host: KernelHost, joined: () => Promise<void>): Se
 
   return {
     findPeers: () => joined().then(() => findPeers(host.bus())),
+    roster: (group) => joined().then(() => readRoster(host.bus(), group)),
     async services(id) {
       await wake(id);
       const peer = id === 'self' ? bus.self.peer : peerId(id);

@@ -26,7 +26,7 @@ export type HandlerReply =
 export type RequestListener = (request: UserRequest) => Promise<HandlerReply>;
 
 /** Its methods reject with a LullError. */
-export interface ServiceBackend extends Pick<Services, 'findPeers'> {
+export interface ServiceBackend extends Pick<Services, 'findPeers' | 'roster'> {
   services(peer: string): ReturnType<Services['services']>;
   request(
     target: { readonly uri: string; readonly verb: RequestVerb; readonly timeoutMs: number },

@@ -51,6 +51,7 @@ export function createServices(backend: ServiceBackend, self: () => Lull['self']
 
   return {
     findPeers: () => backend.findPeers(),
+    roster: (group) => backend.roster(group),
     services: async (peer = 'self') => backend.services(peerIn(peer)),
     async request(uri, verb = 'get', value, options = {}) {
       checkOptions(options);

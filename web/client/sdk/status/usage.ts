@@ -18,6 +18,8 @@ import type { Bus } from '../../../kernel/service.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import type { Usage, UsageOptions, UsageRow } from '../../api/usage-types.ts';
 import { refuseUnknown } from '../option-names.ts';
+import { isByIdentity } from '../../api/statement-format.ts';
+import { displayNamesOf } from './display-names.ts';
 import { PricedSum, ratesOf } from './priced-sum.ts';
 
 const timeoutMs = 120_000;
@@ -104,8 +106,13 @@ export async function usageOf(
   const earlierRates = applied
     .slice(0, -1)
     .map((period) => ({ ...period.rates, until: period.until! }));
+  const names = await displayNamesOf(bus, isByIdentity(by) ? [...sums.keys()] : []);
   const rows = [...sums.values()]
-    .map(({ sum, ...label }) => ({ ...label, ...sum.amounts(rates?.unit) }))
+    .map(({ sum, ...label }) => ({
+      ...label,
+      ...(names.has(label.id) && { displayName: names.get(label.id)! }),
+      ...sum.amounts(rates?.unit),
+    }))
     .toSorted(
       (a, b) => (by === 'month' ? 0 : (b.cpuMs ?? 0) - (a.cpuMs ?? 0)) || (a.id < b.id ? 1 : -1),
     );

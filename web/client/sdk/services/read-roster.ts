@@ -1,0 +1,19 @@
+// Implements lull.roster(): the figures that the Network page shows.
+import { rosterClient } from '../../../kernel/clients/roster.ts';
+import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import { groupId, isHex32 } from '../../../kernel/lib/ids.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import type { Roster } from '../../api/types.ts';
+import { badInput, valueOf } from '../errors.ts';
+
+export async function readRoster(bus: Bus, group: string | undefined): Promise<Roster> {
+  if (group !== undefined && !(typeof group === 'string' && isHex32(group)))
+    throw badInput('The group must be an id from "groups" of an earlier roster.');
+  const opened = group === undefined ? [] : [groupId(group)];
+  const reply = await rosterClient.listMachines(bus, { opened });
+  const roster = valueOf(reply, 'The machines could not be listed').body;
+  return {
+    ...roster,
+    groups: roster.groups.map((row) => ({ ...row, name: groupNameOf(row.group) })),
+  };
+}
