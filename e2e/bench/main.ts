@@ -28,6 +28,7 @@ import { feed, rounds } from './pool-rounds.ts';
 import { safepoints } from './safepoints.ts';
 import { intervalText, report } from './report.ts';
 import { results } from './results.ts';
+import { roster } from './roster.ts';
 import { sentOnce } from './sent-once.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 import { slowRuntime } from './slow-runtime.ts';
@@ -56,6 +57,7 @@ const figures = [
   'idle',
   'faults',
   'sockets',
+  'roster',
   'stoppable',
   'blackout',
   'keypress',
@@ -127,6 +129,7 @@ try {
   await measure('idle', () => idle(server));
   await measure('faults', () => faults(server));
   await measure('sockets', sockets);
+  await measure('roster', roster);
   await measure('stoppable', stoppable);
   await measure('blackout', () => blackout(server));
   await measure('keypress', () => keyPress(server));

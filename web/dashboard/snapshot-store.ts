@@ -19,11 +19,14 @@ import { resourcesContract, type ResourceState } from '../kernel/protocol/contra
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { PublicationOf } from '../kernel/protocol/contract.ts';
 import type { SiteDescription } from '../kernel/protocol/operator/site-description.ts';
+import type { RosterTotals } from '../kernel/protocol/contracts/roster-listing.ts';
 import type { Cancel } from '../kernel/platform.ts';
 import type { Bus } from '../kernel/service.ts';
 import { membershipClient } from '../kernel/clients/membership.ts';
 import { GroupObserver } from './sources/group-observer.ts';
 import { withConcurrency, withRepair, type NetworkHistory } from './sources/network-history.ts';
+import type { DatedRoster } from './sources/roster-changes.ts';
+import { emptyRosterMemory, type RosterMemory } from './sources/roster-memory.ts';
 import { countBusyCores, BusyCores } from './sources/busy-cores.ts';
 import { bridgeGaps, donorWorkOf } from './sources/donor-work.ts';
 import {
@@ -109,6 +112,11 @@ export interface DashboardSnapshot {
   /** Activity samples of the last hour, the newest last. */
   readonly lastHour: readonly ActivitySample[];
   readonly networkHistory: NetworkHistory;
+  /** Those of the whole network; null until they are known. */
+  readonly totals: RosterTotals | null;
+  /** Null until a page has asked for one. */
+  readonly lastRoster: DatedRoster | null;
+  readonly rosterMemory: RosterMemory;
 }
 
 export type SnapshotStore = StoreApi<DashboardSnapshot>;
@@ -158,6 +166,9 @@ export function createSnapshotStore(): SnapshotStore {
     storageClosed: '',
     lastHour: [],
     networkHistory: [],
+    totals: null,
+    lastRoster: null,
+    rosterMemory: emptyRosterMemory,
   }));
 }
 

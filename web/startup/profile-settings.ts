@@ -1,4 +1,5 @@
 // Wires the profile's identity and networks to the Settings page, and handles invite links.
+import { forgetRosterMemory } from '../dashboard/sources/roster-memory.ts';
 import { machineSize } from '../adapters/machine/machine-size.ts';
 import { hasStorage, removeStorage } from '../adapters/storage/idb-storage.ts';
 import { createNetworkStore } from '../adapters/profile/network-store.ts';
@@ -126,6 +127,7 @@ export function profileSettings(
     },
     forget: async (of) => {
       unwrap(store.forget(of.network));
+      forgetRosterMemory(of.network);
       unwrap(await removeStorage(storeNameOf(of)));
     },
     invite: {

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { TestNetwork, type Tab } from '../../client/sdk/testing/test-network.ts';
 import type { Contract } from '../../kernel/protocol/contract.ts';
+import type { StatusReport } from '../../kernel/protocol/contracts/roster.ts';
 import type { Offer } from '../../kernel/protocol/donors/offer.ts';
 import type { Verb } from '../../kernel/protocol/transport/message.ts';
 import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
@@ -29,6 +30,15 @@ const offer = Object.values({
   itemsPerSecond: 'capacity',
   stretchSeconds: 'capacity',
 } satisfies Record<OfferField, Topic>);
+
+/** Nor does a new field of the report, which the roster's viewers get through the server. */
+const report = Object.values({
+  name: 'identity',
+  browser: 'machine',
+  offer: 'state',
+  items: 'work',
+  itemTime: 'capacity',
+} satisfies Record<keyof StatusReport, Topic>);
 
 /** By service, resource and verbs: what the caller learns about the donor. */
 const exposed: Record<string, readonly Topic[]> = {
@@ -135,7 +145,7 @@ test('a donor refuses every request and subscription that is not listed', async 
 });
 
 test('before agreeing, a visitor is told all that the list reveals', async () => {
-  const topics = new Set(Object.values(exposed).flat());
+  const topics = new Set([...Object.values(exposed).flat(), ...report]);
   expect(topics).toEqual(new Set(Object.keys(disclosures)));
   const net = await TestNetwork.open('disclosure', { groups: 1, size: 1, viewers: 1 });
   const page = openPage(net, net.tabs[0]!, '/');

@@ -10,7 +10,7 @@ import { bytes, duration, plural, rate } from '../../data/text/format.ts';
 import { AboutSite } from '../settings/about-site.tsx';
 import { KeepAwakeField } from './limits/keep-awake-field.tsx';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
-import { isWorking } from '../network/peer-status.ts';
+import { isWorking } from '../../kernel/protocol/donors/peer-state.ts';
 import { groupActivityOf, onePerMachine } from './group-activity.ts';
 import { otherProgramsNotice, useIdleDetection } from '../shell/idle-detection.ts';
 import { startDonating } from '../shell/start-donating.ts';

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { createNameStore } from '../../adapters/profile/name-store.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import type { Invitation, ProfileSource } from '../sources/profile-source.ts';
 import { openPage, publicProfile } from '../testing/test-page.ts';
@@ -37,6 +38,15 @@ test('a newcomer reads who asks, what for and at what cost, and gets no warning'
   await page.shows('Up to 7 of 8 cores, 2 GB of memory and 1 GB of storage.');
   await page.shows(/not on battery.*10 GB down.*Python, about 24 MB/);
   expect(page.text).not.toMatch(/This browser leaves|replaced/);
+});
+
+test('a name is optional, and is saved with the answer', async () => {
+  const { page, moveTo } = await openInvitation();
+  await page.fill(/^Your name/, ' Amira ');
+  expect(createNameStore().own()).toBeNull();
+  await page.click('Accept and donate');
+  await page.eventually(() => expect(moveTo).toHaveBeenCalledOnce());
+  expect(createNameStore().own()?.name).toBe('Amira');
 });
 
 test('a replaced link is named before the visitor accepts it', async () => {

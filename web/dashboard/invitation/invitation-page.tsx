@@ -1,5 +1,7 @@
 // The page that an invite link opens. Until it is answered, a new tab connects to no network.
+import { useState } from 'react';
 import type { InviteAnswer } from '../../kernel/lib/identity/invite-link.ts';
+import { sanitizeDisplayName } from '../../kernel/lib/identity/sanitize-display-name.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { RelayOnlyField } from '../donate/limits/relay-only-field.tsx';
 import { PrivacyDisclosure } from '../donate/privacy-disclosure.tsx';
@@ -10,19 +12,25 @@ import { Heading } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import type { Invitation } from '../sources/profile-source.ts';
 import { CauseClaim } from '../components/cause-claim.tsx';
+import { NameField } from './name-field.tsx';
 import { ReplacedLinkNotice } from './replaced-link-notice.tsx';
 import { termsOf } from './terms.ts';
 
 export function InvitationPage({ invitation }: { invitation: Invitation }) {
-  const { profile } = useDeps();
+  const { profile, name } = useDeps();
+  const [nameText, setNameText] = useState(() => name.own());
   const { run, busy, error } = useCommand();
   const { network, known, inUse, isNewcomer } = invitation;
+  const accept = async (answer: InviteAnswer | undefined) => {
+    if (sanitizeDisplayName(nameText) !== name.own()) name.choose(nameText);
+    await profile.moveTo(network, answer);
+  };
   const button = (label: string, className: string, answer?: InviteAnswer) => (
     <button
       type="button"
       className={className}
       disabled={busy}
-      onClick={() => run(() => profile.moveTo(network, answer))}
+      onClick={() => run(() => accept(answer))}
     >
       {label}
     </button>
@@ -64,6 +72,7 @@ export function InvitationPage({ invitation }: { invitation: Invitation }) {
             on this disk, but nobody can fetch it until you switch back in Settings.
           </Notice>
         )}
+        <NameField text={nameText} onChange={setNameText} />
         <ErrorMessage>{error}</ErrorMessage>
         {inUse
           ? button('Accept and donate while I work', 'btn', 'in-use')

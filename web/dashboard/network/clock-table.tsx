@@ -9,7 +9,7 @@ import { count, plural } from '../../data/text/format.ts';
 import { PeerName, Pill, Skeleton } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { usePolled } from '../shell/use-polled.ts';
-import { machinesOf } from './machines.ts';
+import { machinesOf } from '../../kernel/protocol/donors/machines.ts';
 import { toneOfRelation } from './neighbour-messages.ts';
 
 const authorsShown = 6;

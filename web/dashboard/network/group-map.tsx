@@ -1,7 +1,10 @@
 import type { KeyboardEvent } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
+import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import { machinesOf, type Machine } from '../../kernel/protocol/donors/machines.ts';
 import { useSnapshot } from '../shell/deps.ts';
+import { useLabelOf } from '../shell/use-label-of.ts';
 import { plural } from '../../data/text/format.ts';
 import {
   homeRadius,
@@ -18,12 +21,11 @@ import {
   type StatusShape,
   type PeerStatus,
 } from './peer-status.ts';
-import { machinesOf, type Machine } from './machines.ts';
 import { reachabilityOf } from './neighbour-messages.ts';
 
 interface MapProps {
   /** This tab's comes first. */
-  readonly machines: readonly Machine[];
+  readonly machines: readonly Machine<Member>[];
   readonly name: string;
   readonly neighbours: readonly Neighbour[];
   readonly chosen: string;
@@ -36,9 +38,11 @@ interface MapProps {
  */
 export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapProps) {
   const links = useSnapshot((snapshot) => snapshot.links);
+  const labelOf = useLabelOf();
   const members = machines.map(({ member }) => member);
   const { circles, box } = mapLayout(neighbours.length);
   const positions = homePositionsOf(members.length, homeRadius, neighbours.length > 0);
+  const bridgeEnds = new Set(neighbours.flatMap(({ bridges }) => bridges.map(({ here }) => here)));
   const linked = new Set<string>(links.map(({ peer }) => peer));
   const at = new Map<string, MapPoint>(
     machines.flatMap(({ peers }, i) => peers.map((peer) => [peer, positions[i]!] as const)),
@@ -54,26 +58,18 @@ export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapPr
       aria-label={`${name}: ${plural(members.length, 'machine')}${neighbours.length > 0 ? `, ${plural(neighbours.length, 'neighbouring group')}` : ''}`}
     >
       <circle className="group-circle" r={homeRadius + 14} />
-      <text className="group-name" y={-homeRadius - 24}>
-        {name}
-      </text>
       {neighbours.map((neighbour, i) => {
         const { x, y, radius } = circles[i]!;
         return (
-          <g key={neighbour.group}>
-            <circle
-              className={
-                reachabilityOf(neighbour).tone === 'coral' ? 'group-circle cut' : 'group-circle'
-              }
-              cx={x}
-              cy={y}
-              r={radius}
-            />
-            <text className="group-name" x={x} y={y - radius - 8}>
-              {neighbour.name}
-              {neighbour.up ? '' : ` (${reachabilityOf(neighbour).word})`}
-            </text>
-          </g>
+          <circle
+            key={neighbour.group}
+            className={
+              reachabilityOf(neighbour).tone === 'coral' ? 'group-circle cut' : 'group-circle'
+            }
+            cx={x}
+            cy={y}
+            r={radius}
+          />
         );
       })}
       {members.map(({ peer }, i) => {
@@ -108,21 +104,30 @@ export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapPr
           );
         }),
       )}
+      {/* Labels come after the lines, so that they are drawn over them. */}
+      <text className="group-name" y={-homeRadius - 24}>
+        {name}
+      </text>
+      {neighbours.map((neighbour, i) => {
+        const { x, y, radius } = circles[i]!;
+        return (
+          <text key={neighbour.group} className="group-name" x={x} y={y - radius - 8}>
+            {neighbour.name}
+            {neighbour.up ? '' : ` (${reachabilityOf(neighbour).word})`}
+          </text>
+        );
+      })}
       {members.map((member, i) => (
         <Node
           key={member.peer}
           position={positions[i]!}
-          name={i === 0 ? 'you' : nameOf(member.identity)}
-          label={`${i === 0 ? 'you, ' : ''}${nameOf(member.identity)}`}
+          name={i === 0 ? 'you' : labelOf(member.identity)}
+          label={`${i === 0 ? 'you, ' : ''}${labelOf(member.identity)}`}
           status={peerStatusOf(member)}
           size={i === 0 ? 17 : 12}
           text={
             members.length <= 14 || i === 0 || member.peer === chosen
-              ? i === 0
-                ? 'below'
-                : positions[i]!.x >= -1
-                  ? 'right'
-                  : 'left'
+              ? labelSideOf(positions[i]!, i === 0 || bridgeEnds.has(member.peer))
               : null
           }
           chosen={member.peer === chosen}
@@ -130,12 +135,12 @@ export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapPr
         />
       ))}
       {remoteMembers.flatMap((dots, i) =>
-        dots.map(({ peer, position, status }) => (
+        dots.map(({ peer, identity, position, status }) => (
           <Node
             key={peer}
             position={position}
-            name={nameOf(peer)}
-            label={`${nameOf(peer)} of ${neighbours[i]!.name}`}
+            name={labelOf(identity)}
+            label={`${labelOf(identity)} of ${neighbours[i]!.name}`}
             status={status}
             size={9}
             text={peer === chosen ? 'below' : null}
@@ -148,14 +153,27 @@ export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapPr
   );
 }
 
+type LabelSide = 'above' | 'below' | 'left' | 'right';
+
+/** A label points away from the middle. Bridges run sideways, so those of their ends go up or down. */
+const labelSideOf = ({ x, y }: MapPoint, hasSideLines: boolean): LabelSide =>
+  hasSideLines ? (y < -1 ? 'above' : 'below') : x >= -1 ? 'right' : 'left';
+
 function membersOn(
   neighbour: Neighbour,
   circle: MapCircle,
-): { peer: string; peers: readonly string[]; position: MapPoint; status: PeerStatus }[] {
+): {
+  peer: string;
+  identity: string;
+  peers: readonly string[];
+  position: MapPoint;
+  status: PeerStatus;
+}[] {
   const machines = machinesOf(neighbour.members);
   const rings = neighbourPositionsOf(machines.length, circle.radius);
   return machines.map(({ member, peers }, i) => ({
     peer: member.peer,
+    identity: member.identity,
     peers,
     position: { x: circle.x + rings[i]!.x, y: circle.y + rings[i]!.y },
     status: remotePeerStatus(neighbour, neighbour.members.indexOf(member)),
@@ -169,7 +187,7 @@ interface NodeProps {
   readonly status: PeerStatus;
   readonly size: number;
   /** Where to draw the name; null to omit it. */
-  readonly text: 'below' | 'left' | 'right' | null;
+  readonly text: LabelSide | null;
   readonly chosen: boolean;
   readonly onSelect: () => void;
 }
@@ -197,9 +215,9 @@ function Node({ position, name, label, status, size, text, chosen, onSelect }: N
       {text === null ? null : (
         <text
           x={beside}
-          y={text === 'below' ? size + 9 : 0}
+          y={text === 'below' ? size + 9 : text === 'above' ? -size - 10 : 0}
           // Aligned by its edge, not its baseline, because the text is larger on a phone.
-          dominantBaseline={text === 'below' ? 'hanging' : 'central'}
+          dominantBaseline={text === 'below' ? 'hanging' : text === 'above' ? 'auto' : 'central'}
           textAnchor={text === 'right' ? 'start' : text === 'left' ? 'end' : 'middle'}
         >
           {name}

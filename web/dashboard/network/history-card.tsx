@@ -45,6 +45,9 @@ const GroupName = ({ group }: { group: GroupId }) => (
   <span className="nowrap">{groupNameOf(group)}</span>
 );
 
+const sinceLastLook = ({ isUnobserved }: { isUnobserved?: true }) =>
+  isUnobserved ? ' since you last looked' : '';
+
 /** The latest first. */
 function linesOf(event: NetworkEvent): HistoryLine[] {
   const line = (word: string, tone: Tone, text: ReactNode, at = event.at) => [
@@ -66,7 +69,7 @@ function linesOf(event: NetworkEvent): HistoryLine[] {
         'joined',
         'mute',
         <>
-          <PeerName identity={event.identity} /> joined.
+          <PeerName identity={event.identity} /> joined{sinceLastLook(event)}.
         </>,
       );
     case 'left':
@@ -74,7 +77,7 @@ function linesOf(event: NetworkEvent): HistoryLine[] {
         'left',
         'mute',
         <>
-          <PeerName identity={event.identity} /> left.
+          <PeerName identity={event.identity} /> left{sinceLastLook(event)}.
         </>,
       );
     case 'lost':

@@ -1,4 +1,8 @@
+import { fireEvent } from '@testing-library/dom';
 import { expect, test, vi } from 'vitest';
+import { openCrowdedNetwork } from '../../client/sdk/testing/crowded-network.ts';
+import { namesClient } from '../../kernel/clients/names.ts';
+import { resourcesClient } from '../../kernel/clients/resources.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
 import { connectSnapshots } from '../snapshot-store.ts';
@@ -236,16 +240,15 @@ test('the census and the peer table count busy cores, and lead to the job that o
   await net.eventually(() => net.runs === 1);
   const busy = donors.find(({ started }) => started.length > 0)!.lull.self;
   const page = openPage(net, viewer, '/network');
-  await page.shows(`3 machines work together in ${here}2 donors offer 2 cores in this group; 1 is`);
-  await page.shows('Groups2Tabs6Donors5Cores busy1 / 5Active jobs1');
-  await showsRows(page, 'The whole network', [
+  await page.shows(
+    /6 machines here.*6 machines work together in 2 groups5 donors offer 5 cores; 1 is/,
+  );
+  await page.shows('Cores offered5Cores busy1Donors5Active jobs1');
+  await showsRows(page, 'Groups', [
     [`${here} (yours)`, '3', '2', '1 / 2', '', '1'],
     [there, '3', '3', '0 / 3', '', '0'],
   ]);
-  const [census, group] = [
-    page.part('region', /^The whole/),
-    page.part('region', 'Selected group'),
-  ];
+  const [census, group] = [page.part('region', 'Groups'), page.part('region', 'Selected group')];
   await census.click(there!);
   await group.shows(`${there}CloseActive jobsNone`);
   await group.shows(`${net.tabs[3]!.lull.self.name}idle0 / 1`);
@@ -263,6 +266,46 @@ test('the census and the peer table count busy cores, and lead to the job that o
   expect(card.text.replaceAll(' ', '')).toContain(`Key${busy.identity}`);
   await card.click('triple', 'link');
   expect(location.pathname).toBe(`/jobs/${job.id}`);
+});
+
+test('the list has every group’s machines, is searched and sorted, and keeps those that left', async () => {
+  const net = await TestNetwork.open('class', { groups: 3, size: 2 });
+  const [paused, leaving] = net.tabs.slice(-2) as [Tab, Tab];
+  await net.settle(namesClient.setOwnName(paused.kernel.bus, { name: '<i>Amira', at: 1 }));
+  const page = openPage(net, net.tabs[0]!, '/network');
+  const list = page.part('region', 'Peers');
+  const names = () =>
+    [...document.querySelectorAll('.machines td:first-child')].map((cell) => cell.textContent);
+  const lists = (expected: readonly string[]) =>
+    page.eventually(() => expect(names()).toEqual(expected));
+  await page.part('region', /^Map of/).find('button', /^“<i>Amira” of /);
+  await net.settle(resourcesClient.pause(paused.kernel.bus, { ms: 600_000 }));
+  await net.kill([leaving]);
+  const newcomer = await net.join('newcomer', false);
+  await list.shows('“<i>Amira”pausedThis donor has been paused by its owner.0 / 0');
+  await list.click('Left (1)');
+  await lists([leaving.lull.self.name]);
+  await list.click('All');
+  await list.fill('Filter', 'PAUSED');
+  await lists(['“<i>Amira”']);
+  await list.fill('Filter', '');
+  await list.click('Last seen');
+  await page.eventually(() => expect(names()).toHaveLength(7));
+  expect(names()[0]).toBe(leaving.lull.self.name);
+  const history = page.part('region', 'History');
+  await history.shows(`${leaving.lull.self.name} left.`);
+  await history.shows(`${newcomer.lull.self.name} joined.`);
+});
+
+test('a large network lists groups, which open on demand', async () => {
+  const { net, viewer } = await openCrowdedNetwork(480);
+  const page = openPage(net, viewer, '/network');
+  await page.shows('481 machines work together in 21 groups');
+  expect(page.text).not.toContain('Workstation');
+  await page.eventually(() =>
+    fireEvent.click(document.querySelectorAll('[aria-label=Groups] td button')[1]!),
+  );
+  await page.part('region', 'Peers').shows(/25 rows.*Workstation/);
 });
 
 test('a job shared between groups shows its home, its copies and its clock', async () => {

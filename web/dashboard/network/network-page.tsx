@@ -1,41 +1,33 @@
-// The Network page: the map and its history, this group's machines, and the jobs' ledgers.
-import { useEffect, useState } from 'react';
+// The Network page: the totals, the machines of all groups, and below them the details.
+import { useCallback, useState } from 'react';
+import { count, plural } from '../../data/text/format.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { groupStatsOf } from '../../kernel/protocol/contracts/census.ts';
-import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { Pill, Skeleton } from '../components/widgets.tsx';
-import { usePolled } from '../shell/use-polled.ts';
-import { useStayOnline } from '../shell/use-stay-online.ts';
-import { useDeps, useNow, useSnapshot } from '../shell/deps.ts';
+import type { GroupId } from '../../kernel/lib/ids.ts';
+import type { Roster } from '../../kernel/protocol/contracts/roster.ts';
+import { Skeleton } from '../components/widgets.tsx';
+import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
-import { plural } from '../../data/text/format.ts';
-import { GroupMap, MapLegend } from './group-map.tsx';
-import { HistoryCard } from './history-card.tsx';
-import { LedgersCard } from './ledgers-card.tsx';
-import { machinesOf } from './machines.ts';
-import { RemotePeerCard, PeerCard } from './peer-card.tsx';
-import { PeerTable } from './peer-table.tsx';
+import { usePolled } from '../shell/use-polled.ts';
+import { useRoster } from '../shell/use-roster.ts';
+import { useStayOnline } from '../shell/use-stay-online.ts';
+import { CapacityCard } from './capacity-card.tsx';
 import { emptyConnectivity, formatUnreachable } from './connectivity-messages.ts';
-import { CensusCard } from './census-card.tsx';
-import { describeNeighbourLoad, describeNeighbour, reachabilityOf } from './neighbour-messages.ts';
-
-const none: readonly Neighbour[] = [];
+import { GroupsCard } from './groups-card.tsx';
+import { MachineList } from './machine-list.tsx';
+import { NetworkDetails } from './network-details.tsx';
 
 export function NetworkPage() {
   useStayOnline();
-  const group = useSnapshot((snapshot) => snapshot.group);
-  const neighbours = useSnapshot((snapshot) => snapshot.groups?.value.neighbours) ?? none;
+  const own = useSnapshot((snapshot) => snapshot.group?.group);
+  const [opened, open] = useState<GroupId | null>(null);
+  const roster = useRoster(opened);
   const [selected, select] = useState<string | null>(null);
-  const { network } = useDeps();
-  const ways = usePolled(network.ways, 3_000).value ?? emptyConnectivity;
-  const work = usePolled(network.donorWork, 3_000).value ?? [];
-  const ownPeer = useSnapshot((snapshot) => snapshot.self?.peer);
-  useEffect(() => {
-    if (ownPeer !== undefined) network.followHoldings();
-  }, [network, ownPeer]);
-  const joining = useSnapshot((snapshot) => snapshot.phase.kind === 'starting');
-  if (group === null || group.members.length === 0 || joining) {
+  const selectAndReveal = useCallback((peer: string) => {
+    select(peer);
+    document.querySelector('.peer-card')?.scrollIntoView({ block: 'nearest' });
+  }, []);
+  const ways = usePolled(useDeps().network.ways, 3_000).value ?? emptyConnectivity;
+  if (own === undefined || roster === null) {
     return (
       <>
         <Heading title="Network">Looking for others</Heading>
@@ -45,27 +37,15 @@ export function NetworkPage() {
       </>
     );
   }
-  const machines = machinesOf(group.members);
-  const members = machines.map(({ member }) => member);
-  const name = group.groupName || groupNameOf(group.group);
-  const chosen = members.find(({ peer }) => peer === selected);
-  const remote = chosen === undefined ? findRemotePeer(neighbours, selected) : undefined;
-  const shown = chosen ?? members[0]!;
+  const isByGroups = roster.extent === 'groups';
+  const groups = <GroupsCard roster={roster} own={own} chosen={opened} onChoose={open} />;
+  const listed = roster.groups.filter(({ isListed }) => isListed);
   return (
     <>
       <div className="page-head">
         <div>
-          <Heading title="Network">
-            {members.length === 1
-              ? ways.unreached === 0
-                ? `You are the only one in ${name}`
-                : `Nobody else in ${name} can be reached`
-              : `${members.length} machines work together in ${name}`}
-          </Heading>
-          <p className="mute">
-            {members.length === 1 && ways.unreached > 0 ? '' : describeGroup(members)}
-            {neighbours.length === 0 ? '' : ` ${plural(neighbours.length, 'neighbouring group')}.`}
-          </p>
+          <Heading title="Network">{headingOf(roster, groupNameOf(own))}</Heading>
+          <p className="mute">{summaryOf(roster)}</p>
         </div>
       </div>
       {ways.unreached === 0 ? null : (
@@ -73,89 +53,35 @@ export function NetworkPage() {
           {formatUnreachable(ways)}
         </p>
       )}
-      <div className="network-top with-history">
-        <section className="card map" aria-label={`Map of ${name}`}>
-          <GroupMap
-            machines={machines}
-            name={name}
-            neighbours={neighbours}
-            chosen={remote?.peer.peer ?? shown.peer}
-            onSelect={select}
-          />
-          <MapLegend />
-          {neighbours.length === 0 ? null : <NeighbourList neighbours={neighbours} />}
-        </section>
-        <HistoryCard />
-      </div>
-      <div className="network-top with-ledgers">
-        <section className="card stack" aria-label="Peers">
-          <h2>Machines in {name}</h2>
-          <PeerTable
-            machines={machines}
-            work={work}
-            ways={ways}
-            chosen={remote?.peer.peer ?? shown.peer}
-            onSelect={select}
-          />
-        </section>
-        {remote === undefined ? (
-          <PeerCard
-            member={shown}
-            self={shown.peer === members[0]!.peer}
-            way={ways.links.get(shown.peer)}
-            work={work}
-          />
-        ) : (
-          <RemotePeerCard
-            peer={remote.peer}
-            neighbour={remote.neighbour}
-            way={ways.links.get(remote.peer.peer)}
-          />
-        )}
-        <LedgersCard group={group.group} members={members} neighbours={neighbours} />
-      </div>
-      <CensusCard own={group.group} />
+      <CapacityCard totals={roster.totals} />
+      {isByGroups ? groups : null}
+      <MachineList
+        title={
+          roster.extent === 'whole'
+            ? 'Machines'
+            : `Machines in ${listed.map(({ group }) => groupNameOf(group)).join(' and ')}`
+        }
+        roster={roster}
+        chosen={selected}
+        onSelect={selectAndReveal}
+      />
+      <NetworkDetails roster={roster} ways={ways} selected={selected} onSelect={select} />
+      {isByGroups ? null : groups}
     </>
   );
 }
 
-function findRemotePeer(neighbours: readonly Neighbour[], selected: string | null) {
-  for (const neighbour of neighbours) {
-    const peer = neighbour.members.find((member) => member.peer === selected);
-    if (peer !== undefined) return { peer, neighbour };
-  }
-  return undefined;
+function headingOf({ totals: { machines, groups } }: Roster, ownGroup: string): string {
+  if (machines <= 1) return `You are the only one in ${ownGroup}`;
+  return `${count(machines)} machines work together in ${groups > 1 ? plural(groups, 'group') : ownGroup}`;
 }
 
-function describeGroup(members: readonly Member[]): string {
-  if (members.length === 1)
+function summaryOf({ totals: { machines, donors, cores, busy }, extent }: Roster): string {
+  if (extent === 'offline')
+    return 'The server cannot be reached, so this page shows only your own group.';
+  if (machines <= 1)
     return 'Open this address in another browser, or send it to somebody: their machine appears here.';
-  const { donors, cores, busy } = groupStatsOf(members, 0);
-  if (donors === 0)
-    return members.some(({ offer }) => offer === null)
-      ? 'Some machines have not yet reported whether they donate.'
-      : 'Nobody in this group is donating right now.';
+  if (donors === 0) return 'Nobody is donating right now.';
   if (cores === 0) return `${plural(donors, 'donor is', 'donors are')} waiting to compute.`;
-  return `${plural(donors, 'donor offers', 'donors offer')} ${plural(cores, 'core')} in this group; ${busy === 0 ? 'none is' : plural(busy, 'is', 'are')} computing now.`;
-}
-
-function NeighbourList({ neighbours }: { neighbours: readonly Neighbour[] }) {
-  const now = useNow(1_000);
-  const atMs = useSnapshot((snapshot) => snapshot.groups?.atMs ?? 0);
-  return (
-    <section aria-label="Neighbouring groups">
-      <ul className="plain neighbour-list">
-        {neighbours.map((neighbour) => (
-          <li key={neighbour.group}>
-            <b>{neighbour.name}</b>{' '}
-            <Pill tone={reachabilityOf(neighbour).tone}>{reachabilityOf(neighbour).word}</Pill>
-            <span className="sm">{describeNeighbour(neighbour, Math.max(0, now - atMs))}</span>
-            {neighbour.up ? (
-              <span className="sm mute">{describeNeighbourLoad(neighbour)}</span>
-            ) : null}
-          </li>
-        ))}
-      </ul>
-    </section>
-  );
+  return `${plural(donors, 'donor offers', 'donors offer')} ${plural(cores, 'core')}; ${busy === 0 ? 'none is' : plural(busy, 'is', 'are')} computing now.`;
 }

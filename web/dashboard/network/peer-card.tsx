@@ -1,9 +1,10 @@
-// Detail cards for the selected peer, of this group or of a neighbouring one.
+// Detail cards for the selected peer, of this group or of another one.
 import { useEffect, useState, type ReactNode } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { Neighbour, RemotePeer } from '../../kernel/protocol/contracts/groups.ts';
+import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { DonorWork } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import type { RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
+import { describePeerState } from '../../kernel/protocol/donors/peer-state.ts';
 import { PeerName, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { bytes, count, formatItemRange, plural, rate } from '../../data/text/format.ts';
@@ -12,20 +13,7 @@ import { JobLink } from './job-link.tsx';
 import { PeerRecord } from './peer-record.tsx';
 import { PeerServices } from './peer-services.tsx';
 import { routeLabels } from './connectivity-messages.ts';
-import {
-  activeParts,
-  describePeerStatus,
-  peerStatusOf,
-  remotePeerStatus,
-  withLiveWork,
-  type PeerStatus,
-} from './peer-status.ts';
-
-/** '12 ms', prefixed with 'via relay' unless the link is direct. */
-export const formatPeerLink = ({ rttMs }: Pick<Member, 'rttMs'>, way?: LinkDetails) =>
-  rttMs === null
-    ? 'via a peer'
-    : `${way?.route === 'relay' || way?.route === 'server' ? 'via relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
+import { activeParts, peerStatusOf, withLiveWork, type PeerStatus } from './peer-status.ts';
 
 /**
  * What this tab knows about a peer of its group, and what that peer reports running and storing.
@@ -55,13 +43,8 @@ export function PeerCard({
   const group = useSnapshot((snapshot) => snapshot.groups?.value.group ?? 'self');
   const { offer } = member;
   return (
-    <Card
-      peer={member.peer}
-      identity={member.identity}
-      status={peerStatusOf(member)}
-      mark={self ? '(you)' : ''}
-    >
-      <p className="sm">{reason || describePeerStatus(member)}</p>
+    <Card identity={member.identity} status={peerStatusOf(member)} mark={self ? '(you)' : ''}>
+      <p className="sm">{reason || describePeerState(member)}</p>
       <dl className="facts">
         {offer === null ? null : (
           <>
@@ -113,7 +96,7 @@ export function PeerCard({
               <>
                 {way?.route ? <dd>{routeLabels[way.route]}</dd> : null}
                 <dd>
-                  {formatPeerLink(member)} round trip
+                  {count(Math.max(1, member.rttMs))} ms round trip
                   {way === undefined
                     ? ''
                     : `, ${bytes(way.bytesIn)} in, ${bytes(way.bytesOut)} out`}
@@ -129,32 +112,34 @@ export function PeerCard({
   );
 }
 
-/** The card for a peer of another group. */
+export interface RemotePeerFacts extends Pick<
+  RosterMachine,
+  'peer' | 'identity' | 'group' | 'reason' | 'isDormant'
+> {
+  readonly status: PeerStatus;
+  /** Whether the peer can be asked what it runs and stores. */
+  readonly isReachable: boolean;
+}
+
+/** The card for a peer of another group, or a dormant one. */
 export function RemotePeerCard({
-  peer,
-  neighbour,
+  facts: { peer, identity, group, status, reason, isDormant, isReachable },
   way,
 }: {
-  peer: RemotePeer;
-  neighbour: Neighbour;
+  facts: RemotePeerFacts;
   way: LinkDetails | undefined;
 }) {
-  const status = remotePeerStatus(
-    neighbour,
-    neighbour.members.findIndex((other) => other.peer === peer.peer),
+  const activity = usePeerActivity(isReachable ? peer : null);
+  const isBridge = useSnapshot(({ groups }) =>
+    groups?.value.neighbours.some(({ bridges }) => bridges.some(({ there }) => there === peer)),
   );
-  const activity = usePeerActivity(neighbour.up ? peer.peer : null);
-  const isBridge = neighbour.bridges.some(({ there }) => there === peer.peer);
   return (
-    <Card peer={peer.peer} identity={peer.identity} status={status} mark={`of ${neighbour.name}`}>
+    <Card identity={identity} status={status} mark={isDormant ? '' : `of ${groupNameOf(group)}`}>
       <p className="sm">
-        {!neighbour.up
-          ? `${neighbour.name} is unreachable, so this peer’s activity is unknown.`
-          : isBridge
-            ? 'This peer is a bridge between its group and this one.'
-            : `This peer is in the neighbouring group ${neighbour.name}.`}
+        {reason}
+        {isBridge ? ' This peer is a bridge between its group and this one.' : ''}
       </p>
-      {neighbour.up ? (
+      {isReachable ? (
         <dl className="facts">
           <RunningParts claimed={activity.running} />
           {activity.storageUsage === null ? null : (
@@ -172,7 +157,7 @@ export function RemotePeerCard({
               <dd>{routeLabels[way.route]}</dd>
             </div>
           )}
-          <PeerServices key={peer.peer} group={neighbour.group} peer={peer.peer} />
+          <PeerServices key={peer} group={group} peer={peer} />
         </dl>
       ) : null}
     </Card>
@@ -185,7 +170,6 @@ function Card({
   mark,
   children,
 }: {
-  peer: string;
   identity: string;
   status: PeerStatus;
   mark: string;

@@ -2,13 +2,7 @@ import { expect, it } from 'vitest';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { Offer } from '../../kernel/protocol/donors/offer.ts';
 import { fakeOffer } from '../../kernel/testing/fake-resources.ts';
-import {
-  activeParts,
-  peerStatusOf,
-  peerStatusOfIdentity,
-  remotePeerStatus,
-  withLiveWork,
-} from './peer-status.ts';
+import { activeParts, peerStatusOf, remotePeerStatus, withLiveWork } from './peer-status.ts';
 
 const offering = (state: Offer['state'], workersRunning: number) =>
   ({ status: 'alive', offer: { state, sandbox: { workersRunning } } }) as Parameters<
@@ -49,20 +43,6 @@ it('a part that waits for a core is not active', () => {
     (phase) => ({ phase }) as Running,
   );
   expect(activeParts(claimed).map(({ phase }) => phase)).toEqual(['running', 'stopping']);
-});
-
-it('an identity has the status of its donating tab', () => {
-  const here = [{ identity: 'a', ...offering('idle', 1) }] as unknown as Parameters<
-    typeof peerStatusOfIdentity
-  >[1];
-  // Their other tab only watches.
-  expect(
-    peerStatusOfIdentity('a', [{ identity: 'a', ...offering('off', 0) } as never, ...here])?.word,
-  ).toBe('computing');
-  expect(['a', 'b'].map((identity) => peerStatusOfIdentity(identity, here)?.word)).toEqual([
-    'computing',
-    undefined,
-  ]);
 });
 
 it('a peer that has just finished its part is not computing, although its offer still says so', () => {

@@ -23,7 +23,7 @@ export function DisplayNameField({ identity }: { identity: string }) {
       This name looks blank or like someone else’s generated name. Choose another.
     </span>
   ) : (
-    `Your group and its neighbours see it. Anybody can pick any name, so they can also see that you are ${nameOf(identity)}.`
+    `Everybody in your network sees it. Anybody can pick any name, so they can also see that you are ${nameOf(identity)}.`
   );
   return (
     <LineForm

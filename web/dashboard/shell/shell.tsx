@@ -6,6 +6,7 @@ import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps, useSnapshot } from './deps.ts';
 import { newerSiteVersion } from './auto-reload.ts';
 import { Link, type Route } from './router.tsx';
+import { useTotals } from './use-roster.ts';
 
 const navEntries = [
   { to: '/', label: 'Donate', pages: ['donate'], icon: 'M12 3a9 9 0 1 0 9 9M12 8v4l3 2' },
@@ -119,7 +120,8 @@ function ConnectionStatus() {
   const group = useSnapshot((snapshot) => snapshot.group);
   const self = useSnapshot((snapshot) => snapshot.self);
   const { network } = useDeps().profile;
-  const machines = new Set(group?.members.map(({ identity }) => identity)).size;
+  const machines = useTotals()?.machines;
+  const displayName = useSnapshot(({ ownNames }) => self && ownNames[self.identity]);
   const tone =
     phase.kind === 'joined'
       ? group?.signaling === 'up'
@@ -142,7 +144,10 @@ function ConnectionStatus() {
           'offline'
         ) : phase.kind === 'joined' ? (
           <>
-            online<span className="wide-only"> · {plural(machines, 'machine')} here</span>
+            online
+            {machines === undefined ? null : (
+              <span className="wide-only"> · {plural(machines, 'machine')} here</span>
+            )}
           </>
         ) : (
           'not joined'
@@ -155,7 +160,10 @@ function ConnectionStatus() {
       )}
       {self === null ? null : (
         <span className="wide-only">
-          you are <b title={`key ${self.identity.slice(0, 16)}…`}>{self.name}</b>
+          you are{' '}
+          <b title={`key ${self.identity.slice(0, 16)}…`}>
+            {displayName ? <bdi>“{displayName}”</bdi> : self.name}
+          </b>
         </span>
       )}
     </p>

@@ -7,7 +7,12 @@ import type { ClockRelationOfJob, JobSummary } from '../../kernel/protocol/contr
 export type NetworkChange =
   | { readonly kind: 'entered'; readonly group: GroupId }
   | { readonly kind: 'dormant' }
-  | { readonly kind: 'joined' | 'left' | 'lost'; readonly identity: IdentityId }
+  | {
+      readonly kind: 'joined' | 'left' | 'lost';
+      readonly identity: IdentityId;
+      /** It happened earlier, while no page was following the roster. */
+      readonly isUnobserved?: true;
+    }
   | { readonly kind: 'split' | 'merged'; readonly group: GroupId; readonly other: GroupId }
   | { readonly kind: 'cut' | 'reconnected'; readonly other: GroupId }
   | ({ readonly kind: 'repaired' } & ObservedRepair)

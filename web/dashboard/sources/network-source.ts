@@ -1,8 +1,10 @@
 // The Network page's kernel requests beyond the snapshots: peers' activity, ledger comparisons,
-// vector clocks, routes and the census. They run only while the page is open.
+// vector clocks, routes and the roster. They run only while the page is open.
 import { peerId, type GroupId, type JobId, type PeerId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
-import type { Census } from '../../kernel/protocol/contracts/census.ts';
+import type { Roster } from '../../kernel/protocol/contracts/roster.ts';
+import type { RosterTotals } from '../../kernel/protocol/contracts/roster-listing.ts';
+import { rosterClient } from '../../kernel/clients/roster.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { blocksClient } from '../../kernel/clients/blocks.ts';
 import { dormancyClient } from '../../kernel/clients/dormancy.ts';
@@ -79,8 +81,9 @@ export interface NetworkSource {
   clocksOf(job: JobId, members: readonly PeerId[]): Promise<JobClocks>;
   /** The current routes of this tab's links. Rejects with a message for the user. */
   ways(): Promise<Connectivity>;
-  /** Every group, from the tracker. Rejects while the server is unreachable. */
-  census(): Promise<Census>;
+  /** Of a large network, it lists only this tab's group and the `opened` ones. */
+  roster(opened: GroupId[]): Promise<Roster>;
+  totals(): Promise<RosterTotals>;
   /** Requested from a member of that group. Rejects if none responds. */
   groupStatus(group: GroupId): Promise<GroupStatus>;
 }
@@ -100,11 +103,8 @@ export function networkSource(bus: () => Bus): NetworkSource {
   };
   return {
     stayOnline: () => void dormancyClient.renewLease(bus(), { kind: 'attention' }),
-    async census() {
-      const { census } = unwrap(await trackerClient.getCensus(bus())).body;
-      if (census === null) throw new Error('The server cannot be reached.');
-      return census;
-    },
+    roster: async (opened) => unwrap(await rosterClient.listMachines(bus(), { opened })).body,
+    totals: async () => unwrap(await rosterClient.getTotals(bus())).body,
     async groupStatus(requested) {
       const { group, contacts, online } = unwrap(
         await trackerClient.getContacts(bus(), { group: requested }),

@@ -2,6 +2,8 @@ import { useCallback } from 'react';
 import type { Job } from '../../client/api/types.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { count } from '../../data/text/format.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { useLabelOf } from '../shell/use-label-of.ts';
 
 const shownMax = 5;
 
@@ -15,12 +17,15 @@ export function AnomaliesCard({
 }) {
   const load = useCallback(() => of.findings(), [of]);
   const findings = usePolled(load, everyMs).value ?? [];
+  const labelOf = useLabelOf();
   if (findings.length === 0) return null;
   return (
     <section className="card stack" aria-label="Anomalies">
       <h2>Anomalies</h2>
-      {findings.slice(0, shownMax).map(({ sentence }) => (
-        <p key={sentence}>{sentence}</p>
+      {findings.slice(0, shownMax).map(({ sentence, donor }) => (
+        <p key={sentence}>
+          {donor === null ? sentence : sentence.replace(nameOf(donor), () => labelOf(donor))}
+        </p>
       ))}
       {findings.length <= shownMax ? null : (
         <p className="mute sm">And {count(findings.length - shownMax)} more, which deviate less.</p>

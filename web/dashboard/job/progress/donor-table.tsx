@@ -1,9 +1,9 @@
 import type { Overview } from '../../../client/api/types.ts';
-import { peerStatusOfIdentity } from '../../network/peer-status.ts';
+import type { Roster } from '../../../kernel/protocol/contracts/roster.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { TableHead } from '../../components/table-head.tsx';
+import { useRoster } from '../../shell/use-roster.ts';
 import { useSnapshot } from '../../shell/deps.ts';
-import { joinedMembers } from '../../snapshot-store.ts';
 import { colourOf } from '../../charts/figures.tsx';
 import { count, duration, plural } from '../../../data/text/format.ts';
 import { namedDonorsMax } from './throughput-chart.tsx';
@@ -20,10 +20,8 @@ export function JobDonorTable({
   own: string | undefined;
   ended: boolean;
 }) {
-  const members = useSnapshot(joinedMembers);
-  const hasOtherGroups = useSnapshot(
-    (snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0,
-  );
+  const roster = useRoster();
+  const isDormant = useSnapshot(({ phase }) => phase.kind === 'dormant');
   const { contributors, unattributed } = overview;
   if (contributors.length === 0)
     return (
@@ -44,10 +42,7 @@ export function JobDonorTable({
                 />
                 <PeerName identity={identity} self={own} />
                 <div className="mute sm peer-now">
-                  {members === undefined
-                    ? '…'
-                    : (peerStatusOfIdentity(identity, members)?.word ??
-                      (hasOtherGroups ? 'not in this group' : 'offline'))}
+                  {roster === null || isDormant ? '…' : stateIn(roster, identity)}
                 </div>
               </td>
               <td className="num">{count(items)}</td>
@@ -66,4 +61,11 @@ export function JobDonorTable({
       )}
     </div>
   );
+}
+
+function stateIn({ machines, extent }: Roster, identity: string): string {
+  const theirs = machines.filter((machine) => machine.identity === identity);
+  const machine = theirs.find(({ isDonor }) => isDonor) ?? theirs[0];
+  if (machine === undefined) return extent === 'whole' ? 'offline' : 'not in this group';
+  return machine.isSlow ? `${machine.state}, slow` : machine.state;
 }

@@ -1,13 +1,14 @@
 import type { ReactNode } from 'react';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { Overview } from '../../../client/api/types.ts';
 import { plural } from '../../../data/text/format.ts';
+import { useLabelOf } from '../../shell/use-label-of.ts';
 
 const namedMax = 3;
 
 /** 'by quiet-otter, merry-finch and 3 others'. */
-function formatDonors({ contributors }: Overview): string {
-  const names = contributors.slice(0, namedMax).map(({ identity }) => nameOf(identity));
+function Donors({ contributors }: Pick<Overview, 'contributors'>): string {
+  const labelOf = useLabelOf();
+  const names = contributors.slice(0, namedMax).map(({ identity }) => labelOf(identity));
   const others = contributors.length - names.length;
   if (others > 0) names.push(plural(others, 'other'));
   return names.length === 0
@@ -19,7 +20,10 @@ function formatDonors({ contributors }: Overview): string {
 export const RunDetails = ({ overview, children }: { overview: Overview; children: ReactNode }) => (
   <details className="card fold">
     <summary>
-      Run details <span className="mute">{formatDonors(overview)}</span>
+      Run details{' '}
+      <span className="mute">
+        <Donors contributors={overview.contributors} />
+      </span>
     </summary>
     <div className="job-middle bare">{children}</div>
   </details>

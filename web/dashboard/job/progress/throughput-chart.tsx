@@ -1,9 +1,9 @@
 import { useEffect } from 'react';
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { Overview } from '../../../client/api/types.ts';
 import { colourOf, Plot } from '../../charts/figures.tsx';
+import { useLabelOf } from '../../shell/use-label-of.ts';
 import { rate, formatWholeSeconds } from '../../../data/text/format.ts';
 import { rateLines, stacked, withSample, type ThroughputHistory } from './throughput-history.ts';
 
@@ -39,6 +39,7 @@ export function ThroughputChart({
   history: ThroughputHistory;
   ended: boolean;
 }) {
+  const labelOf = useLabelOf();
   const { seconds, lines } = rateLines(history, namedDonorsMax);
   if (seconds.length < 3)
     return (
@@ -50,7 +51,7 @@ export function ThroughputChart({
     );
   const sums = stacked(lines);
   const top = sums.at(-1) ?? [];
-  const name = (identity: string) => (identity === '' ? 'others' : nameOf(identity));
+  const name = (identity: string) => (identity === '' ? 'others' : labelOf(identity));
   return (
     <Plot
       label={`Items per second over ${formatWholeSeconds(-(seconds[0] ?? 0) * 1_000)}, at most ${rate(Math.max(...top))}: ${lines.map(({ identity, rates }) => `${name(identity)} ${rate(rates.at(-1) ?? 0)} ${ended ? 'at the end' : 'now'}`).join(', ')}`}

@@ -1,25 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
-import { coresOffered, estimateDuration } from './duration-estimate.ts';
+import { estimateDuration } from './duration-estimate.ts';
 import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
 import { pickTrialItems, type ObjectHeadReader } from './trial-items.ts';
 
-const member = (state: string, workersAllowed: number, status = 'alive') =>
-  ({ status, offer: { state, sandbox: { workersAllowed } } }) as unknown as Member;
-
 describe('the duration estimate', () => {
-  it('counts the cores that are idle now', () => {
-    expect(
-      coresOffered([
-        member('idle', 3),
-        member('in use', 4),
-        member('idle', 2, 'suspect'),
-        member('idle', 1),
-      ]),
-    ).toBe(4);
-    expect(coresOffered([{ status: 'alive', offer: null } as unknown as Member])).toBe(0);
-  });
-
   it('divides the items among the cores and keeps a minimum uncertainty', () => {
     const message = estimateDuration(900, [100, 100, 100], 9)!;
     expect(message.likelyMs).toBeCloseTo(1_500 + 10_000 / 0.9, 0);

@@ -1,5 +1,4 @@
-// Estimates a job's duration from a local trial and the cores that the group offers now.
-import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
+// Estimates a job's duration from a local trial and the cores that the network offers now.
 
 export interface DurationEstimate {
   /** The cores currently available. */
@@ -14,14 +13,6 @@ export interface DurationEstimate {
 const overheadMs = 1_500;
 /** The minimum share of time spent computing, after the gaps between items and parts. */
 const efficiency = 0.9;
-
-/** The cores of idle members. Machines that are in use do not count. */
-export function coresOffered(members: readonly Member[]): number {
-  return members.reduce((sum, { offer, status }) => {
-    if (offer === null || status !== 'alive' || offer.state !== 'idle') return sum;
-    return sum + offer.sandbox.workersAllowed;
-  }, 0);
-}
 
 /** null without trial items or available cores. */
 export function estimateDuration(

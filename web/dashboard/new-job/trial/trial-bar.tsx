@@ -2,7 +2,7 @@ import { useState, type ReactNode } from 'react';
 import { itemMsDefault } from '../../../kernel/limits.ts';
 import { shownValue } from '../../../data/text/json/python-json.ts';
 import { EmptyState } from '../../components/widgets.tsx';
-import { userMessageOf, useDeps, useSnapshot } from '../../shell/deps.ts';
+import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { ResultFileList } from '../../downloads/result-file-list.tsx';
 import {
@@ -16,7 +16,8 @@ import {
 import { errorText, resultFilesOf, programOutput } from '../../../data/text/program-output.ts';
 import type { CompiledDraft } from '../draft/compile-draft.ts';
 import { codeOf, type Draft } from '../draft/draft.ts';
-import { coresOffered, estimateDuration } from './duration-estimate.ts';
+import { useRoster } from '../../shell/use-roster.ts';
+import { estimateDuration } from './duration-estimate.ts';
 import { resolveDraftFiles } from '../submit/resolve-files.ts';
 import { LongItemAdvice } from './long-item-advice.tsx';
 import { pickEarlierItems, pickResults, pickTrialItems } from './trial-items.ts';
@@ -210,9 +211,9 @@ function Value({ value }: { value: unknown }) {
   );
 }
 
-/** The job's estimated duration, from the trial and the cores that the group offers now. */
+/** The job's estimated duration, from the trial and the cores that the network offers now. */
 function Forecast({ tried, of }: { tried: TrialResult; of: number | null }) {
-  const cores = useSnapshot((snapshot) => coresOffered(snapshot.group?.members ?? []));
+  const cores = useRoster()?.totals.cores;
   // An item that timed out gives no estimate, so explain the job's time limit instead.
   if (
     tried.items.some(
@@ -228,7 +229,7 @@ function Forecast({ tried, of }: { tried: TrialResult; of: number | null }) {
   const took = tried.items
     .filter(({ error }) => error === null)
     .map(({ tookMs }) => Math.max(0.05, tookMs));
-  if (!tried.loaded || took.length === 0 || of === null) return null;
+  if (!tried.loaded || took.length === 0 || of === null || cores === undefined) return null;
   const expected = estimateDuration(of, took, cores);
   if (expected === null)
     return (

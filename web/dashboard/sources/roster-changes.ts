@@ -1,0 +1,89 @@
+// What the pages conclude from one roster to the next: who was last seen when, and who has joined or
+// left in other groups. Pure.
+import type { GroupId, IdentityId } from '../../kernel/lib/ids.ts';
+import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
+import { listedTabsMax } from '../../kernel/protocol/contracts/roster-listing.ts';
+import { withEvent, type NetworkHistory } from './network-history.ts';
+
+/** A machine that has left stays in the list for this long. */
+export const departedShownMs = 3_600_000;
+/** A tab that reloads, or goes dormant, is missing for a moment. */
+const absenceMsMax = 15_000;
+/** Between two rosters that are further apart, nobody was looking. */
+const unobservedMs = 30_000;
+
+/** `at` is in ms since 1970. */
+export interface Sighting extends Pick<RosterMachine, 'identity' | 'group' | 'browser' | 'items'> {
+  readonly at: number;
+}
+
+/** The latest sighting of each machine, the most recent first. */
+export function withSightings(
+  sightings: readonly Sighting[],
+  { machines }: Roster,
+  now: number,
+): Sighting[] {
+  const seen = new Map(
+    machines
+      .filter(({ state }) => state !== 'not responding')
+      .map(({ identity, group, browser, items }) => [
+        identity,
+        { identity, group, browser, items, at: now },
+      ]),
+  );
+  const others = sightings.filter(
+    ({ identity, at }) => !seen.has(identity) && now - at < departedShownMs,
+  );
+  return [...seen.values(), ...others].slice(0, 2 * listedTabsMax);
+}
+
+/** Whether a machine that was in `group` would be in this roster, had it stayed. */
+const covers = ({ extent, groups }: Roster, group: GroupId): boolean =>
+  extent === 'whole' ||
+  (extent === 'groups' && groups.some((row) => row.group === group && row.isListed));
+
+export function departedOf(sightings: readonly Sighting[], roster: Roster): Sighting[] {
+  const present = new Set(roster.machines.map(({ identity }) => identity));
+  return sightings.filter(({ identity, group }) => !present.has(identity) && covers(roster, group));
+}
+
+export interface DatedRoster {
+  readonly roster: Roster;
+  readonly at: number;
+}
+
+/** This tab's own group is left out, because `GroupObserver` sees its changes sooner and always. */
+export function withRosterChanges(
+  history: NetworkHistory,
+  before: DatedRoster,
+  { roster, at }: DatedRoster,
+): NetworkHistory {
+  const lacking = (from: Roster, other: Roster) => {
+    const identities = new Set(other.machines.map(({ identity }) => identity));
+    const ownGroup = from.machines.find(({ self }) => self)?.group;
+    return from.machines.filter(
+      ({ identity, group }) =>
+        !identities.has(identity) && group !== ownGroup && covers(other, group),
+    );
+  };
+  const [joined, left] = [lacking(roster, before.roster), lacking(before.roster, roster)];
+  const hasJustLeft = (event: NetworkHistory[number]) =>
+    event.kind === 'left' && at - event.at < absenceMsMax ? event.identity : undefined;
+  const justLeft = new Set(history.map(hasJustLeft));
+  const stayed = new Set<IdentityId | undefined>(
+    [...joined, ...roster.machines.filter(({ isDormant }) => isDormant)]
+      .map(({ identity }) => identity)
+      .filter((identity) => justLeft.has(identity)),
+  );
+  let next = stayed.size === 0 ? history : history.filter((one) => !stayed.has(hasJustLeft(one)));
+  const when = { at, ...(at - before.at > unobservedMs && { isUnobserved: true as const }) };
+  for (const { identity } of joined)
+    if (!stayed.has(identity)) next = withEvent(next, { kind: 'joined', identity, ...when });
+  for (const { identity, state } of left)
+    next = withEvent(next, {
+      kind: state === 'not responding' ? 'lost' : 'left',
+      identity,
+      ...when,
+    });
+  return next;
+}
