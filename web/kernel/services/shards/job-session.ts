@@ -26,6 +26,8 @@ export const heartbeatMsMin = 2_000;
  */
 export const heartbeatMsPerGroup = 20;
 export const censusEveryMs = 2_000;
+/** A census asks every donor, so with more jobs than this, each has one less often. */
+const censusesPerPeriodMax = 8;
 /** Results of an unfinished shard are delivered after this long. */
 export const flushAfterMs = 45_000;
 const redeliverAfterMs = 2_000;
@@ -169,7 +171,9 @@ export class ShardSession {
   async #takeCensus(): Promise<void> {
     this.#censusAt = Infinity;
     this.#census = await takeCensus(this.host.context, this.job, this.host.members);
-    this.#censusAt = this.#now + censusEveryMs * (this.#held > 0 ? 1 : 3);
+    const held = [...this.host.jobs.values()].filter(({ sharding }) => (sharding?.here ?? 0) > 0);
+    const periods = Math.max(this.#held > 0 ? 1 : 3, held.length / censusesPerPeriodMax);
+    this.#censusAt = this.#now + periods * censusEveryMs;
   }
 
   async #heartbeat(wantsMore: boolean): Promise<void> {
@@ -342,7 +346,8 @@ export class ShardSession {
     if (this.#grant?.isRacing) return heartbeatMsMin;
     // A pool yields results as they come. Home sizes shards by the first, and failures may end the job.
     const isAwaited = open || this.#grant?.itemMs === null || failed > manifest.failuresMax;
-    return isAwaited ? stallMs / 4 : flushAfterMs;
+    // While other jobs have their turns, the shard gets no nearer to its end.
+    return isAwaited || this.#capacity.isOccupied ? stallMs / 4 : flushAfterMs;
   }
 
   async #deliver(deliverer: ShardDeliverer, shard: Shard): Promise<void> {

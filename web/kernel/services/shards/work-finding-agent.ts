@@ -15,10 +15,9 @@ import { ShardSession } from './job-session.ts';
 import { undecidedCount } from '../../lib/jobs/item-counts.ts';
 
 /**
- * Donors divide their time among the jobs in the group. With more submitters than this, groups
- * rotate among them.
+ * Donors divide their time among the jobs in the group, by fair queueing. Only with more submitters
+ * than this do groups rotate among them.
  */
-const submittersMax = 4;
 const sessionsMax = 32;
 const offersEveryMs = 10_000;
 /**
@@ -122,11 +121,7 @@ export class ShardAgent {
     const demands = new Map<IdentityId, number>();
     for (const { job, submitter, group } of this.#turns.order(offers, context.self.group(), now)) {
       const demand = demands.get(submitter) ?? 0;
-      if (
-        chosen.size >= sessionsMax ||
-        [...demands.values()].filter((items) => items >= workers).length >= submittersMax
-      )
-        break;
+      if (chosen.size >= sessionsMax) break;
       if (demand >= workers) continue;
       const session = this.#sessionOf(job);
       session.offeredBy(group);
