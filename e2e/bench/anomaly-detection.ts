@@ -5,10 +5,10 @@ import {
   alarmsIn,
   faultsFound,
   flat,
-  noise,
   overDays,
   shareFound,
 } from '../../web/kernel/services/usage/testing/planted-faults.ts';
+import { noise } from '../../web/kernel/testing/noise.ts';
 import { collectJobResults, submitRange } from '../harness/cluster.ts';
 import { donate, Profile } from '../harness/profile.ts';
 import type { Server } from '../harness/server.ts';

@@ -1,14 +1,12 @@
 // What a class does with its donors, and the figures that show whether it pays.
 import { deepStrictEqual } from 'node:assert';
 import { putSegments } from '../../client/sdk/storage/put-get-objects.ts';
-import { openClassroom, type Classroom, type ClassroomShape } from './classroom.ts';
-
-// Virtual time does not wait for the SDK's dynamic imports.
-const loadLazyModules = async () => {
-  await import('../../client/sdk/functions/analyze-functions.ts');
-  await import('../../client/sdk/runtimes/python-packages.ts');
-};
-await loadLazyModules();
+import {
+  loadLazyModules,
+  openClassroom,
+  type Classroom,
+  type ClassroomShape,
+} from './classroom.ts';
 
 const limits = { itemMs: 86_400_000 };
 const sampleEveryMs = 1_000;
@@ -118,5 +116,7 @@ export async function compete(
   deepStrictEqual(bugs, []);
   const items = progress.reduce((sum, { committed }) => sum + committed, 0);
   const usefulShare = (items * shape.itemMs) / coreMs;
-  return { usefulShare, longestWaitMs, results: progress.map(({ committed }) => committed) };
+  const results = progress.map(({ committed }) => committed);
+  const fewestToMost = Math.min(...results) / Math.max(...results);
+  return { usefulShare, longestWaitMs, fewestToMost, results };
 }

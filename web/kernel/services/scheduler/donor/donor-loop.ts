@@ -130,6 +130,7 @@ export class DonorLoop {
       receipts: this.receipts,
       splitter: this.#splitter,
       supervisor: this.supervisor,
+      tracker,
       unloadable: this.#unloadable,
       verifier: this.#verifier,
       view,

@@ -29,13 +29,13 @@ import type { CheckedResumePolicy } from '../verification/checked-resume-policy.
 import type { CheckpointManager } from '../checkpoints/checkpointer.ts';
 import { type UnloadableReporter, unloadableBackoffMs } from './unloadable-reporter.ts';
 import { lookUpUndecided } from '../look-up-undecided.ts';
+import type { PartTiming } from '../load/item-times.ts';
+import type { LoadTracker } from '../load/load-tracker.ts';
+import { isFlushDue } from './flush-policy.ts';
 import { isUnreliable } from './retry-policy.ts';
 import { findAbleDonors } from './able-donors.ts';
 import type { PartOutcome } from './claim-ending.ts';
 import { countItems, subtract } from '../../../lib/collections/range-list.ts';
-
-/** Parts are sized for seconds. One whose items turn out to be long commits them as it goes. */
-const flushEveryMs = 30_000;
 
 interface PartRunnerDeps {
   readonly backoff: JobBackoff;
@@ -48,6 +48,7 @@ interface PartRunnerDeps {
   readonly receipts: ReceiptStore;
   readonly splitter: PartSplitter;
   readonly supervisor: RunSupervisor;
+  readonly tracker: LoadTracker;
   readonly unloadable: UnloadableReporter;
   readonly verifier: Verifier;
   readonly view: DonorView;
@@ -59,8 +60,8 @@ interface ActiveRun {
   readonly commit: PartCommit;
   /** Settles when the results taken from it so far are committed. */
   flushed: Promise<void>;
-  /** How long it had run when they were last taken. */
-  flushedAtMs: number;
+  /** How far it had got when they were last taken. */
+  flushedAt: PartTiming;
 }
 
 const wantedOf = ({ skipped }: ClaimedPart, blobs: ResultBlobs): ResultBlobs =>
@@ -104,7 +105,11 @@ export class PartRunner {
     part.enqueue(runnable, { preempted: found.preempted, checkpoints: checkpointed.saved });
     const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
     const partCommit = this.#createPartCommit(part, resumePolicy);
-    const active = { commit: partCommit, flushed: Promise.resolve(), flushedAtMs: 0 };
+    const active = {
+      commit: partCommit,
+      flushed: Promise.resolve(),
+      flushedAt: { items: 0, tookMs: 0 },
+    };
     this.#active.set(part, active);
     const reply = await executorClient.run(
       this.context,
@@ -178,25 +183,29 @@ export class PartRunner {
 
   /** Called periodically, and when a run has progressed. */
   flushDue(): void {
+    const load = this.deps.tracker.read();
     for (const part of this.deps.parts.all()) {
       const { job, state } = part;
       if (state.kind !== 'running' || isVoted(job.manifest)) continue;
       const active = this.#active.get(part)!;
       const { finished, items } = state.run;
+      const unflushed = {
+        items: finished - active.flushedAt.items,
+        tookMs: part.ranMs(this.context.scope.now()) - active.flushedAt.tookMs,
+      };
+      if (unflushed.items <= 0 || finished === items) continue;
       // The parts of a job without shards are sized to fit in its one ledger.
       const isDue =
-        isShardable(job.manifest) &&
-        part.ranMs(this.context.scope.now()) >= active.flushedAtMs + flushEveryMs;
-      if ((isDue || !this.#hasCommitted) && finished > active.commit.items && finished < items)
-        this.#flush(part, active);
+        isShardable(job.manifest) && isFlushDue(unflushed, load.self, load.job(job.id).times);
+      if (isDue || !this.#hasCommitted) this.#flush(part, active);
     }
   }
 
   /** Commits the finished items of a run that goes on. */
   #flush(part: ClaimedPart, active: ActiveRun): void {
-    const { record } = part;
+    const { record, finished: items, ranMs: tookMs } = part.snapshot(this.context.scope.now());
     this.#hasCommitted = true;
-    active.flushedAtMs = part.ranMs(this.context.scope.now());
+    active.flushedAt = { items, tookMs };
     active.flushed = active.flushed.then(async () => {
       const reply = await executorClient.takeFinishedResults(this.context, { record });
       if (!reply.ok || reply.value.body.blobs.length === 0) return;

@@ -2,15 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { identityId } from '../../../lib/ids.ts';
 import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
 import { measures, type Finding } from '../../../protocol/contracts/usage.ts';
+import { noise } from '../../../testing/noise.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
-import {
-  alarmsIn,
-  faultsFound,
-  flat,
-  noise,
-  overDays,
-  shareFound,
-} from '../testing/planted-faults.ts';
+import { alarmsIn, faultsFound, flat, overDays, shareFound } from '../testing/planted-faults.ts';
 import { fitBaseline } from './baseline.ts';
 import { AnomalyDetector } from './anomaly-detector.ts';
 import { spectralPeaks } from './spectrum.ts';

@@ -9,17 +9,6 @@ const faultSamples = 10;
 const faultEvery = 200;
 const faultsApart = 20;
 
-/** Normal noise in which one value in a hundred is an outlier of up to twenty times. */
-export function noise(seed: string, samples: number, spread: number): number[] {
-  const { fraction } = seededRandom(`${seed} noise`);
-  const normal = () =>
-    Math.sqrt(-2 * Math.log(1 - fraction())) * Math.cos(2 * Math.PI * fraction());
-  return Array.from(
-    { length: samples },
-    () => spread * normal() + (fraction() < 0.01 ? 3 * fraction() : 0),
-  );
-}
-
 /**
  * Spreads logarithms unevenly over days, 24 to 144 a day. Day and night differ by 1.5 to 5 times,
  * and the trend is up to 5 % a day.
