@@ -13,6 +13,7 @@ import {
   stewardRank,
   type StewardAction,
 } from '../../services/scheduler/planning/plan-steward.ts';
+import { leastServedFirst } from '../../services/scheduler/selection/least-served.ts';
 import { propagationMs } from '../../services/scheduler/timing.ts';
 import { msOf, rangeOf, Script, textOf, timeOf, type Options } from './run-scenario.ts';
 import { ScenarioWorld, type Job, type Part, type Tab } from './scenario-world.ts';
@@ -76,8 +77,13 @@ export class SchedulerScript extends Script {
     for (const items of ranges) this.#world.addPart(this.#job, rangeOf(items));
   }
 
-  claim([name, ...ranges]: string[]): void {
-    for (const items of ranges) this.#own(name, items).phase = 'queued';
+  /** `for=turn`: the claims continue a turn. */
+  claim([name, ...ranges]: string[], options: Options): void {
+    for (const items of ranges)
+      Object.assign(this.#own(name, items), {
+        phase: 'queued',
+        continuesTurn: options['for'] === 'turn',
+      });
   }
 
   /** Claims the parts if need be. `record=none`: the run has outlived its record. */
@@ -185,6 +191,16 @@ export class SchedulerScript extends Script {
         tab,
         actions.map((action) => this.#perform(tab, action)),
       );
+    }
+  }
+
+  /** The order in which the named members take jobs that fair queueing finds equal. */
+  ties(names: string[]): void {
+    const { jobs } = this.#world;
+    const ids = jobs.map(({ summary }) => summary.id);
+    for (const tab of names.map((name) => this.#tab(name))) {
+      const order = leastServedFirst(tab.tracker.read(), ids);
+      this.#print(tab, [`prefers ${order.map((id) => jobs[ids.indexOf(id)]!.name).join(', ')}`]);
     }
   }
 
@@ -299,5 +315,6 @@ const jobKinds: Record<string, Partial<JobManifest>> = {
 const standings: Record<string, Partial<DonorJob>> = {
   excluded: { refusal: { kind: 'excluded', code: 'not-chosen' } },
   unallocated: { isAllocated: false },
+  'turn-revoked': { hasRevokedTurn: true },
   'had-long-runs': { hasLongRuns: true },
 };

@@ -52,6 +52,7 @@ export interface Part {
   finished: number;
   isRecorded: boolean;
   wasPreempted: boolean;
+  continuesTurn: boolean;
 }
 
 export class ScenarioWorld {
@@ -90,6 +91,7 @@ export class ScenarioWorld {
       finished: 0,
       isRecorded: true,
       wasPreempted: false,
+      continuesTurn: false,
     };
     this.parts.push(part);
     return part;
@@ -139,6 +141,7 @@ export class ScenarioWorld {
       isAllocated: true,
       hasLongRuns: false,
       turnsMs: [],
+      hasRevokedTurn: false,
     };
     return {
       workers: tab.workers,
@@ -176,7 +179,8 @@ export class ScenarioWorld {
     };
   }
 
-  #ownPartOf({ record, job, range, phase, startedAt, finished, wasPreempted }: Part): OwnPart {
+  #ownPartOf(part: Part): OwnPart {
+    const { record, job, range, phase, startedAt, finished, wasPreempted, continuesTurn } = part;
     const ranMs = phase === 'queued' ? 0 : this.now - startedAt;
     return {
       record,
@@ -186,6 +190,7 @@ export class ScenarioWorld {
       finished,
       ranMs,
       wasPreempted,
+      continuesTurn,
     };
   }
 }

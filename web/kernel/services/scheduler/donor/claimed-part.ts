@@ -66,6 +66,7 @@ export class ClaimedPart {
   constructor(
     readonly claim: Claim,
     readonly job: JobSummary,
+    private readonly continuesTurn = false,
   ) {}
 
   get record(): RecordId {
@@ -109,6 +110,7 @@ export class ClaimedPart {
       items: countSpanItems(this.#items),
       finished: run?.finished ?? 0,
       ranMs: this.ranMs(now),
+      continuesTurn: this.continuesTurn,
       wasPreempted: this.#history.preempted.includes(run?.item ?? -1),
     };
   }

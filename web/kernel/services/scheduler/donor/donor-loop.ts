@@ -1,6 +1,5 @@
 // The donor's loop: after each event, carries out what `planDonor` decides. It hands claimed parts to
 // the part runner, and ends their claims. Claiming continues while other parts run and commit.
-import { hash53 } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
 import { staysWarm } from '../../../lib/jobs/runtimes.ts';
 import { unreachable } from '../../../lib/unreachable.ts';
@@ -22,6 +21,7 @@ import { planDonor } from '../planning/plan-donor.ts';
 import { CoreTurns } from '../selection/core-turns.ts';
 import { FairShare, type BackloggedJob, type FairShareDebit } from '../selection/fair-share.ts';
 import { JobBackoff } from '../selection/job-backoff.ts';
+import { leastServedFirst } from '../selection/least-served.ts';
 import { countSpanItems } from '../spans.ts';
 import { Stopwatch } from '../stopwatch.ts';
 import { queueTimeoutMs, tickMs } from '../timing.ts';
@@ -234,12 +234,15 @@ export class DonorLoop {
   #plan(): void {
     const now = this.context.scope.now();
     const { workers } = this.view;
+    const parts = this.#parts
+      .all()
+      .filter((part) => !this.gate.awaitsStorage(part))
+      .map((part) => part.snapshot(now));
+    for (const { record, job, phase, finished: items, ranMs } of parts)
+      if (phase === 'running') this.#turns.onProgress({ record, job: job.id, items, ranMs }, now);
     const actions = planDonor(this.tracker.read(), {
       workers,
-      parts: this.#parts
-        .all()
-        .filter((part) => !this.gate.awaitsStorage(part))
-        .map((part) => part.snapshot(now)),
+      parts,
       jobs: this.gate.jobs(),
       mayClaim: workers > 0 && this.#pacer.ready(),
       claimsInFlight: [...this.#claimsInFlight].map(({ continues }) => continues),
@@ -277,20 +280,10 @@ export class DonorLoop {
     }
   }
 
-  /**
-   * Of submitters with equal claims on this tab, the one that the group serves least comes first.
-   * Each donor draws its own lots among the rest, so that they do not all choose the same.
-   */
   #preferenceOf({ delaysMs, continues }: ClaimAction): BackloggedJob[] {
-    const load = this.tracker.read();
-    const jobs = [...delaysMs.keys()]
-      .map((id) => ({
-        id,
-        served: load.job(id).parts.filter(({ state }) => state === 'claimed').length,
-        lot: hash53(`${load.self} ${id}`),
-      }))
-      .toSorted((a, b) => a.served - b.served || a.lot - b.lot)
-      .map(({ id }) => this.view.jobs.get(id)!);
+    const jobs = leastServedFirst(this.tracker.read(), [...delaysMs.keys()]).map((id) =>
+      this.view.jobs.get(id)!,
+    );
     return this.#fairShare
       .order(jobs)
       .toSorted((a, b) => Number(b.id === continues) - Number(a.id === continues));
@@ -329,7 +322,7 @@ export class DonorLoop {
       : this.#fairShare.onPartClaimed(submitter, skipped);
     if (!isContinued && this.#needsInterpreter(job))
       this.#turns.begin(job.id, claim.record, this.view.workers, this.context.scope.now());
-    const part = new ClaimedPart(claim, job);
+    const part = new ClaimedPart(claim, job, isContinued);
     this.#parts.add(part);
     this.changed();
     void this.#run(part, debit);

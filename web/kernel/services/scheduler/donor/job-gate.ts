@@ -49,6 +49,7 @@ export class JobGate {
       isAllocated: this.view.allocated(summary.id) !== false,
       hasLongRuns: this.#longRunners.has(summary.manifest.submitter),
       turnsMs: this.turns.agesMsOf(summary.id, this.bus.scope.now()),
+      hasRevokedTurn: this.turns.hasRevoked(summary.id),
     }));
   }
 

@@ -32,6 +32,8 @@ export function meanItemMs(parts: readonly PartTiming[]): number {
 export class ItemTimes {
   /** The group's latest parts, latest last. */
   recent: readonly PartTiming[] = [];
+  /** How many parts the group has finished since this tab joined it. */
+  parts = 0;
   /** By what factor an item has exceeded its donor's average, at most. */
   spread = 1;
   readonly #averages = new Map<PeerId, { readonly parts: number; readonly itemMs: number }>();
@@ -41,6 +43,7 @@ export class ItemTimes {
   /** The average is geometric, so that one long item does not make its donor look slow. */
   onResult(donor: PeerId, { items, tookMs }: PartTiming): void {
     this.recent = [...this.recent, { items, tookMs }].slice(-timingsMax);
+    this.parts++;
     const latestMs = Math.min(itemMsMax, Math.max(resolutionMs, tookMs / items));
     const before = this.#averages.get(donor) ?? { parts: 0, itemMs: latestMs };
     this.spread = Math.max(this.spread, latestMs / before.itemMs);

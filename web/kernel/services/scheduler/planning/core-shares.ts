@@ -72,11 +72,7 @@ export function validTurns(load: GroupLoad, donor: DonorState, job: DonorJob): n
   if (job.turnsMs.length === 0) return 0;
   const submitter = submitterOf(job);
   const jobs = competingJobs(donor);
-  const waitsMs = jobs
-    .filter((rival) => submitterOf(rival) !== submitter)
-    .map(({ summary }) => load.job(summary.id))
-    .filter(({ parts }) => parts.some(({ state }) => state === 'waiting'))
-    .map(({ waitingMs }) => waitingMs);
+  const waitsMs = rivalWaitsMs(load, donor, job);
   const weighed = job.turnsMs.filter((ageMs) => ageMs <= Math.min(...waitsMs)).length;
   if (weighed === job.turnsMs.length) return weighed;
   const demands = [...new Set(jobs.map(submitterOf))].map((one) => demandOf(one, jobs, load));
@@ -92,6 +88,14 @@ export function validTurns(load: GroupLoad, donor: DonorState, job: DonorJob): n
     .reduce((sum, cores) => sum + cores, 0);
   return Math.max(weighed, Math.min(job.turnsMs.length, share - keptElsewhere));
 }
+
+/** For how long each job of another submitter has had unclaimed parts, if it has any. */
+export const rivalWaitsMs = (load: GroupLoad, donor: DonorState, job: DonorJob): number[] =>
+  competingJobs(donor)
+    .filter((rival) => submitterOf(rival) !== submitterOf(job))
+    .map(({ summary }) => load.job(summary.id))
+    .filter(({ parts }) => parts.some(({ state }) => state === 'waiting'))
+    .map(({ waitingMs }) => waitingMs);
 
 const competingJobs = ({ jobs }: DonorState) =>
   jobs.filter(

@@ -14,6 +14,8 @@ export interface OwnPart {
   readonly ranMs: number;
   /** Whether its current item has yielded to another submitter before. */
   readonly wasPreempted: boolean;
+  /** Whether it was claimed for a turn, and so not by fair queueing. */
+  readonly continuesTurn: boolean;
 }
 
 export interface DonorJob {
@@ -27,6 +29,8 @@ export interface DonorJob {
   readonly hasLongRuns: boolean;
   /** The age of each of its turns on a core that has yet to repay its interpreter. */
   readonly turnsMs: readonly number[];
+  /** Whether a turn has just ended early, because its start has proved to be quick. */
+  readonly hasRevokedTurn: boolean;
 }
 
 export interface DonorState {

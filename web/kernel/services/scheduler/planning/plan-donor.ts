@@ -6,7 +6,7 @@ import { mayMigrate } from '../job-predicates.ts';
 import { otherMembers, type GroupLoad } from '../load/group-load.ts';
 import { patienceMs, retryMsMax } from '../timing.ts';
 import { planClaims } from './claims.ts';
-import { planShares } from './core-shares.ts';
+import { planShares, rivalWaitsMs } from './core-shares.ts';
 import {
   isUnstarted,
   needsCore,
@@ -32,6 +32,7 @@ export function planDonor(load: GroupLoad, donor: DonorState): DonorAction[] {
         'preempted',
       ),
     returnBeyondMemory,
+    (state) => returnBeyondTurns(load, state),
     (state) => returnBeyond(partsMax, state.parts.filter(needsCore), 'surplus'),
     (state) => planShedding(load, state),
     (state) => planMove(load, state),
@@ -71,6 +72,16 @@ const returnBeyondMemory = ({ parts, jobs }: DonorState): Stop[] =>
       const needsMemory = (part: OwnPart) =>
         part.job.id === summary.id && (needsCore(part) || part.phase === 'paused');
       return returnBeyond(partsMax, parts.filter(needsMemory), 'memory');
+    });
+
+/** The part ahead of a revoked turn would keep its core from the submitters who are waiting. */
+const returnBeyondTurns = (load: GroupLoad, donor: DonorState): Stop[] =>
+  donor.jobs
+    .filter((job) => job.hasRevokedTurn && rivalWaitsMs(load, donor, job).length > 0)
+    .flatMap(({ summary, turnsMs }) => {
+      const isAhead = (part: OwnPart) =>
+        part.job.id === summary.id && part.continuesTurn && isUnstarted(part);
+      return returnBeyond(turnsMs.length, donor.parts.filter(isAhead), 'surplus');
     });
 
 /** Leaves `count` of the parts, if enough are unstarted. The latest go first. */

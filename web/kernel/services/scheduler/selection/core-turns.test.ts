@@ -37,3 +37,17 @@ test('a core has one turn at most, so one that was cut short does not return', (
   for (const at of [0, 1, 2]) turns.begin(job, recordId(hexNumber(at)), 2, at);
   expect(turns.agesMsOf(job, 2)).toEqual([1, 0]);
 });
+
+test.each([
+  ['is revoked while its second item runs, if the start was quick', 0, 10_000, true],
+  ['holds if the start was slow', 13_000, 10_000, false],
+  ['holds despite a run that began earlier, and may be starting too', 0, 5_000, false],
+])('a turn %s', (_name, startMs, secondAt, isRevoked) => {
+  const turns = new CoreTurns();
+  const [first, second] = [recordId(hexNumber(1)), recordId(hexNumber(2))];
+  turns.begin(job, first, 1, -startMs);
+  turns.onEnded({ record: first, job, items: 1, ranMs: startMs + 10_000 }, 10_000);
+  turns.onProgress({ record: second, job, items: 0, ranMs: 19_000 - secondAt }, 19_000);
+  expect(turns.hasRevoked(job)).toBe(isRevoked);
+  expect(turns.agesMsOf(job, 19_000)).toHaveLength(isRevoked ? 0 : 1);
+});

@@ -7,9 +7,11 @@ import { patienceMs } from '../timing.ts';
 const turnPerStart = 5;
 /** Whatever the start costs, or pretends to. */
 export const turnMsMax = 90_000;
+/** A core's next part may begin this long before the end of its last one is reported. */
+const handoverMs = 500;
 
-/** A part that has left its core. */
-export interface EndedRun {
+/** A part that has or had a core. */
+export interface TimedRun {
   readonly record: RecordId;
   readonly job: JobId;
   /** How many items it has finished; 0 if it was cut short. */
@@ -22,9 +24,11 @@ interface Turn {
   /** The part that starts the interpreter. */
   readonly record: RecordId;
   readonly claimedAt: number;
-  first?: EndedRun & { readonly startedAt: number };
+  first?: TimedRun & { readonly startedAt: number };
   /** The time of an item in the parts that follow. */
   itemMs?: number;
+  /** Whether the second part has shown, before its end, that the start was quick. */
+  isRevoked?: true;
 }
 
 export class CoreTurns {
@@ -36,13 +40,33 @@ export class CoreTurns {
     this.#turns = [...lasting, { job, record, claimedAt: now }].slice(-cores);
   }
 
-  onEnded(run: EndedRun, now: number): void {
+  onEnded(run: TimedRun, now: number): void {
     const begun = this.#turns.find(({ record, first }) => record === run.record && !first);
     if (begun !== undefined) begun.first = { ...run, startedAt: now - run.ranMs };
     else if (run.items > 0)
       for (const turn of this.#turns.filter(({ job }) => job === run.job))
         turn.itemMs = Math.min(turn.itemMs ?? Infinity, run.ranMs / run.items);
     this.#turns = this.#turns.filter((turn) => lasts(turn, now));
+  }
+
+  /**
+   * A running item takes at least as long as it has so far, unless its part begins a turn. That can
+   * end a turn before its third part starts, which has been claimed ahead by then.
+   */
+  onProgress(run: TimedRun, now: number): void {
+    if (this.#turns.some(({ record }) => record === run.record)) return;
+    for (const turn of this.#turns) {
+      const { job, first } = turn;
+      if (job !== run.job || first === undefined || turn.itemMs !== undefined) continue;
+      // An older run is on another core, where it may be starting an interpreter.
+      if (now - run.ranMs < first.startedAt + first.ranMs - handoverMs) continue;
+      if (lasts(turn, now) && !lasts({ ...turn, itemMs: run.ranMs / (run.items + 1) }, now))
+        turn.isRevoked = true;
+    }
+  }
+
+  hasRevoked(job: JobId): boolean {
+    return this.#turns.some((turn) => turn.job === job && turn.isRevoked);
   }
 
   /** The age of each of the job's turns. */
@@ -52,7 +76,8 @@ export class CoreTurns {
   }
 }
 
-function lasts({ claimedAt, first, itemMs = 0 }: Turn, now: number): boolean {
+function lasts({ claimedAt, first, itemMs = 0, isRevoked }: Turn, now: number): boolean {
+  if (isRevoked) return false;
   // A longer run has its core anyway, and `planShares` decides for how long.
   if (first === undefined) return now - claimedAt < patienceMs;
   // Imports may happen in the first item, so the start is all that later items do not take.
