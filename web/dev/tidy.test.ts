@@ -571,7 +571,7 @@ const recorded = {
     groups: 'f69d18166cece6db',
     hello: '6a5894b741da523d',
     ledger: '2448b6522e8ad32a',
-    shards: 'b5a3f2abfa76c8e5',
+    shards: '6917953a6fad7212',
     membership: 'b34fe95c59b9db7b',
     names: '16cb4ccec7641eac',
     network: 'aab06b1e7ee0714c',

@@ -38,6 +38,7 @@ const jobOfferSchema = v.strictObject({
   submitter: identityIdSchema,
   priority: v.number(),
   createdAt: amount,
+  undecidedItems: natural,
   /** How long its items have waited without a result or a lease. */
   waitedMs: amount,
 });

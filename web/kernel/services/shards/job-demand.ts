@@ -56,7 +56,8 @@ export class JobDemand {
   offerOf(job: JobSummary): JobOffer {
     const { submitter, createdAt } = job.manifest;
     const waitedMs = this.#now - this.#historyOf(job).servedAt;
-    return { job: job.id, submitter, priority: job.priority, createdAt, waitedMs };
+    const undecidedItems = undecidedCount(job);
+    return { job: job.id, submitter, priority: job.priority, createdAt, undecidedItems, waitedMs };
   }
 
   /** Whether other groups should keep asking, though the job may have nothing for them now. */

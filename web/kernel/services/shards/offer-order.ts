@@ -2,6 +2,7 @@
 import { groupBy } from '../../lib/collections/group-by.ts';
 import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
 import type { IdentityId } from '../../lib/ids.ts';
+import { sizeClassOf } from '../../lib/jobs/size-class.ts';
 import type { JobOffer } from '../../protocol/contracts/shards.ts';
 
 /** How long a group serves a submitter while others wait: long enough to repay starting the job. */
@@ -14,7 +15,7 @@ const byWait: Urgency = (_, waitedMs) => Math.floor(waitedMs / waitStepMs);
 
 /**
  * Every submitter's first job, then every second one, and so on. Submitters go by urgency, and then
- * by a lot that `seed` decides. Their jobs go by priority, then by age.
+ * by a lot that `seed` decides. Their jobs go by priority, size and age.
  */
 export function inFairOrder<T extends JobOffer>(
   offers: readonly T[],
@@ -22,7 +23,11 @@ export function inFairOrder<T extends JobOffer>(
   urgencyOf = byWait,
 ): T[] {
   const sorted = offers.toSorted(
-    (a, b) => b.priority - a.priority || a.createdAt - b.createdAt || (a.job < b.job ? -1 : 1),
+    (a, b) =>
+      b.priority - a.priority ||
+      sizeClassOf(a.undecidedItems) - sizeClassOf(b.undecidedItems) ||
+      a.createdAt - b.createdAt ||
+      (a.job < b.job ? -1 : 1),
   );
   const bySubmitter = groupBy(sorted, ({ submitter }) => submitter);
   return rankByRendezvous(seed, [...bySubmitter.keys()])

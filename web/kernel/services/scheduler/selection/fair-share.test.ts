@@ -9,6 +9,9 @@ const self = who(1);
 const job = (n: number, submitter: IdentityId, priority = 0, createdAt = n): BackloggedJob => ({
   id: jobId(hex(n)),
   priority,
+  items: 1,
+  committed: 0,
+  failed: 0,
   manifest: { submitter, createdAt },
 });
 const numbers = (jobs: readonly BackloggedJob[]) => jobs.map(({ id }) => Number.parseInt(id, 16));

@@ -1,13 +1,16 @@
 // Chooses whose job this tab serves next: weighted fair queueing of worker time, after Goyal, Vin
 // and Cheng, "Start-time Fair Queueing" (SIGCOMM 1996), in two levels. Each submitter that this
 // donor follows, itself included, has its own share; all others split one share equally, however
-// many jobs they have. A submitter's jobs are ordered by priority, then by age.
+// many jobs they have. A submitter's jobs are ordered by priority, size and age.
 import type { IdentityId } from '../../../lib/ids.ts';
+import { undecidedCount, type ItemCounts } from '../../../lib/jobs/item-counts.ts';
+import { sizeClassOf } from '../../../lib/jobs/size-class.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 
-export type BackloggedJob = Pick<JobSummary, 'id' | 'priority' | 'sharding'> & {
-  readonly manifest: Pick<JobSummary['manifest'], 'submitter' | 'createdAt'>;
-};
+export type BackloggedJob = Pick<JobSummary, 'id' | 'priority' | 'sharding'> &
+  ItemCounts & {
+    readonly manifest: Pick<JobSummary['manifest'], 'submitter' | 'createdAt'>;
+  };
 
 /** What a part is assumed to cost before one of its submitter has ended here. */
 const partMsGuess = 100;
@@ -193,9 +196,13 @@ const serviceOrder = ({ flows }: Level, names: readonly string[]) =>
 
 const compare = <T extends string>(a: T, b: T) => (a < b ? -1 : a > b ? 1 : 0);
 
-/** Large jobs yield to small ones. `createdAt` is by the submitter's clock, so only orders its jobs. */
+/**
+ * Sharded jobs yield to those that have only their home, and then large ones to small ones.
+ * `createdAt` is by the submitter's clock, so only orders its jobs.
+ */
 const byUrgency = (a: BackloggedJob, b: BackloggedJob) =>
   b.priority - a.priority ||
   Number(a.sharding !== undefined) - Number(b.sharding !== undefined) ||
+  sizeClassOf(undecidedCount(a)) - sizeClassOf(undecidedCount(b)) ||
   a.manifest.createdAt - b.manifest.createdAt ||
   compare(a.id, b.id);
