@@ -1,6 +1,7 @@
 // How soon a job's findings name a donor that has become slow, and how often a healthy one.
 import { deepStrictEqual } from 'node:assert';
 import { putSegments } from '../../client/sdk/storage/put-get-objects.ts';
+import type { Range } from '../../kernel/protocol/schemas.ts';
 import { noise } from '../../kernel/testing/noise.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import {
@@ -66,4 +67,20 @@ export async function countFalseAlarms(shape: ClassroomShape, burstMs: number, l
     for (const { donor, range } of await nextFindings()) alarms.add(`${donor} ${range[0]}`);
   }
   return alarms.size;
+}
+
+/**
+ * Counts the findings that blame a donor for a stretch of items that is six times harder for all:
+ * those that ever appear, and those that remain at the end.
+ */
+export async function countBlamed(shape: ClassroomShape, [first, end]: Range, lessonMs: number) {
+  const slowdown = (item: number) => (first <= item && item < end ? 6 : 1);
+  const nextFindings = await watchJob(await openClassroom({ ...shape, slowdown }));
+  const ever = new Set<string>();
+  let blamed: string[] = [];
+  for (let ms = 0; ms < lessonMs; ms += pollEveryMs) {
+    blamed = (await nextFindings()).flatMap(({ donor }) => donor ?? []);
+    for (const donor of blamed) ever.add(donor);
+  }
+  return { ever: ever.size, lasting: blamed.length };
 }

@@ -10,6 +10,7 @@ import {
   objectIdSchema,
   peerIdSchema,
   rangeSchema,
+  recordIdSchema,
   teamMarkSchema,
 } from '../schemas.ts';
 import { phasesSchema } from '../jobs/phases.ts';
@@ -53,6 +54,8 @@ export const computedPartSchema = v.strictObject({
   at: amount,
   range: rangeSchema,
   round: natural,
+  /** The queue entry of its part, which may have been committed in several events. */
+  record: v.optional(recordIdSchema),
   /** Not all of it was computed: items failed, or its author has only checked intervals. */
   partial: v.boolean(),
   result: objectIdSchema,

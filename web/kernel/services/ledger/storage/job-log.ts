@@ -360,7 +360,7 @@ export class JobLog {
     for (; row < this.#table.size && parts.length < max; row++) {
       const { identity: by, actor, at, body } = this.#table.eventAt(row);
       if (body.kind !== 'computed' || body.shard !== undefined) continue;
-      const { range, round, failed, result, tookMs, team, phases } = body;
+      const { range, round, record, failed, result, tookMs, team, phases } = body;
       parts.push({
         event: this.#table.idAt(row),
         by,
@@ -368,6 +368,7 @@ export class JobLog {
         at,
         range,
         round,
+        ...(record !== null && { record }),
         partial: failed.length > 0 || body.resumed === true,
         result,
         tookMs,

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { identityId } from '../../../lib/ids.ts';
+import { identityId, recordId } from '../../../lib/ids.ts';
 import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
 import { measures, type Finding } from '../../../protocol/contracts/usage.ts';
+import { hexNumber } from '../../../testing/fake-jobs.ts';
 import { noise } from '../../../testing/noise.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { alarmsIn, faultsFound, flat, overDays, shareFound } from '../testing/planted-faults.ts';
@@ -159,6 +160,29 @@ describe('among three donors', () => {
   test('a finding ends when its donor has recovered', () => {
     const detector = detectorWith((item, isOdd) => isOdd && item < 200 && { cpuMs: 9_000 });
     expect(detector.findings()).toMatchObject([{ donor: odd, ongoing: false }]);
+  });
+
+  test('the pieces of one slow part are a finding only until its donor is normal again', () => {
+    const detector = new AnomalyDetector(['time']);
+    const feed = (first: number, end: number, oddMs: number) => {
+      for (let item = first; item < end; item++) {
+        const by = donors[item % 3]!;
+        const tookMs = by === odd ? oddMs : 1_000;
+        const record = recordId(hexNumber(tookMs > 1_000 ? first : item));
+        detector.add({
+          by,
+          at: 1_000 * item,
+          range: [item, item + 1],
+          record,
+          partial: false,
+          tookMs,
+        });
+      }
+      return detector.findings();
+    };
+    expect(feed(0, 60, 1_000)).toEqual([]);
+    expect(feed(60, 75, 6_000)).toMatchObject([{ donor: odd, ongoing: true }]);
+    expect(feed(75, 99, 1_000)).toEqual([]);
   });
 
   test('blames no donor for items that are harder for all', () => {

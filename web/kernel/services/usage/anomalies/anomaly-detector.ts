@@ -11,7 +11,7 @@ import { NeighbourComparison } from './neighbour-comparison.ts';
 import { median } from './robust-statistics.ts';
 import { DonorSeries } from './donor-series.ts';
 
-type Part = Pick<ComputedPart, 'by' | 'at' | 'range' | 'partial' | 'tookMs'>;
+type Part = Pick<ComputedPart, 'by' | 'at' | 'range' | 'record' | 'partial' | 'tookMs'>;
 
 const donorsMax = 256;
 /** Machines differ. Only one that is this much slower than the others stands out. */
@@ -74,7 +74,7 @@ export class AnomalyDetector {
   add(part: Part, used: ResourceUsage = {}): void {
     // Compared with a partial part, a complete one would look slow.
     if (part.partial) return;
-    const { by, at, range } = part;
+    const { by, at, range, record } = part;
     for (const { measure, neighbours, donors } of this.#tracks) {
       const value = Math.log(valueOf[measure](part, used) ?? 0);
       if (!Number.isFinite(value)) continue;
@@ -82,8 +82,8 @@ export class AnomalyDetector {
       donors.delete(by);
       donors.set(by, donor);
       evictOldest(donors, donorsMax);
-      donor.before.add(range, { at, value });
-      neighbours.add({ donor: donor.elsewhere, range, value });
+      donor.before.add({ range, record }, { at, value });
+      neighbours.add({ donor: donor.elsewhere, range, record, value });
     }
   }
 

@@ -1,5 +1,6 @@
 // Decides when deviations in one direction are more than chance, by a cumulative sum (CUSUM).
 // Values are logarithms, so a deviation is a factor.
+import type { RecordId } from '../../../lib/ids.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import { median, pushBounded } from './robust-statistics.ts';
 
@@ -9,17 +10,35 @@ export const spreadMin = 0.18;
 const allowance = 1.5;
 const sampleMax = 4;
 const threshold = 7;
+/**
+ * A slow part is committed in pieces, which can raise the alarm by themselves. Its items may just
+ * have been hard, so an episode of fewer parts than this is forgotten when it ends.
+ */
+const partsMin = 3;
+
+/** The items of a sample. Pieces of one part have the same `record`. */
+export interface SampledItems {
+  readonly range: Range;
+  readonly record?: RecordId | undefined;
+}
 
 /** Samples that deviate together. */
 class Episode {
   items = 0;
   range: [number, number] = [Infinity, 0];
   readonly #deviations: number[] = [];
+  readonly #parts = new Set<RecordId | Range>();
 
-  add([first, end]: Range, deviation: number): void {
+  add({ range, record }: SampledItems, deviation: number): void {
+    const [first, end] = range;
+    if (!this.isConfirmed) this.#parts.add(record ?? range);
     this.items += end - first;
     this.range = [Math.min(this.range[0], first), Math.max(this.range[1], end)];
     pushBounded(this.#deviations, deviation, 64);
+  }
+
+  get isConfirmed(): boolean {
+    return this.#parts.size >= partsMin;
   }
 
   get deviation(): number {
@@ -28,8 +47,9 @@ class Episode {
 }
 
 export class CusumAlarm {
-  /** The latest episode that has raised it. */
+  /** The episode that raises it now, or else the latest confirmed one that did. */
   episode: Episode | undefined;
+  #confirmed: Episode | undefined;
   #candidate = new Episode();
   #sum = 0;
 
@@ -46,9 +66,9 @@ export class CusumAlarm {
    * `excess`: how far the sample is out in this alarm's direction. `deviation`: the figure to
    * report.
    */
-  add(range: Range, excess: number, spread: number, deviation: number): void {
+  add(items: SampledItems, excess: number, spread: number, deviation: number): void {
     const step = Math.min(excess / Math.max(spread, spreadMin), sampleMax) - allowance;
-    if (step > 0) this.#candidate.add(range, deviation);
+    if (step > 0) this.#candidate.add(items, deviation);
     // Capped, so that a long episode ends as quickly as a short one.
     this.#sum = Math.min(this.#sum + step, threshold);
     if (this.#sum === threshold) this.episode = this.#candidate;
@@ -57,6 +77,8 @@ export class CusumAlarm {
 
   end(): void {
     this.#sum = 0;
+    if (this.episode?.isConfirmed) this.#confirmed = this.episode;
+    this.episode = this.#confirmed;
     if (this.#candidate.items > 0) this.#candidate = new Episode();
   }
 }

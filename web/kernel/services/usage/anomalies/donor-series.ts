@@ -1,6 +1,5 @@
 // Compares one machine's samples with its own past, after removing trend and periodic components.
-import type { Range } from '../../../protocol/schemas.ts';
-import { CusumAlarm, spreadMin, type AlarmPair } from './cusum-alarm.ts';
+import { CusumAlarm, spreadMin, type AlarmPair, type SampledItems } from './cusum-alarm.ts';
 import { fitBaseline, type Baseline, type SeriesPoint } from './baseline.ts';
 import { BinnedHistory } from './binned-history.ts';
 import { median, pushBounded, spreadOf } from './robust-statistics.ts';
@@ -64,13 +63,13 @@ export class DonorSeries implements AlarmPair {
     return this.#baseline?.period;
   }
 
-  add(range: Range, { at: reportedAt, value }: SeriesPoint): void {
+  add(items: SampledItems, { at: reportedAt, value }: SeriesPoint): void {
     // Clocks are set back now and then.
     const at = Math.max(reportedAt, this.#past.at(-1)?.at ?? reportedAt);
     pushBounded(this.#past, { at, value }, pastMax);
     this.history.add({ at, value });
     this.#samplesUntilFit--;
-    if (this.#baseline !== undefined && !this.#judge(range, value - this.#baseline(at))) return;
+    if (this.#baseline !== undefined && !this.#judge(items, value - this.#baseline(at))) return;
     if (this.#samplesUntilFit <= 0) this.#refit();
     const calm = this.#past.slice(-levelFrom - normalAfter).filter(({ faulty }) => !faulty);
     this.#level = median(
@@ -79,7 +78,7 @@ export class DonorSeries implements AlarmPair {
   }
 
   /** Returns false while the samples count towards an alarm. */
-  #judge(range: Range, error: number): boolean {
+  #judge(items: SampledItems, error: number): boolean {
     const alarms = [this.more, this.less];
     const wasRaised = alarms.some(({ raised }) => raised);
     if (this.#past.length > warmUp) {
@@ -91,8 +90,8 @@ export class DonorSeries implements AlarmPair {
       pushBounded(this.#batch, deviation, batchSamples);
       // A cycle that is still unknown would pass for noise.
       if (drift < spreadMin) pushBounded(this.#batchMedians, median(this.#batch), pastMax);
-      this.more.add(range, deviation - drift, spread, deviation);
-      this.less.add(range, -deviation - drift, spread, deviation);
+      this.more.add(items, deviation - drift, spread, deviation);
+      this.less.add(items, -deviation - drift, spread, deviation);
     }
     this.#suspectErrors.push(error);
     if (this.#suspectErrors.length >= normalAfter) this.#accept();

@@ -1,16 +1,14 @@
 // Compares each part with the parts that other donors computed just before and after it in the
 // input. That way no donor is blamed for items that get harder along the input, or for a cycle that
 // all machines share.
-import type { Range } from '../../../protocol/schemas.ts';
-import type { AlarmPair } from './cusum-alarm.ts';
+import type { AlarmPair, SampledItems } from './cusum-alarm.ts';
 import { median, middleValues, pushBounded, spreadOf } from './robust-statistics.ts';
 
 const recentMax = 256;
 
-interface Sample {
+interface Sample extends SampledItems {
   /** Each donor has its own pair of alarms, which also identifies it. */
   readonly donor: AlarmPair;
-  readonly range: Range;
   readonly value: number;
 }
 
@@ -34,7 +32,7 @@ export class NeighbourComparison {
 
   /** False if it is too early to say. */
   #judge(sample: Sample): boolean {
-    const { donor, range, value } = sample;
+    const { donor, value } = sample;
     const [before, after] = [this.#nearest(sample, -1), this.#nearest(sample, 1)];
     if (after.length === 0) return false;
     // One side is enough only if the other donors were working at the same time, not long
@@ -42,9 +40,9 @@ export class NeighbourComparison {
     if (before.length === 0 && sample !== this.#recent.at(-1)) return true;
     const usual = [before, after].filter((side) => side.length > 0).flatMap(middleValues);
     const [spread, deviation] = [spreadOf(this.#steps), value - median([...before, ...after])];
-    donor.more.add(range, value - Math.max(...usual), spread, deviation);
+    donor.more.add(sample, value - Math.max(...usual), spread, deviation);
     // With only two donors, reporting the higher one is enough.
-    if (before.length > 1) donor.less.add(range, Math.min(...usual) - value, spread, deviation);
+    if (before.length > 1) donor.less.add(sample, Math.min(...usual) - value, spread, deviation);
     return true;
   }
 

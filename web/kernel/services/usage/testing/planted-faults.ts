@@ -47,7 +47,7 @@ export function alarmsIn(
   const series = new DonorSeries(undefined, fit);
   return points.flatMap((point, sample) => {
     const quiet = (['more', 'less'] as const).filter((side) => !series[side].raised);
-    series.add([sample, sample + 1], point);
+    series.add({ range: [sample, sample + 1] }, point);
     return quiet.filter((side) => series[side].raised).map((side) => ({ sample, side }));
   });
 }
