@@ -30,6 +30,7 @@ export const formats = new Map([
   [20, 'c6df0667'],
   [21, '2c9f71ec'],
   [22, '4dfaa173'],
+  [23, 'cde537cd'],
 ]);
 
 /** The first format that has each of these. */
@@ -56,6 +57,7 @@ export const since = {
   signedStatements: 19,
   errorFields: 20,
   attachedJobs: 22,
+  roster: 23,
 } as const;
 
 /** Longer than one segment. */
@@ -69,6 +71,9 @@ export const storedValue = {
 
 /** The job of this name has failed with these fields in its error. */
 export const errorFields = { job: 'With error fields', code: 'E_EMPTY', cause: 'Offline.' };
+
+/** The name of a donor in another group, which has left. */
+export const farDonorName = 'Amira';
 
 export interface Dump {
   readonly browser: BrowserDump;

@@ -17,6 +17,7 @@ import {
   waitForCommitted,
   waitingCode,
 } from '../harness/cluster.ts';
+import { goTo } from '../harness/navigation.ts';
 import { putText } from '../harness/objects.ts';
 import { builtRelease } from '../harness/past-releases.ts';
 import { donate, waitForMembers, type Profile } from '../harness/profile.ts';
@@ -26,6 +27,7 @@ import { hostCommandApp, hostListApp } from '../harness/test-apps.ts';
 import { dumpBrowser } from './browser-dump.ts';
 import {
   errorFields,
+  farDonorName,
   fileText,
   formats,
   readJob,
@@ -247,10 +249,20 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
       inputs: { range: [0, 30] },
       seed: 1,
     });
+    if (has('roster')) await learnName(page, far);
     await far.close();
     await donate(page);
   }
   return finished;
+}
+
+async function learnName(page: Page, donor: Page): Promise<void> {
+  await goTo(donor, '/settings');
+  await donor.getByLabel('Display name').fill(farDonorName);
+  await donor.getByRole('button', { name: 'Save', exact: true }).click();
+  await goTo(page, '/network');
+  await expect(page.getByRole('region', { name: 'Peers' })).toContainText(farDonorName);
+  await goTo(page, '/');
 }
 
 function withdrawItems(page: Page): Promise<string> {

@@ -1,11 +1,13 @@
 // What each earlier release stored opens in this one. stored-formats.spec.ts resumes checkpoints and
 // apps, which need the real engines.
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Lull } from '../../web/client/api/types.ts';
 import { runClock } from '../../web/client/sdk/testing/run-clock.ts';
+import { loadRosterMemory } from '../../web/dashboard/sources/roster-memory.ts';
 import { DumpNetwork } from './dump-network.ts';
 import {
   errorFields,
+  farDonorName,
   fileText,
   formats,
   loadDump,
@@ -43,6 +45,16 @@ async function expectErrorFields(lull: Lull, { finished }: Dump): Promise<void> 
   expect(results).toMatchObject([{ error: { code, cause: { message: cause } } }]);
 }
 
+async function expectRosterMemory(lull: Lull, { browser }: Dump): Promise<void> {
+  vi.stubGlobal('localStorage', { getItem: (key: string) => browser.localStorage[key] });
+  const { sightings, capacity } = loadRosterMemory('public')!;
+  vi.unstubAllGlobals();
+  expect(capacity.day).not.toEqual([]);
+  const { rows } = await lull.usage({ by: 'donor' });
+  const named = rows.find(({ displayName }) => displayName === farDonorName);
+  expect(sightings.map(({ identity }) => identity)).toContain(named?.id);
+}
+
 test.each([...formats.keys()])(
   "a browser's database of format %i opens, and its work continues",
   async (format) => {
@@ -60,6 +72,7 @@ test.each([...formats.keys()])(
       expect(await lull.request(uri, 'query')).toHaveLength(1);
     }
     if (format >= since.errorFields) await expectErrorFields(lull, dump);
+    if (format >= since.roster) await expectRosterMemory(lull, dump);
     const { id, calls } = dump.cancelled;
     expect((await lull.find(id)).state).toBe('cancelled');
     if (format < since.statements) return;
