@@ -29,7 +29,9 @@ async function scriptedDonor(wsUrl: string, n: number): Promise<TestSocket> {
   const { client, peer } = await join(wsUrl, testPeer(), { tracker: true });
   const announce = (change: object) => client.send({ type: 'announce', change });
   announce(crowdStats);
-  client.socket.on('message', (data: Buffer) => {
+  client.socket.on('message', (data: Buffer, isBinary) => {
+    // The viewer tries to reach its neighbours through the relay.
+    if (isBinary) return;
     const frame = v.safeParse(trackerFrameSchema, JSON.parse(data.toString()));
     if (frame.success && frame.output.type === 'watched')
       announce(crowdReport(peer.peer, n, performance.now(), 'public'));

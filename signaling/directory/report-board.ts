@@ -3,14 +3,13 @@
 import type { PeerId } from '../../web/kernel/lib/ids.ts';
 import type { MachineTab } from '../../web/kernel/protocol/donors/machines.ts';
 import {
+  silentAfterMs,
   watchLeaseMs,
   watchRenewalMs,
   type Listing,
   type Watch,
 } from '../../web/kernel/protocol/contracts/roster-listing.ts';
 
-/** A tab that leaves a request unanswered for this long is listed as silent. */
-const silentAfterMs = 4_000;
 /** Together, the listed tabs send this many updates of their figures a second. */
 const updatesPerSecond = 50;
 const updateEveryMsMin = 1_000;
@@ -65,7 +64,7 @@ export class ReportBoard {
     });
   }
 
-  /** A report that nobody has asked for is dropped. */
+  /** The report of a tab that has never been asked is dropped. */
   onReport(peer: PeerId, report: string): void {
     const slot = this.#slots.get(peer);
     if (slot === undefined) return;

@@ -3,6 +3,7 @@ import type { GroupId } from '../../web/kernel/lib/ids.ts';
 import {
   censusGroupsMax,
   sumOfStats,
+  tabCoresMax,
   type GroupStats,
 } from '../../web/kernel/protocol/contracts/census.ts';
 import { machinesOf, type MachineTab } from '../../web/kernel/protocol/donors/machines.ts';
@@ -25,7 +26,20 @@ export interface NetworkSurvey {
   readonly isListedWhole: boolean;
 }
 
-export function surveyOf(groups: readonly RosterGroup[]): NetworkSurvey {
+/** Any member may announce its group's figures, so they are capped by the group's size. */
+function withPlausibleStats(group: RosterGroup): RosterGroup {
+  if (group.stats === null) return group;
+  const { donors, cores, busy, jobs } = group.stats;
+  const tabs = group.tabs.length;
+  const capped = (count: number) => Math.min(count, tabs * tabCoresMax);
+  return {
+    ...group,
+    stats: { donors: Math.min(donors, tabs), cores: capped(cores), busy: capped(busy), jobs },
+  };
+}
+
+export function surveyOf(announced: readonly RosterGroup[]): NetworkSurvey {
+  const groups = announced.map(withPlausibleStats);
   const tabs = groups.flatMap((group) => group.tabs);
   const totals = {
     machines: machinesOf(tabs).length,

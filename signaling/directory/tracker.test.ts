@@ -94,7 +94,7 @@ describe('the core', () => {
     list();
     for (const client of clients)
       client.send({ type: 'announce', change: { report: 'x'.repeat(768) } });
-    for (let asked = 0; asked < 10; asked++) list();
+    for (let asked = 0; asked < 20; asked++) list();
     const results = frames.filter((frame) => frame.type === 'result');
     expect(results[1]!.result.listing!.changed.filter(({ report }) => report)).toHaveLength(
       listedTabsMax,
@@ -207,9 +207,26 @@ describe('over sockets', () => {
     await until(async () => {
       client.send({ type: 'query', id: 1, query: { kind: 'listing', opened: [], since: 0 } });
       const frame = await client.nextWhere(({ type }) => type === 'result', 'the result');
-      const { changed } = (frame as { result: TrackerResult }).result.listing!;
+      const { changed = [] } = (frame as { result: TrackerResult }).result.listing ?? {};
       return changed.some(({ peer, report }) => peer === donor.peer.peer && report === 'sealed');
     }, 'the report');
+  });
+
+  test('a report must be Base64, and dormant tabs cannot be listed from their own network', async () => {
+    const server = await start();
+    const list = async ({ client }: { client: TestSocket }) => {
+      client.send({ type: 'query', id: 1, query: { kind: 'listing', opened: [], since: 0 } });
+      const frame = await client.nextWhere(({ type }) => type === 'result', 'the result');
+      return (frame as { result: TrackerResult }).result.listing;
+    };
+    const viewer = await join(server.wsUrl, testPeer(), { tracker: true });
+    await list(viewer);
+    viewer.client.send({ type: 'announce', change: { report: '\u0001'.repeat(600) } });
+    expect((await list(viewer))!.changed).toMatchObject([{ report: null }]);
+    const network = dormantNetworkOf('public');
+    expect(
+      await list(await join(server.wsUrl, testPeer(), { tracker: true, network })),
+    ).toBeUndefined();
   });
 
   test("servers share announcements, catch up after a broker outage, and drop a stopped server's", async () => {

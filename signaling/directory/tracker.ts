@@ -46,8 +46,9 @@ const announcersPerGroup = 3;
 const holdersExaminedMax = (sampledGroupsMax + 1) * groupMembersMax;
 /** A census is far larger than its request. */
 const censusRate: Rate = { burst: 5, perSecond: 1 };
-/** So is a listing. This counts its rows and entries. */
-const listingRate: Rate = { burst: 10 * listedTabsMax, perSecond: 2 * listedTabsMax };
+/** So is a listing. This counts its rows and entries, and `surveyCost` for each query of the roster. */
+const listingRate: Rate = { burst: 16 * listedTabsMax, perSecond: 3 * listedTabsMax };
+const surveyCost = listedTabsMax / 2;
 /** Every open page asks for the totals, so those of a large network are shared for this long. */
 const surveyReusedMs = 1_000;
 
@@ -298,9 +299,8 @@ export class Tracker {
         client.censusBucket ??= new TokenBucket(censusRate, () => this.host.clock.now());
         return client.censusBucket.take() ? { census: this.#census(network) } : {};
       case 'totals':
-        return { totals: this.#survey(network).totals };
       case 'listing':
-        return { listing: this.#listing(client, query) };
+        return this.#queryRoster(client, query);
     }
   }
 
@@ -358,7 +358,10 @@ export class Tracker {
     const name = dormantNetworkOf(network);
     const statsOf = ({ peer }: MachineTab) => this.#clients.get(peer)?.stats?.value ?? null;
     return roster.groupsOf(name).map((group) => {
-      const tabs = roster.membersOf(name, group).filter((tab) => statsOf(tab)?.donors === 1);
+      const tabs = roster
+        .membersOf(name, group)
+        .filter((tab) => statsOf(tab)?.donors === 1)
+        .map((tab) => ({ ...tab, isDormant: true }));
       const { cores } = sumOfStats(tabs.map(statsOf));
       const stats = {
         donors: tabs.length,
@@ -381,17 +384,28 @@ export class Tracker {
     return network.survey;
   }
 
-  /** Undefined if the client has asked for too much. */
-  #listing(client: Client, { opened, since }: ListingRequest): Listing | undefined {
-    client.listingBucket ??= new TokenBucket(listingRate, () => this.host.clock.now());
-    if (client.listingBucket.tokens <= 0) return undefined;
+  /** The result is empty if the client has asked for too much. */
+  #queryRoster(
+    client: Client,
+    query: Extract<TrackerQuery, { kind: 'totals' | 'listing' }>,
+  ): TrackerResult {
+    const bucket = (client.listingBucket ??= new TokenBucket(listingRate, () =>
+      this.host.clock.now(),
+    ));
+    // Among dormant tabs, a listing would reveal the visitors that `#dormantGroups` leaves out.
+    if (isDormantNetwork(client.network.name) || !bucket.take(surveyCost)) return {};
     const survey = this.#survey(client.network);
+    if (query.kind === 'totals') return { totals: survey.totals };
+    const listing = this.#listing(client, survey, query);
+    bucket.reserve(listing.groups.length + listing.changed.length);
+    return { listing };
+  }
+
+  #listing(client: Client, survey: NetworkSurvey, { opened, since }: ListingRequest): Listing {
     const { rows, tabs } = selectGroups(survey, [client.group, ...opened]);
     const watch = this.#reports.dueWatch(tabs);
     this.apply(client.peer, { watch });
     if (watch.peers.length > 0) this.host.replicate?.(client.peer, { watch });
-    const reports = this.#reports.read(tabs, since);
-    client.listingBucket.reserve(rows.length + reports.changed.length + tabs.length / 8);
-    return { totals: survey.totals, groups: rows, ...reports };
+    return { totals: survey.totals, groups: rows, ...this.#reports.read(tabs, since) };
   }
 }

@@ -576,7 +576,7 @@ const recorded = {
     names: '16cb4ccec7641eac',
     network: 'aab06b1e7ee0714c',
     queue: '63c7926e36ead991',
-    tracker: 'f2eb724ce1182eaf',
+    tracker: '7c106d5e5b422af0',
     resources: '114ba6bc2eeb1586',
     scheduler: '7261ad5bb5ab1d5d',
     signed: '541103eced0e5725',

@@ -28,9 +28,9 @@ export interface MachineInfo {
   readonly items: number;
   /** The mean time of its latest items. */
   readonly itemMs: number | null;
-  /** Relative to the median machine on its latest job. Null if no other machine was on that job. */
+  /** Relative to the median machine on its latest job. Null until it and another have done eight items. */
   readonly speed: number | null;
-  /** Whether its speed over at least eight items is 0.5 or less. */
+  /** Whether its speed is 0.5 or less, on a job that it is still computing. */
   readonly isSlow: boolean;
 }
 

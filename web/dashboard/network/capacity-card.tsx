@@ -85,7 +85,7 @@ function CapacityChart({ span }: { span: CapacitySpan }) {
             <i className="swatch busy" /> cores busy
           </li>
           <li>
-            <i className="swatch gap" /> not recorded: this browser was not showing Lull
+            <i className="swatch gap" /> not recorded: this browser was not watching
           </li>
         </ul>
       </figcaption>

@@ -20,7 +20,7 @@ export function NetworkPage() {
   useStayOnline();
   const own = useSnapshot((snapshot) => snapshot.group?.group);
   const [opened, open] = useState<GroupId | null>(null);
-  const roster = useRoster(opened);
+  const { value: roster, error } = useRoster(opened);
   const [selected, select] = useState<string | null>(null);
   const selectAndReveal = useCallback((peer: string) => {
     select(peer);
@@ -32,7 +32,7 @@ export function NetworkPage() {
       <>
         <Heading title="Network">Looking for others</Heading>
         <div className="card">
-          <Skeleton lines={8} />
+          {error === '' ? <Skeleton lines={8} /> : <p role="status">{error}</p>}
         </div>
       </>
     );
@@ -51,6 +51,11 @@ export function NetworkPage() {
       {ways.unreached === 0 ? null : (
         <p className="notice dusk" role="status">
           {formatUnreachable(ways)}
+        </p>
+      )}
+      {error === '' ? null : (
+        <p className="notice dusk" role="status">
+          {error} These figures may be out of date.
         </p>
       )}
       <CapacityCard totals={roster.totals} />

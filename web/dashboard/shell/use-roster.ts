@@ -9,7 +9,7 @@ import { withCapacity } from '../sources/capacity-history.ts';
 import { withRosterChanges, withSightings } from '../sources/roster-changes.ts';
 import { loadRosterMemory, saveRosterMemory } from '../sources/roster-memory.ts';
 import { useDeps, useSnapshot, type DashboardDeps } from './deps.ts';
-import { usePolled } from './use-polled.ts';
+import { usePolled, type Polled } from './use-polled.ts';
 
 const rosterEveryMs = 2_000;
 const totalsEveryMs = 10_000;
@@ -20,7 +20,7 @@ const freshMs = 4 * rosterEveryMs;
  * The machines of the network, or of a large one those of this tab's group and of `opened`. Null
  * until they are known. Other tabs report only while a visible page uses this.
  */
-export function useRoster(opened: GroupId | null = null): Roster | null {
+export function useRoster(opened: GroupId | null = null): Polled<Roster | null> {
   const deps = useDeps();
   const isPlaced = useIsPlaced();
   const load = useCallback(async () => {
@@ -29,7 +29,7 @@ export function useRoster(opened: GroupId | null = null): Roster | null {
     record(deps, roster.totals, roster);
     return roster;
   }, [deps, isPlaced, opened]);
-  return usePolled(load, rosterEveryMs).value;
+  return usePolled(load, rosterEveryMs);
 }
 
 /** Null until they are known. Unlike the roster, they cost other tabs nothing. */

@@ -29,7 +29,7 @@ export function crowdReport(
     browser: n % 5 === 0 ? 'Firefox' : 'Chrome',
     offer: { state: isPaused ? 'constrained' : 'idle', reason: isPaused ? 'paused' : '', sandbox },
     items: Math.round((cores * elapsedMs) / itemMs),
-    itemTime: { job: 'a'.repeat(12), itemMs, items: 100 },
+    itemTime: { job: 'a'.repeat(12), itemMs, items: 100, isCurrent: true },
   };
   return { report: new ReportCipher({ network }, random).seal(peer, report) };
 }

@@ -38,10 +38,18 @@ function usageText(usage: Usage): string {
       ? 'No usage has been recorded for this identity.\n'
       : 'No peer with these figures is responding.\n';
   const columns = usageColumnsOf(usage);
-  const amounts = [...rows, { ...total, name: 'Total' }].map((row) => [
-    'displayName' in row ? `${row.name} "${row.displayName}"` : row.name,
+  // The chosen names come last, because scripts select columns by position.
+  const hasNames = rows.some(({ displayName }) => displayName !== undefined);
+  const amounts = [...rows, { ...total, name: 'Total', displayName: '' }].map((row) => [
+    row.name,
     ...columns.map((column) => formatUsageCell(column, row)),
+    ...(hasNames ? [row.displayName ?? ''] : []),
   ]);
+  const head = [
+    usageRowTitles[by],
+    ...columns.map(({ title }) => title),
+    ...(hasNames ? ['Chosen name'] : []),
+  ];
   const byFile = files.map((file) => [
     file.path,
     count(file.opened),
@@ -49,7 +57,7 @@ function usageText(usage: Usage): string {
     bytes(file.writtenBytes),
   ]);
   const blocks = [
-    formatColumns([[usageRowTitles[by], ...columns.map(({ title }) => title)], ...amounts]),
+    formatColumns([head, ...amounts]),
     files.length === 0 ? '' : formatColumns([['File', 'Opened', 'Read', 'Written'], ...byFile]),
     usageNotesOf(usage).join('\n'),
   ];

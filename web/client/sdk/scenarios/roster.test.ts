@@ -65,6 +65,9 @@ test('a machine that falls silent with its socket open is not responding within 
   const isSilent = (line: MachineInfo | undefined) => line?.state === 'not responding';
   expect(await secondsUntil(net, frozen, isSilent)).toBeLessThan(15);
   expect((await rosterOf(net)).totals).toMatchObject({ machines: 4, cores: 2 });
+  // A single call, when nobody else has been looking.
+  await net.clock.advance(60_000);
+  expect((await rosterOf(net, net.tabs[1])).machines.filter(isSilent)).toHaveLength(1);
 });
 
 test('a donor that becomes six times slower is named within 30 s, and no other is', async () => {
@@ -74,7 +77,7 @@ test('a donor that becomes six times slower is named within 30 s, and no other i
     value: 3 * index,
   });
   const net = await TestNetwork.open('slow', { groups: 2, size: 2, script });
-  await net.map(100_000);
+  const job = await net.map(100_000);
   await net.clock.advance(30_000);
   const before = (await rosterOf(net)).machines.slice(1);
   expect(before.map(({ speed }) => Math.round(speed!))).toEqual([1, 1, 1]);
@@ -84,6 +87,8 @@ test('a donor that becomes six times slower is named within 30 s, and no other i
   slowTab = slow.name;
   expect(await secondsUntil(net, slow, (line) => line!.isSlow)).toBeLessThan(30);
   expect((await rosterOf(net)).machines.filter(({ isSlow }) => isSlow)).toHaveLength(1);
+  await net.settle(job.cancel());
+  expect(await secondsUntil(net, slow, (line) => !line!.isSlow)).toBeLessThan(90);
 });
 
 test('dormant donors count and stay dormant, and a dormant visitor is not listed', async () => {
@@ -152,6 +157,24 @@ test('without the server, the roster is the own group', async () => {
   net.directory.up();
   await net.clock.advance(5_000);
   expect(await rosterOf(net)).toMatchObject({ extent: 'whole', totals: { machines: 4, cores: 3 } });
+});
+
+test('a server that does not answer is an error, not a smaller network', async () => {
+  const net = await TestNetwork.open('mute', { groups: 2, size: 2 });
+  filterRequests(net, (_, { type }) => type !== 'query');
+  await expect(rosterOf(net)).rejects.toThrow('The server is not answering.');
+});
+
+test("a script without a name does not erase that of its user's browser", async () => {
+  const net = await TestNetwork.open('script', { groups: 2, size: 2 });
+  const named = net.tabs[3]!;
+  await chooseName(net, named, 'Amira');
+  await net.join('script', false, { identityOf: named.name });
+  for (let polls = 0; polls < 3; polls++) {
+    await rosterOf(net);
+    const { names } = unwrap(await net.settle(namesClient.listNames(net.tabs[0]!.kernel.bus))).body;
+    expect(names.map(({ name }) => name)).toEqual(['Amira']);
+  }
 });
 
 test('a statement has the names of its donors as text, also after they left and the tab reloaded', async () => {

@@ -10,7 +10,7 @@ export async function readRoster(bus: Bus, group: string | undefined): Promise<R
   if (group !== undefined && !(typeof group === 'string' && isHex32(group)))
     throw badInput('The group must be an id from "groups" of an earlier roster.');
   const opened = group === undefined ? [] : [groupId(group)];
-  const reply = await rosterClient.listMachines(bus, { opened });
+  const reply = await rosterClient.listMachines(bus, { opened, awaitsSilence: true });
   const roster = valueOf(reply, 'The machines could not be listed').body;
   return {
     ...roster,

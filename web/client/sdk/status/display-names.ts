@@ -1,16 +1,23 @@
 import { namesClient } from '../../../kernel/clients/names.ts';
 import { rosterClient } from '../../../kernel/clients/roster.ts';
-import type { Bus } from '../../../kernel/service.ts';
+import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
+import type { Bus, Self } from '../../../kernel/service.ts';
 
-/** The chosen names that this peer knows. The roster is read if one of `identities` has none yet. */
+/** Reading the roster makes other tabs report, so it is read only once for each identity. */
+const lookedUp = new WeakMap<Self, Set<string>>();
+const lookedUpMax = 4_096;
+
+/** The chosen names that this peer knows, once it has looked up those of `identities`. */
 export async function displayNamesOf(
   bus: Bus,
   identities: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
   if (identities.length === 0) return new Map();
-  const known = await knownNames(bus);
-  if (identities.every((identity) => known.has(identity))) return known;
-  await rosterClient.listMachines(bus);
+  const done = lookedUp.get(bus.self) ?? new Set();
+  lookedUp.set(bus.self, done);
+  if (identities.some((identity) => !done.has(identity))) await rosterClient.listMachines(bus);
+  for (const identity of identities) done.add(identity);
+  evictOldest(done, Math.max(lookedUpMax, identities.length));
   return knownNames(bus);
 }
 

@@ -20,7 +20,7 @@ export function JobDonorTable({
   own: string | undefined;
   ended: boolean;
 }) {
-  const roster = useRoster();
+  const roster = useRoster().value;
   const isDormant = useSnapshot(({ phase }) => phase.kind === 'dormant');
   const { contributors, unattributed } = overview;
   if (contributors.length === 0)
@@ -67,5 +67,5 @@ function stateIn({ machines, extent }: Roster, identity: string): string {
   const theirs = machines.filter((machine) => machine.identity === identity);
   const machine = theirs.find(({ isDonor }) => isDonor) ?? theirs[0];
   if (machine === undefined) return extent === 'whole' ? 'offline' : 'not in this group';
-  return machine.isSlow ? `${machine.state}, slow` : machine.state;
+  return machine.state;
 }

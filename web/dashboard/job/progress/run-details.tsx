@@ -1,4 +1,4 @@
-import type { ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import type { Overview } from '../../../client/api/types.ts';
 import { plural } from '../../../data/text/format.ts';
 import { useLabelOf } from '../../shell/use-label-of.ts';
@@ -16,15 +16,21 @@ function Donors({ contributors }: Pick<Overview, 'contributors'>): string {
     : `by ${names.length === 1 ? names[0]! : `${names.slice(0, -1).join(', ')} and ${names.at(-1)!}`}`;
 }
 
-/** The item grid and donors of a finished job. Rarely needed, so collapsed by default. */
-export const RunDetails = ({ overview, children }: { overview: Overview; children: ReactNode }) => (
-  <details className="card fold">
-    <summary>
-      Run details{' '}
-      <span className="mute">
-        <Donors contributors={overview.contributors} />
-      </span>
-    </summary>
-    <div className="job-middle bare">{children}</div>
-  </details>
-);
+/**
+ * The item grid and donors of a finished job. They are rarely needed, and the donors' states make
+ * other tabs report, so nothing is drawn until it is opened.
+ */
+export function RunDetails({ overview, children }: { overview: Overview; children: ReactNode }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details className="card fold" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        Run details{' '}
+        <span className="mute">
+          <Donors contributors={overview.contributors} />
+        </span>
+      </summary>
+      {isOpen ? <div className="job-middle bare">{children}</div> : null}
+    </details>
+  );
+}

@@ -213,7 +213,7 @@ function Value({ value }: { value: unknown }) {
 
 /** The job's estimated duration, from the trial and the cores that the network offers now. */
 function Forecast({ tried, of }: { tried: TrialResult; of: number | null }) {
-  const cores = useRoster()?.totals.cores;
+  const cores = useRoster().value?.totals.cores;
   // An item that timed out gives no estimate, so explain the job's time limit instead.
   if (
     tried.items.some(

@@ -7,6 +7,8 @@ import { groupIdSchema, listOf, natural } from '../schemas.ts';
 /** As many as fit into one frame of the directory. The totals count all groups. */
 export const censusGroupsMax = 512;
 export const groupCountMax = 9_999;
+/** A tab that claims more cores is counted with this many. */
+export const tabCoresMax = 256;
 const count = v.pipe(natural, v.maxValue(groupCountMax));
 
 /** `cores` are those offered, and `jobs` the running jobs whose home is the group. */
@@ -59,18 +61,13 @@ export function groupStatsOf(members: readonly ObservedPeer[], jobs: number): Gr
   const donors = members.flatMap(({ status, offer }) =>
     status === 'alive' && offer !== null && offer.state !== 'off' ? [offer.sandbox] : [],
   );
+  const total = (coresOf: (donor: (typeof donors)[number]) => number) =>
+    Math.min(groupCountMax, sum(donors.map((donor) => Math.min(tabCoresMax, coresOf(donor)))));
   return {
     donors: donors.length,
     // Workers that are winding down still count as offered.
-    cores: Math.min(
-      groupCountMax,
-      sum(
-        donors.map(({ workersAllowed, workersRunning }) =>
-          Math.max(workersAllowed, workersRunning),
-        ),
-      ),
-    ),
-    busy: Math.min(groupCountMax, sum(donors.map(({ workersRunning }) => workersRunning))),
+    cores: total(({ workersAllowed, workersRunning }) => Math.max(workersAllowed, workersRunning)),
+    busy: total(({ workersRunning }) => workersRunning),
     jobs: Math.min(groupCountMax, jobs),
   };
 }

@@ -56,7 +56,13 @@ const runningSchema = v.strictObject({
 export type Running = v.InferOutput<typeof runningSchema>;
 
 /** The mean time of the latest `items` of a job on this tab. */
-const itemTimeSchema = v.strictObject({ job: jobIdSchema, items: natural, itemMs: amount });
+export const itemTimeSchema = v.strictObject({
+  job: jobIdSchema,
+  items: natural,
+  itemMs: amount,
+  /** Whether it is still working on that job, as far as its results tell. */
+  isCurrent: v.boolean(),
+});
 export type ItemTime = v.InferOutput<typeof itemTimeSchema>;
 
 export const memoryNeedsMax = 256;

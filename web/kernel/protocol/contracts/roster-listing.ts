@@ -21,7 +21,11 @@ export const watchRenewalMs = 5_000;
 /** A request for reports holds for this long. */
 export const watchLeaseMs = 3 * watchRenewalMs;
 
-export const sealedReportSchema = text(768);
+/** A tab that leaves a request unanswered for this long is listed as silent. */
+export const silentAfterMs = 4_000;
+
+/** Only Base64 passes, because JSON would inflate other text beyond the size of a frame. */
+export const sealedReportSchema = v.pipe(text(768), v.regex(/^[A-Za-z0-9+/=]*$/));
 
 export const rosterTotalsSchema = v.object({
   machines: natural,

@@ -16,6 +16,7 @@ import {
 } from '../schemas.ts';
 import { openedGroupsMax, rosterTotalsSchema } from './roster-listing.ts';
 import { groupStatsSchema } from './census.ts';
+import { itemTimeSchema } from './executor.ts';
 
 /** So many hex digits of a job's id tell the jobs of a network apart. */
 export const jobPrefixChars = 12;
@@ -30,7 +31,13 @@ export const statusReportSchema = v.object({
   /** Committed since the tab was opened. */
   items: natural,
   /** The mean time of the latest `items` of the job that it computed last. */
-  itemTime: v.nullable(v.object({ job: text(jobPrefixChars), itemMs: amount, items: natural })),
+  itemTime: v.nullable(
+    v.object({
+      ...itemTimeSchema.entries,
+      job: text(jobPrefixChars),
+      itemMs: v.pipe(amount, v.maxValue(Number.MAX_SAFE_INTEGER)),
+    }),
+  ),
 });
 export type StatusReport = v.InferOutput<typeof statusReportSchema>;
 
@@ -78,11 +85,17 @@ export type Roster = v.InferOutput<typeof rosterSchema>;
 export const rosterContract = contract({
   name: 'roster',
   resources: {
-    /** Has the listed tabs report for a while. It wakes none of them. */
+    /**
+     * Has the listed tabs report for a while, and wakes none of them. A caller that asks only once
+     * sets `awaitsSilence`, to wait until each tab has either answered or counts as silent.
+     */
     machines: {
       query: operation(
         'local',
-        v.strictObject({ opened: v.optional(listOf(groupIdSchema, openedGroupsMax)) }),
+        v.strictObject({
+          opened: v.optional(listOf(groupIdSchema, openedGroupsMax)),
+          awaitsSilence: v.optional(v.boolean()),
+        }),
         rosterSchema,
       ),
     },

@@ -6,6 +6,8 @@ export interface MachineTab {
   readonly peer: PeerId;
   readonly identity: IdentityId;
   readonly store: StoreId | null;
+  /** A dormant donor names no store, although it has one. */
+  readonly isDormant?: boolean;
 }
 
 export interface Machine<Tab extends MachineTab> {
@@ -16,13 +18,18 @@ export interface Machine<Tab extends MachineTab> {
 
 /** In the order of their first tabs. Two stores of one identity are two browsers. */
 export function machinesOf<Tab extends MachineTab>(tabs: readonly Tab[]): Machine<Tab>[] {
-  const byIdentity = groupBy(tabs, ({ identity }) => identity);
+  const isLeader = ({ store, isDormant }: Tab) => store !== null || isDormant === true;
+  const firstLeaders = new Map(
+    [...groupBy(tabs, ({ identity }) => identity)].map(([identity, siblings]) => [
+      identity,
+      siblings.find(isLeader) ?? siblings[0]!,
+    ]),
+  );
   const peersByLeader = new Map<Tab, PeerId[]>();
   for (const tab of tabs) {
-    const siblings = byIdentity.get(tab.identity)!;
-    const leader =
-      tab.store === null ? (siblings.find(({ store }) => store !== null) ?? siblings[0]!) : tab;
-    peersByLeader.set(leader, [...(peersByLeader.get(leader) ?? []), tab.peer]);
+    const leader = isLeader(tab) ? tab : firstLeaders.get(tab.identity)!;
+    if (!peersByLeader.has(leader)) peersByLeader.set(leader, []);
+    peersByLeader.get(leader)!.push(tab.peer);
   }
   return [...peersByLeader].map(([member, peers]) => ({ member, peers }));
 }

@@ -19,7 +19,7 @@ import {
   text,
 } from '../schemas.ts';
 
-/** The longest frame that the server sends: the welcome into a full group. */
+/** The longest frame that the server sends: a whole listing of the roster. */
 export const directoryFrameCharsMax = 512 * 1024;
 /**
  * The server's heartbeat interval. A client that receives nothing for three intervals reconnects.

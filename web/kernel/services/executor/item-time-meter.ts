@@ -1,6 +1,7 @@
 // Measures how long this tab's latest items took, for the roster's comparison of machines.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';
+import type { Clock } from '../../platform.ts';
 import type { ItemTime } from '../../protocol/contracts/executor.ts';
 
 // The mean covers at least this much, so it follows a change within seconds, but not a single item.
@@ -9,6 +10,8 @@ const windowItemsMin = 16;
 /** Shorter batches are merged, which bounds their number. */
 const batchMsMin = 250;
 const jobsMax = 8;
+/** A result is expected within this time, and that of two items. */
+const currentMs = 60_000;
 
 interface Batch {
   items: number;
@@ -18,8 +21,12 @@ interface Batch {
 export class ItemTimeMeter {
   /** The jobs that take turns on this tab's cores, the latest last. */
   readonly #batchesByJob = new Map<JobId, Batch[]>();
+  #recordedAt = -Infinity;
+
+  constructor(private readonly clock: Pick<Clock, 'now'>) {}
 
   record(job: JobId, items: number, ms: number): void {
+    this.#recordedAt = this.clock.now();
     const batches = this.#batchesByJob.get(job) ?? [];
     this.#batchesByJob.delete(job);
     evictOldest(this.#batchesByJob.set(job, batches), jobsMax);
@@ -34,7 +41,9 @@ export class ItemTimeMeter {
     const [job, batches] = [...this.#batchesByJob].at(-1) ?? [];
     if (job === undefined || batches === undefined) return null;
     const { items, ms } = sumOf(batches);
-    return { job, items, itemMs: Number((ms / Math.max(1, items)).toPrecision(3)) };
+    const itemMs = Number((ms / Math.max(1, items)).toPrecision(3));
+    const isCurrent = this.clock.now() - this.#recordedAt < currentMs + 2 * itemMs;
+    return { job, items, itemMs, isCurrent };
   }
 }
 

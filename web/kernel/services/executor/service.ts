@@ -64,7 +64,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const runs = new RunQueue(clock, memory);
   const { cores } = runs;
   const publisher = new RunPublisher(context, () => runs.all());
-  const itemTimes = new ItemTimeMeter();
+  const itemTimes = new ItemTimeMeter(clock);
   const phases = new PhaseRecorder(clock, () => ({
     workers: runs.usable,
     rests: pace.shareOfTime < 100,

@@ -4,7 +4,7 @@ import { groupBy } from '../../lib/collections/group-by.ts';
 import { nameOf } from '../../lib/identity/generated-names.ts';
 import { plainLine } from '../../lib/identity/invite-link.ts';
 import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
-import type { GroupId, PeerId } from '../../lib/ids.ts';
+import type { GroupId, IdentityId, PeerId } from '../../lib/ids.ts';
 import { groupStatsOf, sumOfStats } from '../../protocol/contracts/census.ts';
 import type { Roster, RosterMachine, StatusReport } from '../../protocol/contracts/roster.ts';
 import { machinesOf, type Machine, type MachineTab } from '../../protocol/donors/machines.ts';
@@ -29,7 +29,7 @@ export interface OpenedListing extends Pick<Listing, 'totals' | 'groups'> {
 /** A machine is slow at this share of the usual speed, or less. */
 const slowSpeed = 0.5;
 /** The mean of fewer items may say more about those items than about the machine. */
-const slowItemsMin = 8;
+const comparedItemsMin = 8;
 /** Below this, an item's time is mostly the clock's coarseness. */
 const itemMsMin = 0.05;
 
@@ -39,8 +39,7 @@ const observedOf = ({ isSilent, report }: ListedTab): ObservedPeer => ({
 });
 
 export function rosterOf({ totals, groups, tabs }: OpenedListing, self: PeerId): Roster {
-  // A dormant tab names no store, but it is the one that donates, so it has to come first.
-  const machines = machinesOf(tabs.toSorted((a, b) => Number(b.isDormant) - Number(a.isDormant)));
+  const machines = machinesOf(tabs);
   const usualMs = usualItemTimes(machines.map(({ member }) => member));
   const tabsByGroup = groupBy(tabs, ({ group }) => group);
   const rows = groups.map(({ group, isDormant = false, tabs: count, stats, peers }) => ({
@@ -63,9 +62,14 @@ export function rosterOf({ totals, groups, tabs }: OpenedListing, self: PeerId):
   };
 }
 
-/** The median time of an item, by job. Of two middle values it is the faster, so that of two machines the other is slow. */
+/**
+ * The median time of an item, by job. Of two middle values it takes the faster, so that one of two
+ * machines can be slow.
+ */
 function usualItemTimes(tabs: readonly ListedTab[]): Map<string, number> {
-  const itemTimes = tabs.flatMap(({ report }) => report?.itemTime ?? []);
+  const itemTimes = tabs
+    .flatMap(({ report }) => report?.itemTime ?? [])
+    .filter(({ items }) => items >= comparedItemsMin);
   return new Map(
     [...groupBy(itemTimes, ({ job }) => job)]
       .filter(([, ofJob]) => ofJob.length > 1)
@@ -88,7 +92,7 @@ function lineOf(
   const itemTime = report?.itemTime;
   const usual = itemTime && usualMs.get(itemTime.job);
   const speed =
-    itemTime && typeof usual === 'number'
+    itemTime && typeof usual === 'number' && itemTime.items >= comparedItemsMin
       ? Math.max(usual, itemMsMin) / Math.max(itemTime.itemMs, itemMsMin)
       : null;
   return {
@@ -112,6 +116,16 @@ function lineOf(
     items: report?.items ?? 0,
     itemMs: itemTime?.itemMs ?? null,
     speed,
-    isSlow: speed !== null && speed <= slowSpeed && itemTime!.items >= slowItemsMin,
+    isSlow: speed !== null && speed <= slowSpeed && itemTime!.isCurrent,
   };
+}
+
+/** One name for each identity. Its scripts have none, and its other browsers may have none either. */
+export function reportedNames(
+  tabs: readonly ListedTab[],
+): { identity: IdentityId; name: string }[] {
+  const names = new Map<IdentityId, string>();
+  for (const { identity, report } of tabs)
+    if (report?.browser || report?.name) names.set(identity, names.get(identity) || report.name);
+  return [...names].map(([identity, name]) => ({ identity, name }));
 }

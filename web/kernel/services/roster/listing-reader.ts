@@ -4,12 +4,15 @@ import { trackerClient } from '../../clients/tracker.ts';
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import type { StatusReport } from '../../protocol/contracts/roster.ts';
 import type { MachineTab } from '../../protocol/donors/machines.ts';
-import type { Listing } from '../../protocol/contracts/roster-listing.ts';
+import { silentAfterMs, type Listing } from '../../protocol/contracts/roster-listing.ts';
 import type { ScopedBus } from '../../service.ts';
 import type { ListedTab, OpenedListing } from './build-roster.ts';
 import type { ReportCipher } from './report-cipher.ts';
 
-/** Tabs answer only after the first listing has asked them, so it is fetched again after these waits. */
+/**
+ * Tabs answer only after the first listing has asked them, and the server may be limiting this
+ * tab's queries. So a listing is fetched again after these waits.
+ */
 const retryDelaysMs = [200, 400, 800];
 
 interface Entry extends MachineTab {
@@ -33,11 +36,12 @@ export class ListingReader {
   }
 
   /** Undefined if the server does not answer. */
-  async read(opened: GroupId[]): Promise<OpenedListing | undefined> {
+  async read(opened: GroupId[], awaitsSilence: boolean): Promise<OpenedListing | undefined> {
     let listing = await this.#fetch(opened);
-    const isAwaited = ({ peer, report }: ListedTab) => report === null && !this.#awaited.has(peer);
-    for (const delayMs of retryDelaysMs) {
-      if (!listing?.tabs.some(isAwaited) || !(await this.bus.scope.sleep(delayMs))) break;
+    const isAwaited = ({ peer, report, isSilent }: ListedTab) =>
+      report === null && !isSilent && !this.#awaited.has(peer);
+    for (const delayMs of [...retryDelaysMs, ...(awaitsSilence ? [silentAfterMs] : [])]) {
+      if (listing?.tabs.some(isAwaited) === false || !(await this.bus.scope.sleep(delayMs))) break;
       listing = (await this.#fetch(opened)) ?? listing;
     }
     this.#awaited = new Set(

@@ -5,6 +5,7 @@ import { executorClient } from '../../clients/executor.ts';
 import { namesClient } from '../../clients/names.ts';
 import { trackerClient } from '../../clients/tracker.ts';
 import type { GroupId, IdentityId } from '../../lib/ids.ts';
+import { FaultError } from '../../lib/outcome.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import { namesContract } from '../../protocol/contracts/names.ts';
 import {
@@ -17,7 +18,7 @@ import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import { isWorking } from '../../protocol/donors/peer-state.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { rosterOf } from './build-roster.ts';
+import { reportedNames, rosterOf } from './build-roster.ts';
 import { ListingReader } from './listing-reader.ts';
 import { ReportCipher } from './report-cipher.ts';
 import { Reporter } from './reporter.ts';
@@ -30,6 +31,7 @@ export const rosterService: ServiceFactory<typeof rosterContract> = (context) =>
   /** This tab comes first. */
   let members: readonly Member[] = [];
   let names: ReadonlyMap<IdentityId, string> = new Map();
+  let isOnline = false;
   let items = 0;
   let lastState = '';
 
@@ -81,31 +83,37 @@ export const rosterService: ServiceFactory<typeof rosterContract> = (context) =>
     return { ...rosterOf({ totals, groups, tabs }, self.peer), extent: 'offline' };
   }
 
-  async function listMachines(opened: GroupId[]): Promise<Roster> {
-    const listing = await reader.read(opened);
-    if (listing === undefined) return rosterOfOwnGroup();
-    const reported = listing.tabs.flatMap(({ identity, report }) =>
-      report === null ? [] : [{ identity, name: report.name }],
-    );
-    await namesClient.recordNames(context, { names: reported });
+  /** Throws unless the tab is offline, so that nobody takes one group for the whole network. */
+  function fallBack(): Roster {
+    if (isOnline) throw new FaultError('unreachable', 'The server is not answering.');
+    return rosterOfOwnGroup();
+  }
+
+  async function listMachines(opened: GroupId[], awaitsSilence: boolean): Promise<Roster> {
+    const listing = isOnline ? await reader.read(opened, awaitsSilence) : undefined;
+    if (listing === undefined) return fallBack();
+    await namesClient.recordNames(context, { names: reportedNames(listing.tabs) });
     return rosterOf(listing, self.peer);
   }
 
   return {
     contract: rosterContract,
     handlers: {
-      machines: { query: ({ opened = [] }) => listMachines(opened) },
+      machines: {
+        query: ({ opened = [], awaitsSilence = false }) => listMachines(opened, awaitsSilence),
+      },
       totals: {
         get: async () => {
           const reply = await trackerClient.getTotals(context);
-          return (reply.ok ? reply.value.body.totals : null) ?? rosterOfOwnGroup().totals;
+          return (reply.ok ? reply.value.body.totals : null) ?? fallBack().totals;
         },
       },
     },
     start() {
       context.watch(membershipContract, 'view', (view) => {
         members = view.members;
-        if (view.signaling !== 'up') reader.reset();
+        isOnline = view.signaling === 'up';
+        if (!isOnline) reader.reset();
         reportIfChanged();
       });
       context.watch(namesContract, 'names', (known) => {
