@@ -298,6 +298,9 @@ test('an app has a line for each caller, and its owner keeps the statement when 
   expect(contributed.rows).toContainEqual(
     expect.objectContaining({ id: owner.kernel.self.identity, calls: 2 }),
   );
+  expect((await clock.finish(usageOf(keeper.kernel.bus, null, {}))).rows).toMatchObject([
+    { id: app.id, kind: 'app', createdAt: expect.any(Number) },
+  ]);
   await clock.finish(app.end());
   expect(await usage(owner)).toEqual(contributed);
 });
