@@ -3,7 +3,6 @@
 // message, and forwards plain bytes to the page. It makes no decisions by timer, because timers
 // stop in hidden frames. Instead the page sends 'ping' and decides.
 import { taskRuntime } from 'virtual:task-runtime';
-import { withoutSleep } from '../../web/kernel/lib/async/without-sleep.ts';
 import {
   chatterBurstMax,
   chatterPerSecondMax,
@@ -33,6 +32,7 @@ import { TicketIssuer } from './memory-tickets.ts';
 import { PausableClock } from './pausable-clock.ts';
 import { PauseVerifier } from './pause-verifier.ts';
 import { SafepointController } from './safepoint-controller.ts';
+import { SleepMeter } from './sleep-meter.ts';
 import { WorkerThrottle } from './worker-throttle.ts';
 
 type WorkerEvent = Exclude<ReturnType<typeof parseWorkerMessage>, undefined | { t: 'idle' }>;
@@ -47,8 +47,10 @@ function relay(host: MessagePort): void {
   const unblockedClock = new PausableClock(clock.now);
   /** Also stands still while the Worker blocks at a safepoint. */
   const runningClock = new PausableClock(unblockedClock.now);
-  /** For time limits. It also stands still during a throttle or a sleep; each ping reads it. */
-  const itemClock = new PausableClock(withoutSleep(runningClock.now));
+  /** Also stands still during a throttle, as the Worker's own clock does. */
+  const unthrottledClock = new PausableClock(runningClock.now);
+  /** For time limits. It also stands still during a sleep; each ping reads it. */
+  const itemClock = new SleepMeter(unthrottledClock.now);
   let job: SandboxJob | undefined;
   let urls: string[] = [];
   let cacheWriter: CodeCacheWriter | undefined;
@@ -88,7 +90,7 @@ function relay(host: MessagePort): void {
   const sendToWorker = (message: FrameToWorker, transfer: Transferable[] = []) =>
     worker.postMessage(message, transfer);
   const verifier = new PauseVerifier(sendToWorker);
-  const throttle = new WorkerThrottle(itemClock, sendToWorker, () =>
+  const throttle = new WorkerThrottle(unthrottledClock, sendToWorker, () =>
     sendToPage({ t: 'suspended' }),
   );
   const tickets = new TicketIssuer(sendToWorker);
@@ -202,7 +204,8 @@ function relay(host: MessagePort): void {
       case 'results': {
         if (++creditsOut > sandboxCreditsMax)
           return die('flood', 'The code sent too many messages.');
-        const { results } = message;
+        const { results, sleptMs } = itemClock.deduct(message.results);
+        if (sleptMs > 0) sendToWorker({ t: 'slept', ms: sleptMs });
         running!.next += results.ends.length;
         sinceMs = itemClock.now();
         const event = { type: 'results', results } as const;
@@ -326,11 +329,12 @@ function relay(host: MessagePort): void {
           return runningClock.isPaused ? verifier.expect(pong) : verifier.challenge(false, pong);
         }
         const busy = loading || (running !== undefined && creditsOut < sandboxCreditsMax);
-        const now = awaited.size > 0 ? awaitedSince : itemClock.now();
+        const now = itemClock.now();
+        const until = awaited.size > 0 ? awaitedSince : now;
         return sendToPage({
           t: 'pong',
           n: message.n,
-          stalledMs: busy ? Math.max(0, now - sinceMs) : 0,
+          stalledMs: busy ? Math.max(0, until - sinceMs) : 0,
         });
       }
     }

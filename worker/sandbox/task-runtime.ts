@@ -101,6 +101,8 @@ const nothingToWaitFor = Promise.resolve();
 const prober = new Prober(clockNow);
 /** The shortest rest. Shorter waits cost more than they save. */
 const restMsMin = 20;
+/** A rest goes in steps, because the relay may report that its item was mostly a sleep. */
+const restStepMsMax = 1_000;
 /** An item that reads `task.now()` this often is probably trying to measure time. */
 const pollingReadings = 100;
 const randomAtLoadRefusal =
@@ -135,6 +137,7 @@ let loadedEngine: Engine | undefined;
 let loadedCodeCache: CodeCache | undefined;
 let credits = sandboxCreditsMax;
 let whenCredited: (() => void) | undefined;
+let onSlept: ((ms: number) => void) | undefined;
 let currentIndex = 0;
 /** What the code sees as the index, which differs in a rerun. */
 let currentTaskIndex = 0;
@@ -251,6 +254,8 @@ function handle(
   if (message.t === 'credits') {
     credits += message.messages;
     whenCredited?.();
+  } else if (message.t === 'slept') {
+    onSlept?.(message.ms);
   } else if (message.t === 'answer') {
     gate.run(() => pageRequests.onResponse(message));
   } else if (message.t === 'layers') {
@@ -521,6 +526,7 @@ async function runSpan(span: SentSpan): Promise<void> {
   });
   const restRatio = 100 / (span.pace?.shareOfTime ?? 100) - 1;
   let owedMs = 0;
+  onSlept = (ms) => (owedMs -= ms * restRatio);
   let startedAt = flushedAt;
   let yieldedAt = flushedAt;
   for (let index = span.first; index < span.end && !stopping; index++) {
@@ -581,6 +587,7 @@ async function runSpan(span: SentSpan): Promise<void> {
     owedMs += tookMs * restRatio;
     if (
       span.careful ||
+      tookMs >= flushEveryMs ||
       endedAt - flushedAt >= flushEveryMs ||
       finished.bytes >= flushBytes ||
       finished.count >= flushItems
@@ -599,8 +606,11 @@ async function runSpan(span: SentSpan): Promise<void> {
     if (owedMs >= restMsMin && !isLast) {
       gate.close();
       if (finished.count > 0 && credits > 0) flush();
-      await sleep(owedMs);
-      owedMs = 0;
+      while (owedMs >= restMsMin) {
+        const stepMs = owedMs < restStepMsMax ? owedMs : restStepMsMax;
+        owedMs -= stepMs;
+        await sleep(stepMs);
+      }
       yieldedAt = startedAt = clockNow();
     } else if ((isThrottled || endedAt - yieldedAt >= sliceMs) && !isLast) {
       await nextTurn(throttleGate);

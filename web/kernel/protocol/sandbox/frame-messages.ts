@@ -250,6 +250,8 @@ export type FrameToWorker =
   | { readonly t: 'resume' }
   | { readonly t: 'rewind' }
   | TicketsMessage
+  /** The machine slept for this long during the latest item, which the Worker need not rest for. */
+  | { readonly t: 'slept'; readonly ms: number }
   | { readonly t: 'credits'; readonly messages: number };
 
 /** Such a sandbox stays open while others use its core, so it holds the core until it is idle. */
