@@ -7,6 +7,7 @@ import { codecClient } from './adapters/workers/codec-client.ts';
 import { registerServiceWorker } from './adapters/browser/register-service-worker.ts';
 import { openStorage } from './adapters/storage/idb-storage.ts';
 import { durableStorage } from './adapters/storage/persistence-request.ts';
+import { ChoicesBackup } from './adapters/profile/choices-backup.ts';
 import { electLeaderTab } from './adapters/profile/leader-election.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { missingFeature } from './adapters/browser/feature-check.ts';
@@ -189,36 +190,31 @@ async function run(): Promise<void> {
     leader = tabs && new LeaderLink(tabs, clock);
     void start((followerStorage = memoryStorage(random)), 'second');
   };
-  /**
-   * The database was closed under the kernel, which would keep claiming work and losing the
-   * results. Restart in memory, and resume donating.
-   */
-  const restartInMemory = async (storageClosed: string) => {
-    snapshots.setState({ storageClosed });
-    const { resources } = snapshots.getState();
-    if ((await start(memoryStorage(random), 'leader')) && resources?.value.donating === true)
-      await lull.donate(true, resources.value.limits);
-  };
   const startAsLeader = async () => {
     const before = followerStorage;
     const formerLeader = leader;
     [followerStorage, leader] = [undefined, undefined];
     const memory = before ?? memoryStorage(random);
+    const backup = new ChoicesBackup(profile.storeName);
+    const lead = (storage: Storage, earlier?: Storage) =>
+      start(backup.protect(storage), 'leader', earlier);
     const opened = await openStorage({
       random,
       name: profile.storeName,
-      onClosed: (reason) => void restartInMemory(reason),
+      // A kernel without its database would keep claiming work, and lose the results.
+      onClosed: (storageClosed) => {
+        snapshots.setState({ storageClosed });
+        void lead(memoryStorage(random));
+      },
       // Until the database opens, this tab runs in memory and shows a warning.
       onLate: (storage) =>
-        void start(storage, 'leader', memory).then((started) => {
+        void lead(storage, memory).then((started) => {
           if (started) snapshots.setState({ storageError: '' });
         }),
     });
     // Without a database the tab still works, but stores nothing for others and shows a warning.
     if (!opened.ok) snapshots.setState({ storageError: opened.fault.message });
-    const started = await (opened.ok
-      ? start(opened.value, 'leader', before)
-      : start(memory, 'leader'));
+    const started = await (opened.ok ? lead(opened.value, before) : lead(memory));
     formerLeader?.close();
     if (started && tabs !== undefined) serveFollowers(tabs, host.bus(), (id) => lull.find(id));
     const answer = profile.takeAnswer();

@@ -2,7 +2,8 @@
 import { success, type Outcome } from './lib/outcome.ts';
 import type { Storage, WriteOp } from './platform.ts';
 import { mergedReports, reportsKey } from './services/abuse/report-outbox.ts';
-import { limitsKey, mergeChosenLimits } from './services/resources/chosen-limits.ts';
+import { consentKey, limitsKey, pauseKey } from './protocol/donors/choice-keys.ts';
+import { mergeChosenLimits } from './services/resources/chosen-limits.ts';
 import { mergeReceipts, receiptsKey } from './services/scheduler/donor/receipt-store.ts';
 
 /** Batch sizes: slices are large, all other entries are small. */
@@ -15,8 +16,8 @@ type Merge = (before: unknown, since: unknown) => unknown;
  */
 const mergers: ReadonlyMap<string, Merge> = new Map<string, Merge>([
   // The user's latest choice wins.
-  ['resources/consent', (_, since) => since],
-  ['resources/pause', (_, since) => since],
+  [consentKey, (_, since) => since],
+  [pauseKey, (_, since) => since],
   [limitsKey, mergeChosenLimits],
   [receiptsKey, mergeReceipts],
   [reportsKey, mergedReports],

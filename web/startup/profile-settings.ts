@@ -1,6 +1,7 @@
 // Wires the profile's identity and networks to the Settings page, and handles invite links.
 import { forgetRosterMemory } from '../dashboard/sources/roster-memory.ts';
 import { machineSize } from '../adapters/machine/machine-size.ts';
+import { ChoicesBackup } from '../adapters/profile/choices-backup.ts';
 import { hasStorage, removeStorage } from '../adapters/storage/idb-storage.ts';
 import { createNetworkStore } from '../adapters/profile/network-store.ts';
 import { createProfileReloader } from '../adapters/profile/reload-tabs.ts';
@@ -128,6 +129,7 @@ export function profileSettings(
     forget: async (of) => {
       unwrap(store.forget(of.network));
       forgetRosterMemory(of.network);
+      new ChoicesBackup(storeNameOf(of)).remove();
       unwrap(await removeStorage(storeNameOf(of)));
     },
     invite: {

@@ -7,7 +7,6 @@ import {
   type Limits,
 } from '../../protocol/contracts/resources.ts';
 
-export const limitsKey = 'resources/limits';
 /** Only explicit choices are stored, because a default may grow with the machine. */
 export const chosenLimitsSchema = v.partial(limitsSchema);
 export type ChosenLimits = v.InferOutput<typeof chosenLimitsSchema>;

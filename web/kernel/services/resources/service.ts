@@ -16,12 +16,8 @@ import {
 import type { Offer } from '../../protocol/donors/offer.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
-import {
-  chosenLimitsSchema,
-  withoutUndefined,
-  limitsKey,
-  type ChosenLimits,
-} from './chosen-limits.ts';
+import { consentKey, limitsKey, pauseKey } from '../../protocol/donors/choice-keys.ts';
+import { chosenLimitsSchema, withoutUndefined, type ChosenLimits } from './chosen-limits.ts';
 import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
 import {
   decideWorkers,
@@ -37,9 +33,7 @@ import { offerOf, sameOffer } from './build-offer.ts';
 import { typicalIdleSeconds, addIdlePeriod, idlePeriodsMax } from './idle-period-estimate.ts';
 import { TrafficMeter } from './traffic-meter.ts';
 
-const consentKey = 'resources/consent';
 const idlePeriodsKey = 'resources/stretches';
-const pauseKey = 'resources/pause';
 const forcedJobKey = 'resources/anyway';
 /**
  * The shortest interval between offers that only update figures. A change of state is sent
