@@ -61,6 +61,18 @@ test('a later visit needs no server, and files of earlier builds are deleted', a
   expect(cached.has('/earlier')).toBe(false);
 });
 
+test('an engine is downloaded again if the browser deletes its files', async () => {
+  const { cached, library, newLoader } = site();
+  const loader = newLoader();
+  const { assets } = unwrap(await loader.load('python'))!;
+  cached.clear();
+  const gone = () => Promise.reject(new DOMException('', 'NotReadableError'));
+  Object.assign(assets['library']!, { text: gone, slice: () => ({ arrayBuffer: gone }) });
+  expect(await textsOf(loader)).toEqual(texts);
+  expect(await textsOf(loader)).toEqual(texts);
+  expect(library.ranges).toHaveLength(2);
+});
+
 test('loads in a browser that refuses a cache', async () => {
   const { newLoader } = site();
   vi.stubGlobal('caches', { open: () => Promise.reject(new Error('refused')) });

@@ -1,5 +1,5 @@
-// Loads the engine of a runtime other than JavaScript on first use, and holds it for the lifetime of
-// the page.
+// Loads the engine of a runtime other than JavaScript on first use, and holds it for as long as its
+// files can be read.
 import { StatusError } from '../../data/http/resumable-download.ts';
 import { SharedTransfers } from '../../kernel/lib/async/shared-transfers.ts';
 import type { Transfer } from '../../kernel/lib/jobs/activity.ts';
@@ -41,6 +41,9 @@ export class EngineLoader {
     try {
       const transfer = async (report: ReportProgress) =>
         unpackEngine(engine, await this.#downloads.get(engine)!.fetch(report, fromPeers));
+      const held = await this.#engines.get(runtime, transfer, onProgress);
+      if (await isReadable(held)) return success(held);
+      this.#engines.clear();
       return success(await this.#engines.get(runtime, transfer, onProgress));
     } catch (error) {
       // File names change with each build of the site.
@@ -53,6 +56,13 @@ export class EngineLoader {
       return failure('unreachable', `The runtime could not be downloaded from the site: ${reason}`);
     }
   }
+}
+
+/** A Blob from the cache is only a reference to a file, which Chromium deletes if the disk fills up. */
+async function isReadable({ script, assets }: EngineFiles): Promise<boolean> {
+  const files = [script, ...Object.values(assets)] as Blob[];
+  const reads = await Promise.allSettled(files.map((file) => file.slice(-1).arrayBuffer()));
+  return reads.every(({ status }) => status === 'fulfilled');
 }
 
 async function unpackEngine(engine: SiteEngine, blobs: readonly Blob[]): Promise<EngineFiles> {
