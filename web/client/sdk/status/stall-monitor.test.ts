@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { failure, unwrap } from '../../../kernel/lib/outcome.ts';
 import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import { lullOf } from '../testing/lull-of.ts';
@@ -43,6 +43,24 @@ test('with full stores a job waits, says why, stops computing, and finishes once
   expect([job.state, job.reason]).toEqual(['done', '']);
   // The steward considers the waiting parts lost, so they may be repeated once.
   expect(runs).toBeLessThan(items * 1.25);
+});
+
+test('a job says that it waits for a donor whose own disk is full, although a store has room', async () => {
+  const net = await TestNetwork.open('full disk', { groups: 0, size: 24, script: tripleIn(500) });
+  let isFull = false;
+  await net.join('store', false, { profileRole: 'store' });
+  await net.join('donor', true, {
+    storage: (disk) => ({
+      ...disk,
+      write: async (...args) => (isFull ? failure('storage', 'It is full.') : disk.write(...args)),
+    }),
+  });
+  const job = await net.map(30);
+  await net.eventually(() => job.progress.committed > 0);
+  isFull = true;
+  await net.eventually(() => isWaitingFor(job, 'no-storage'), 30_000);
+  isFull = false;
+  expect(await net.settle(job.values())).toEqual(tripled(30));
 });
 
 test('full stores of another group are reported to the submitter', async () => {

@@ -132,7 +132,9 @@ export class Committer {
   ): Promise<boolean> {
     const { clock } = this.context.platform;
     const storingSince = clock.wall();
-    const result = await this.#storeWhenPossible(job, manifest, run);
+    const result = await this.#whenThereIsRoom(job, run.bytes.length, () =>
+      this.#store(job, manifest, run),
+    );
     if (result === undefined) return false;
     const storedAt = clock.wall();
     const items = run.range[1] - run.range[0];
@@ -161,38 +163,56 @@ export class Committer {
         ...(lane && { lane }),
         ...(phases.length > 0 && { phases }),
       };
-      if ((await this.announce(job, body, at)) === undefined) return false;
+      const event = await this.#whenThereIsRoom(job, 0, () => this.#createEvent(job, body, at));
+      if (event === undefined) return false;
     }
     return true;
   }
 
   /** Creates an event, and returns its id once enough members hold it. Undefined on failure. */
-  async announce(job: JobId, body: EventBody, at?: number): Promise<EventId | undefined> {
-    const done = await this.#withRetries(() =>
-      ledgerClient.createEvent(this.context, { job, body, at }, { timeoutMs: 15_000 }),
-    );
-    return done?.body.event;
+  async announce(job: JobId, body: EventBody): Promise<EventId | undefined> {
+    const event = await this.#createEvent(job, body);
+    return event === 'full' ? undefined : event;
+  }
+
+  /** An event is first written to this tab's own store, so no other store can stand in for that. */
+  async #createEvent(
+    job: JobId,
+    body: EventBody,
+    at?: number,
+  ): Promise<EventId | 'full' | undefined> {
+    let isFull = false;
+    const done = await this.#withRetries(async () => {
+      const reply = await ledgerClient.createEvent(
+        this.context,
+        { job, body, at },
+        { timeoutMs: 15_000 },
+      );
+      isFull = !reply.ok && reply.fault.code === 'storage';
+      return reply;
+    });
+    return isFull ? 'full' : done?.body.event;
   }
 
   /**
    * While the stores are full, the result waits in memory and no more of its job is claimed:
    * computing it again would not help.
    */
-  async #storeWhenPossible(
+  async #whenThereIsRoom<T>(
     job: JobId,
-    manifest: JobManifest,
-    run: FinishedRun,
-  ): Promise<ObjectId | undefined> {
-    let stored = await this.#store(job, manifest, run);
+    bytes: number,
+    store: () => Promise<T | 'full' | undefined>,
+  ): Promise<T | undefined> {
+    let stored = await store();
     if (stored !== 'full') return stored;
     const { platform } = this.context;
-    platform.report('warning', 'A result is waiting for storage: all stores are full.');
+    platform.report('warning', 'A result is waiting for storage.');
     for (let tries = 1; stored === 'full' && this.isNeeded(job); tries++) {
       // A large result waits longer, since each attempt uploads it.
-      const pauseMs = backoffMs(tries, tickMs, retryMsMax + run.bytes.length / storeBytesPerMs);
+      const pauseMs = backoffMs(tries, tickMs, retryMsMax + bytes / storeBytesPerMs);
       this.backoff.backOffFor(job, pauseMs + patienceMs, 1, 'no-storage', noStorageMessage);
       if (!(await this.context.scope.sleep(pauseMs))) break;
-      if (this.isNeeded(job)) stored = await this.#store(job, manifest, run);
+      if (this.isNeeded(job)) stored = await store();
     }
     this.backoff.reset(job);
     return stored === 'full' ? undefined : stored;
