@@ -22,3 +22,16 @@ it('leaves the duplicate of a claimed part alone, but takes a copy that is made 
   await cluster.append(other, singles(0, 1));
   expect(await cluster.claim(other)).not.toBeNull();
 });
+
+it("does not let a lost record delay its sender's other parts", async () => {
+  const cluster = await QueueCluster.of('ab');
+  const [donor, gone] = [cluster.tabs[0]!, cluster.tabs[1]!];
+  await cluster.append(donor, singles(0, 1));
+  await cluster.kill(gone);
+  const other = await cluster.add('c');
+  cluster.workers = 0;
+  await cluster.publishMembers();
+  await cluster.append(donor, singles(1, 1));
+  await cluster.append(other, singles(2, 1));
+  expect((await cluster.claim(donor))?.range).toEqual([1, 2]);
+});

@@ -329,6 +329,8 @@ export class Claimant {
     const now = this.context.platform.clock.now();
     if ((until !== undefined && now < until) || this.#backoff.isBackingOff(entry.id, now))
       return false;
+    // Each attempt would fail, and defer the sound records of the same sender.
+    if (this.group.holdersLost(entry.record.holders, now)) return false;
     const duplicate = this.#duplicates.get(entry.id);
     if (duplicate !== undefined && this.ownerOf(duplicate.of) !== null) return false;
     const free = this.ownerOf(entry.id) === null && !this.runs.covers(entry);
