@@ -31,7 +31,9 @@ export class StoreNode {
   readonly #storage: LmdbStorage;
   #peer: Peer | undefined;
   #statusTimer: NodeJS.Timeout | undefined;
+  /** When the latest refusals began. */
   #refusedAt: number | undefined;
+  #isRefusing = false;
   #isNearlyFull = false;
   #reportedJumpFrom: number | undefined;
 
@@ -77,8 +79,9 @@ export class StoreNode {
         if (clockJump) this.#warnOfClockJump(clockJump);
         if (problem !== '') {
           this.#warnThrottled(problem);
-          this.#refusedAt = performance.now();
+          if (!this.#isRefusing) this.#refusedAt = performance.now();
         }
+        this.#isRefusing = problem !== '';
         this.#isNearlyFull =
           Math.max(usedBytes / allowedBytes, objects / manifestsMax) > warningThreshold;
         if (usedBytes > warningThreshold * allowedBytes)
@@ -109,7 +112,8 @@ export class StoreNode {
   #status(): StoreStatus {
     const status = this.#storage.status();
     if (status.state !== 'ok' || this.#refusedAt === undefined) return status;
-    if (this.#isNearlyFull || performance.now() - this.#refusedAt < fullAfterRefusalMs)
+    const isRecent = performance.now() - this.#refusedAt < fullAfterRefusalMs;
+    if (this.#isRefusing || this.#isNearlyFull || isRecent)
       return { state: 'full', reason: 'it has refused data' };
     this.#refusedAt = undefined;
     return status;

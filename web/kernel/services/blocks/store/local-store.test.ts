@@ -259,6 +259,19 @@ describe('a full store', () => {
     expect(store.usage().usedBytes).toBe(bytes.length);
   });
 
+  it('stops reporting a full disk once there is room, without another write', async () => {
+    const { storage, store, fits } = setUp();
+    const estimate = vi.spyOn(storage, 'estimate');
+    const problemIf = async (refusesWrites: boolean) => {
+      estimate.mockResolvedValue({ usedBytes: 0, quotaBytes: 0, refusesWrites });
+      await store.sweep();
+      return store.usage().problem;
+    };
+    vi.spyOn(storage, 'write').mockResolvedValue(failure('storage', 'The disk is full.'));
+    expect(await fits('a')).toBe(false);
+    expect([await problemIf(true), await problemIf(false)]).toEqual(['The disk is full.', '']);
+  });
+
   it('counts the space reserved for logs, and a write until it fails, against the limit', async () => {
     const { clock, storage, store, fits } = setUp();
     store.limit(3 * size);

@@ -140,7 +140,9 @@ export class StorageQuota {
 
   /** Reads the browser's estimate again, and gradually raises the observed limit. */
   async refresh(): Promise<void> {
-    const { quotaBytes, usedBytes } = await this.storage.estimate();
+    const { quotaBytes, usedBytes, refusesWrites } = await this.storage.estimate();
+    // No write may come to show that the disk has room again.
+    if (refusesWrites === false) this.setError('');
     // A quota of 0 means unknown, not full.
     if (quotaBytes > 0)
       this.#hostBytes = Math.max(
