@@ -31,7 +31,7 @@ import {
   type Service,
   type ServiceContext,
 } from './service.ts';
-import { UriManager, type Registration } from './uri-manager.ts';
+import { UriManager, type PortListener, type Registration } from './uri-manager.ts';
 import { ExpiryClock } from './runtime/expiry-clock.ts';
 
 /** The network manager as the dispatcher sees it. */
@@ -55,6 +55,8 @@ interface PublicationTopic {
   readonly subscribers: Map<string, (body: unknown) => void>;
 }
 
+const unknownService = (name: string) => failure('unknown-uri', `Unknown service "${name}".`);
+
 export class Dispatcher {
   readonly uris: UriManager;
   readonly #local: Caller;
@@ -62,6 +64,8 @@ export class Dispatcher {
   readonly #topics = new Map<string, PublicationTopic>();
   readonly #contracts = new Map<string, Contract>();
   readonly #pending = new Map<string, number>();
+  /** These stand in for the services that have yet to start. */
+  readonly #expected = new Map<string, PortListener>();
   /** Settles the local requests that await a reply. */
   readonly #unanswered = new Set<(reply: Reply) => void>();
   /** Listeners of this tab's own remote subscriptions, by the number in the notify URI. */
@@ -101,6 +105,19 @@ export class Dispatcher {
   resubscribe(peer: PeerId): void {
     for (const { from, subscribe } of this.#remoteSubscriptions.values())
       if (from === peer) subscribe();
+  }
+
+  /**
+   * A peer joins its group before its last services have started. So other peers' requests for
+   * `services` wait, instead of failing, until `starting` has settled.
+   */
+  expect(services: readonly string[], starting: Promise<unknown>): void {
+    const settled = Promise.allSettled([starting]).then(() => this.#expected.clear());
+    for (const service of services)
+      this.#expected.set(service, async (...request) => {
+        await settled;
+        return this.uris.resolve(service)?.(...request) ?? unknownService(service);
+      });
   }
 
   /** Call once the services have stopped: they may never reply. */
@@ -324,8 +341,9 @@ export class Dispatcher {
     message: Message,
     from: Caller,
   ): Promise<Reply> {
-    const listener = this.uris.resolve(service);
-    if (listener === undefined) return failure('unknown-uri', `Unknown service "${service}".`);
+    const listener =
+      this.uris.resolve(service) ?? (from.local ? undefined : this.#expected.get(service));
+    if (listener === undefined) return unknownService(service);
     if (message.header.verb === 'subscribe' || message.header.verb === 'unsubscribe') {
       return this.#subscribeRemote(service, path[0] ?? '', message, from);
     }

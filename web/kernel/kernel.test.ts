@@ -2,11 +2,12 @@ import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
 import { startKernel } from './kernel.ts';
-import { failure } from './lib/outcome.ts';
+import { failure, unwrap } from './lib/outcome.ts';
 import { memoryStorage } from './memory-storage.ts';
 import type { Platform } from './platform.ts';
 import { contract, operation } from './protocol/contract.ts';
 import { membershipContract } from './protocol/contracts/membership.ts';
+import { storageContract } from './protocol/contracts/storage.ts';
 import { empty } from './protocol/schemas.ts';
 import { serviceCatalogue, type AnyServiceFactory } from './service-catalogue.ts';
 import { MemoryDirectory } from './testing/memory-directory.ts';
@@ -269,6 +270,30 @@ test('two tabs meet through the directory, and a departure is seen immediately',
   );
   await clock.finish(ada.stop());
   expect([...ada.reports, ...bob.reports].filter(({ level }) => level === 'bug')).toEqual([]);
+});
+
+test('a peer that is listed while it still starts answers on its later services', async () => {
+  const clock = new VirtualClock();
+  const net = new MemoryNetwork(clock, seededRandom('net'));
+  const meeting = new MemoryDirectory(clock, seededRandom('directory'));
+  const boot = (name: string, catalogue = serviceCatalogue) => {
+    const ports = { transport: net.transport(), directory: meeting.directory() };
+    const { platform } = testPlatform({ name, clock, ...ports });
+    return startKernel(platform, { bootDocument: siteDocument, network: 'public', catalogue });
+  };
+  const slow: AnyServiceFactory = (context) => ({
+    contract: quiet,
+    handlers: { nothing: { get: () => ({}) } },
+    start: async () => void (await context.scope.sleep(3_000)),
+  });
+  const ada = unwrap(await clock.finish(boot('ada')));
+  const booting = boot('bob', new Map([...serviceCatalogue, ['dormancy', slow]]));
+  const listed = async () =>
+    unwrap(await ada.bus.ask(membershipContract, 'members', 'query', {})).body.members[1]?.peer;
+  await clock.until(async () => (await listed()) !== undefined, 2_000, 'that they meet');
+  const reply = ada.bus.ask(storageContract, 'values', 'query', {}, { peer: (await listed())! });
+  expect(await clock.finish(reply)).toMatchObject({ ok: true, value: { body: [] } });
+  await clock.finish(Promise.all([ada.stop(), unwrap(await booting).stop()]));
 });
 
 test('a tab whose network driver fails still works, and reports the cause', async () => {

@@ -136,22 +136,38 @@ class Boot {
       await this.#stop();
       return network;
     }
-    const started: string[] = [];
     const more = unlistedServices.filter(
       (name) => this.catalogue.has(name) && !plan.services.includes(name),
     );
     const first = servicesStartedFirst.filter((name) => this.catalogue.has(name));
-    for (const name of new Set([
-      ...first,
-      ...plan.services.filter((listed) => !retiredServices.includes(listed)),
-      ...more,
-    ])) {
+    const listed = plan.services.filter((name) => !retiredServices.includes(name));
+    const services = [...new Set([...first, ...listed, ...more])];
+    const starting = this.#startServices(services, dispatcher, security);
+    dispatcher.expect(services, starting);
+    const started = await starting;
+    if (!started.ok) {
+      await this.#stop();
+      return started;
+    }
+    return success({
+      bus: started.value,
+      self: this.#self,
+      services,
+      local,
+      networkNotice: () => this.#networkNotice,
+      stop: () => this.#stop(),
+    });
+  }
+
+  /** Resolves with the kernel's own bus, once the deny list and the traffic limits are in force. */
+  async #startServices(
+    names: readonly string[],
+    dispatcher: Dispatcher,
+    security: SecurityManager,
+  ): Promise<Outcome<Bus>> {
+    for (const name of names) {
       const outcome = await this.#startService(name, dispatcher);
-      if (!outcome.ok) {
-        await this.#stop();
-        return outcome;
-      }
-      started.push(name);
+      if (!outcome.ok) return outcome;
     }
     const bus = dispatcher.bus('kernel');
     this.#stops.push({ what: 'deny list', stop: enforceDenyList(bus, security) });
@@ -159,14 +175,7 @@ class Boot {
       what: 'traffic limits',
       stop: bus.watch(resourcesContract, 'state', (state) => security.traffic.update(state)),
     });
-    return success({
-      bus,
-      self: this.#self,
-      services: started,
-      local,
-      networkNotice: () => this.#networkNotice,
-      stop: () => this.#stop(),
-    });
+    return success(bus);
   }
 
   /**
