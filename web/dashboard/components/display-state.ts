@@ -14,17 +14,18 @@ import {
 
 /** `hasWorkers`: whether a donor holds a part right now; null if unknown. */
 export function displayStateOf(
-  job: Pick<JobSummary, 'state'> & ItemCounts,
+  job: Pick<JobSummary, 'state' | 'isLoading'> & ItemCounts,
   hasWorkers: boolean | null,
   isEvicted = false,
 ): DisplayState {
   const { state, failed } = job;
   const items = totalCount(job);
-  const plain = (shown: DisplayState['state']): DisplayState => ({
+  const plain = (shown: JobSummary['state']): DisplayState => ({
     state: shown,
     tone: toneOfState[shown],
     beside: '',
   });
+  if (state === 'queued' && job.isLoading) return { state: 'loading', tone: 'mute', beside: '' };
   if (isEvicted) return { state, tone: 'mute', beside: 'results removed or offline' };
   if (state === 'done' && failed > 0)
     return doneCount(job) === 0 && !job.withdrawn

@@ -21,7 +21,7 @@ export const toneOfState: Record<JobState, Tone> = {
   cancelled: 'mute',
 };
 
-/** A live region with exactly one of queued, running, paused, done, failed or cancelled. */
+/** A live region with exactly one of loading, queued, running, paused, done, failed or cancelled. */
 export const JobStateBadge = ({ shown: { state, tone, beside } }: { shown: DisplayState }) => (
   <span className="job-state">
     <span role="status" className={`pill ${tone}`}>
@@ -34,7 +34,7 @@ export const JobStateBadge = ({ shown: { state, tone, beside } }: { shown: Displ
 );
 
 export interface DisplayState {
-  readonly state: Exclude<JobState, 'uploading'>;
+  readonly state: Exclude<JobState, 'uploading'> | 'loading';
   readonly tone: Tone;
   /** Detail shown beside the state, or ''. */
   readonly beside: string;

@@ -129,7 +129,7 @@ function FoundJob({ job }: { job: Job }) {
     job.state === 'uploading'
       ? null
       : displayStateOf(
-          { state: job.state, ...job.progress },
+          { state: job.state, isLoading: summary?.isLoading, ...job.progress },
           idle || !canRun ? false : job.progress.running > 0 ? true : null,
         );
   // If no donor is working on the job, any remaining claim has been released or its tab has closed.
@@ -149,19 +149,18 @@ function FoundJob({ job }: { job: Job }) {
       : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
   const hasOutcomes = ended || job.progress.committed + job.progress.failed > 0;
   const hasOtherItems = hasLocalWork(job.progress) || job.progress.reused !== undefined;
-  const progressCard =
-    isDone && !hasOtherItems ? null : (
-      <ProgressCard
-        job={job}
-        overview={overview}
-        mine={mine && !isJobOfCalls(summary)}
-        idle={idle}
-      />
-    );
+  const isLoading = shown?.state === 'loading';
+  const progressCard = isLoading ? (
+    <div className="card">
+      <Skeleton lines={2} label="Loading the job’s progress" />
+    </div>
+  ) : isDone && !hasOtherItems ? null : (
+    <ProgressCard job={job} overview={overview} mine={mine && !isJobOfCalls(summary)} idle={idle} />
+  );
   const itemsCard = (
     <section className="card stack" aria-label="Items in order">
       <h2>{hasOtherItems ? 'Items offered to donors' : 'Items, in order'}</h2>
-      {overview === null ? (
+      {overview === null || isLoading ? (
         <Skeleton lines={5} />
       ) : (
         <ItemsGrid items={job.progress.items} spans={spans} />
@@ -180,7 +179,9 @@ function FoundJob({ job }: { job: Job }) {
           </div>
         </>
       )}
-      {overview === null || (overview.contributors.length === 0 && job.progress.committed > 0) ? (
+      {overview === null ||
+      isLoading ||
+      (overview.contributors.length === 0 && job.progress.committed > 0) ? (
         <Skeleton lines={3} />
       ) : (
         <JobDonorTable overview={overview} own={own} ended={ended} />
@@ -204,11 +205,13 @@ function FoundJob({ job }: { job: Job }) {
       <FirstJobNextSteps job={job} />
       <ExpiryNotice job={job} mine={mine} />
       <InputNotes job={job} />
-      <StatusNotice
-        job={job}
-        mine={mine}
-        waitsFor={idle && status !== null ? formatWaitingMachines(status) : ''}
-      />
+      {isLoading ? null : (
+        <StatusNotice
+          job={job}
+          mine={mine}
+          waitsFor={idle && status !== null ? formatWaitingMachines(status) : ''}
+        />
+      )}
       {picture === null ? (
         progressCard
       ) : (

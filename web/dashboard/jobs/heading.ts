@@ -13,5 +13,5 @@ export function jobsHeadingOf(mine: readonly DisplayState['state'][] | null): st
     return queued === 1
       ? 'One of your jobs is waiting for an idle machine'
       : `${queued} of your jobs are waiting for idle machines`;
-  return 'None of your jobs is running';
+  return of('loading') > 0 ? 'Your jobs' : 'None of your jobs is running';
 }

@@ -238,7 +238,7 @@ const Row = memo(function Row({
       </td>
       <td className="bar-cell">
         {/* A job that succeeded needs no progress bar. */}
-        {shown.state === 'done' && job.failed === 0 ? null : (
+        {shown.state === 'loading' || (shown.state === 'done' && job.failed === 0) ? null : (
           <JobBar label={`${job.manifest.name}, progress`} counts={job} />
         )}
       </td>
@@ -246,7 +246,7 @@ const Row = memo(function Row({
         {job.failed > 0 && shown.beside === '' ? (
           <span className="wrong">{count(job.failed)} failed · </span>
         ) : null}
-        {done === items ? null : <>{count(done)} of </>}
+        {done === items || shown.state === 'loading' ? null : <>{count(done)} of </>}
         {count(items)}
         {hasLocalWork(job) && <div className="sm mute">{count(job.committed)} by donors</div>}
         {job.reused && <div className="sm mute">{count(job.reused)} from earlier runs</div>}

@@ -23,8 +23,9 @@ const rangesMax = 10_000;
  * often.
  */
 const urgentEveryMs = (jobs: number) => Math.min(jobsPublishEveryMs, Math.max(20, jobs / 20));
-/** While items are being decided, the rate changes even if nothing else does. */
-const rateEveryMs = 1_000;
+/** A rate decays, and the wait for events ends, even if nothing happens. */
+const changesByItself = (job: JobSummary) => job.ratePerSecond > 0 || job.isLoading === true;
+const refreshEveryMs = 1_000;
 
 export class JobPublisher {
   readonly #summaries = new Map<JobId, JobSummary>();
@@ -98,7 +99,7 @@ export class JobPublisher {
       if (
         cached === undefined ||
         this.#changed.has(log.id) ||
-        cached.ratePerSecond > 0 ||
+        changesByItself(cached) ||
         cached.unwritable
       )
         this.#summaries.set(log.id, this.summaryOf(log));
@@ -138,7 +139,7 @@ export class JobPublisher {
       { jobs: jobs.flatMap(asRunning) },
       this.context.self.peer,
     );
-    if (jobs.some((job) => job.ratePerSecond > 0)) this.#schedule(rateEveryMs);
+    if (jobs.some(changesByItself)) this.#schedule(refreshEveryMs);
   }
 }
 
@@ -190,6 +191,7 @@ function summaryOf(log: JobLog, nowMs: number): JobSummary {
     manifest: log.manifest,
     state,
     activity: activityOf(log),
+    ...(state === 'queued' && nowMs < log.loadsUntil && { isLoading: true }),
     items: fold.items,
     open: fold.open,
     batches: fold.batches.length,

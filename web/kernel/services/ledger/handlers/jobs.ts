@@ -74,6 +74,7 @@ export function jobHandlers(
     if (tooMany !== undefined) throw new FaultError('overloaded', tooMany, 'job-quota');
     if (!members.keepsHistory) await releases.findRoom(self.identity);
     const log = unwrap(await store.storeVerifiedJob(unwrap(await signJob(platform, manifest))));
+    log.markLoaded();
     return { job: log.id, acknowledged: await announce(log) };
   }
 

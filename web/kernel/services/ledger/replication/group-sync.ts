@@ -97,7 +97,10 @@ export class GroupSync {
       const [entry] = clocks;
       const theirs = IntervalClock.from((entry ?? ours).clock);
       this.relations.record(group, log, theirs);
-      if (entry === undefined) return success(undefined);
+      if (entry === undefined) {
+        log.markLoaded();
+        return success(undefined);
+      }
       const stored = await this.store.events.storeChunk(log, events[0] ?? { events: [] }, peer);
       if (!stored.ok) return stored;
       this.relations.record(group, log, theirs, stored.value.fresh);

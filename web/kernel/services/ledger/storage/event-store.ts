@@ -78,6 +78,7 @@ export class EventStore {
       return failure('malformed', 'The packed events are malformed.');
     }
     const stored = await this.storeEvents(log, [...events, ...opened]);
+    log.markLoaded();
     const forged = stored.ok ? stored.value.refused.filter(({ isForged }) => isForged).length : 0;
     if (forged > 0)
       this.platform.report(

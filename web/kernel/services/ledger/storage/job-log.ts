@@ -81,6 +81,8 @@ export class JobLog {
   release: RetentionRecord | undefined;
   /** Why a donor has refused the job. Only its submitter records this. */
   refusal: string | undefined;
+  /** By the monotonic clock: until when its events are expected to follow its manifest. */
+  loadsUntil = -Infinity;
   /** Whether the archive has a record of this very version. */
   isArchived = false;
   /** By the monotonic clock. */
@@ -147,6 +149,11 @@ export class JobLog {
     if (this.fold.ended) return this.fold.state;
     if (this.#isStoppedByRetentionRecord) return 'cancelled';
     return this.suspension === undefined && !this.isCallerAway ? this.fold.state : 'paused';
+  }
+
+  /** Call once a peer has sent its events, or has turned out to have none. */
+  markLoaded(): void {
+    this.loadsUntil = -Infinity;
   }
 
   get isMarkedSharded(): boolean {

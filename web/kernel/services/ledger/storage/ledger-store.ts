@@ -49,6 +49,11 @@ const clockSkewMsMax = 3_600_000;
 
 const jobEvictedReason = 'The job was removed to make room for other work.';
 
+/** A job that is older when it arrives may have events elsewhere. */
+const newJobMs = 2_000;
+/** The peer that sent a manifest may leave before it has sent the events. */
+const loadingMsMax = 10_000;
+
 export class LedgerStore {
   readonly index = new JobIndex();
   readonly events: EventStore;
@@ -307,6 +312,9 @@ export class LedgerStore {
       return confirmed;
     }
     const log = this.#createLog(job);
+    const { clock } = this.platform;
+    if (clock.wall() - job.manifest.createdAt > newJobMs)
+      log.loadsUntil = clock.now() + loadingMsMax;
     this.#put(log);
     if (log.fold.ended) log.endedAt = this.platform.clock.wall();
     this.listener.changed(log, [], log.fold.ended);

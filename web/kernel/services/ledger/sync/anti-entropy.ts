@@ -301,11 +301,13 @@ export class AntiEntropy {
     response: ClocksReply,
   ): Promise<{ fresh: number; failed: boolean }> {
     let fresh = 0;
+    const offered: JobLog[] = [];
     for (const signed of response.jobs) {
       const before = this.store.index.changes;
       const stored = await this.store.storeJob(signed);
       if (!stored.ok && stored.fault.code === 'storage') return { fresh, failed: true };
       if (stored.ok && this.store.index.changes > before) fresh++;
+      if (stored.ok) offered.push(stored.value);
     }
     for (const { job, ...chunk } of response.events) {
       const log = await this.store.open(job);
@@ -314,6 +316,7 @@ export class AntiEntropy {
       if (!stored.ok) return { fresh, failed: true };
       fresh += stored.value.fresh;
     }
+    if (!response.more) for (const log of offered) log.markLoaded();
     return { fresh, failed: false };
   }
 
