@@ -1,5 +1,4 @@
 // Wires the profile's identity and networks to the Settings page, and handles invite links.
-import { forgetRosterMemory } from '../dashboard/sources/roster-memory.ts';
 import { machineSize } from '../adapters/machine/machine-size.ts';
 import { ChoicesBackup } from '../adapters/profile/choices-backup.ts';
 import { hasStorage, removeStorage } from '../adapters/storage/idb-storage.ts';
@@ -7,6 +6,7 @@ import { createNetworkStore } from '../adapters/profile/network-store.ts';
 import { createProfileReloader } from '../adapters/profile/reload-tabs.ts';
 import { identityIdOf, webDigest, type Identity } from '../adapters/profile/web-crypto.ts';
 import type { PendingInvite, ProfileSource } from '../dashboard/sources/profile-source.ts';
+import { forgetRosterMemory } from '../dashboard/sources/roster-memory.ts';
 import { bytesOfHex, hexOf } from '../kernel/lib/bytes/bytes.ts';
 import { identityId } from '../kernel/lib/ids.ts';
 import {

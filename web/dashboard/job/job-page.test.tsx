@@ -247,6 +247,7 @@ test('a finished job shows how it was run, and is saved, shared and cloned', asy
   await page.shows(/took [\d.]+ s4 itemsseed moon/);
   await page.part('region', 'Reduced result').shows(/sum9share0.3333/i);
   await page.part('region', 'Result storage').shows('The results expire in 5 days.');
+  await page.expand('Run details');
   await showsRows(page, 'Throughput and peers', [[`${donor.lull.self.name}idle`, '4', '2.0 s']]);
   const source = await page.expand('Code and arguments');
   await source.shows(`export default (n) => 3 * nReduce step${reduce}Argumentshigh tide`);
