@@ -1,8 +1,9 @@
 // Marks the branches that poll, unwind or rewind as unlikely, in the standard branch hint section.
 // An engine then moves that code and its register spills off the hot path, or ignores the section.
 import { stateOf } from './fast-and-slow-bodies.ts';
-import { InstructionReader, op, skipLocals } from './instruction-reader.ts';
-import { readModule, section, type WasmModule } from './read-module.ts';
+import { InstructionReader, skipLocals } from './instruction-reader.ts';
+import { op, section } from './opcodes.ts';
+import { readModule, type WasmModule } from './read-module.ts';
 import { WasmWriter } from './wasm-bytes.ts';
 
 const branchHintSection = 'metadata.code.branch_hint';

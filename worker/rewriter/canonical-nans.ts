@@ -1,7 +1,7 @@
 // NaN canonicalisation. The bit pattern of a NaN depends on the processor, and a program can
 // observe it in memory or by its sign. So a floating-point result is canonicalised wherever it goes
 // anywhere but into the next floating-point operation.
-import { op } from './instruction-reader.ts';
+import { op } from './opcodes.ts';
 import type { WasmWriter } from './wasm-bytes.ts';
 
 export type FloatType = 'f32' | 'f64' | 'f32x4' | 'f64x2';

@@ -1,6 +1,7 @@
 // Turns a module's start function into an export, so that instantiating it runs none of its code.
 import { ifDecodable } from './instruction-reader.ts';
-import { readModule, section } from './read-module.ts';
+import { section } from './opcodes.ts';
+import { readModule } from './read-module.ts';
 import { WasmReader, WasmWriter } from './wasm-bytes.ts';
 
 const exportName = 'lull.start';

@@ -2,8 +2,9 @@
 // bodies: the fast one omits the checks, and delegates to the slow one during a rewind. It uses a
 // tail call, so that a stack of maximum depth still fits when it is rewound.
 import { WasmReader, unsignedLeb, WasmWriter } from './wasm-bytes.ts';
-import { InstructionReader, op, skipLocals } from './instruction-reader.ts';
-import { readModule, section, type WasmModule } from './read-module.ts';
+import { InstructionReader, skipLocals } from './instruction-reader.ts';
+import { op, section } from './opcodes.ts';
+import { readModule, type WasmModule } from './read-module.ts';
 import { writePeeled } from './loop-peeling.ts';
 
 /** Values of asyncify's state; 0 is normal execution. */

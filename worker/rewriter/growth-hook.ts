@@ -1,12 +1,12 @@
 // Makes a program call its host after each `memory.grow`, before it can write to the new pages. The
 // call goes through a table of its own, so no index changes and saved states stay valid.
-import { ifDecodable, InstructionReader, op, skipLocals } from './instruction-reader.ts';
-import { readModule, section, type WasmModule } from './read-module.ts';
+import { ifDecodable, InstructionReader, skipLocals } from './instruction-reader.ts';
+import { op, section } from './opcodes.ts';
+import { readModule, type WasmModule } from './read-module.ts';
 import { unsignedLeb, WasmReader, WasmWriter } from './wasm-bytes.ts';
 
 const exportName = 'lull.grown';
-const tableSection = 4;
-const [tableGet, refIsNull, elseBranch, funcref] = [0x25, 0xd1, 0x05, 0x70];
+const funcref = 0x70;
 const procedureType = [0x60, 0, 0];
 
 /** Exports its import: a table accepts only WebAssembly functions. */
@@ -30,20 +30,20 @@ export function withGrowthHook(program: Uint8Array<ArrayBuffer>): Uint8Array<Arr
   const module = ifDecodable(() => readModule(program));
   if (module === undefined) return program;
   const sections = [...module.sections];
-  if (!sections.some(({ id }) => id === tableSection)) {
-    const at = sections.findIndex(({ id }) => id > tableSection);
-    sections.splice(at, 0, { id: tableSection, from: 0, to: 0 });
+  if (!sections.some(({ id }) => id === section.table)) {
+    const at = sections.findIndex(({ id }) => id > section.table);
+    sections.splice(at, 0, { id: section.table, from: 0, to: 0 });
   }
-  const tables = sections.find(({ id }) => id === tableSection)!;
+  const tables = sections.find(({ id }) => id === section.table)!;
   const table = unsignedLeb(new WasmReader(program.subarray(tables.from, tables.to)).leb());
   const call = [
     // The table is still empty while a start function runs.
-    [op.i32Const, 0, tableGet, ...table, refIsNull, op.if, 0x40, elseBranch],
+    [op.i32Const, 0, op.tableGet, ...table, op.refIsNull, op.if, 0x40, op.else],
     [op.i32Const, 0, op.callIndirect, ...unsignedLeb(module.signatures.length), ...table, op.end],
   ].flat();
   const appended: Readonly<Record<number, readonly number[]>> = {
     [section.type]: procedureType,
-    [tableSection]: [funcref, 0, 1],
+    [section.table]: [funcref, 0, 1],
     [section.export]: [exportName.length, ...new TextEncoder().encode(exportName), 1, ...table],
   };
   const write = new WasmWriter();

@@ -6,13 +6,13 @@ import {
   type StoppableMetadata,
 } from '../../web/data/values/wasi/stoppable-format.ts';
 import { WasmReader, signedLeb, unsignedLeb, WasmWriter } from './wasm-bytes.ts';
-import { InstructionReader, NotStoppable, op } from './instruction-reader.ts';
+import { InstructionReader, NotStoppable } from './instruction-reader.ts';
+import { op, section } from './opcodes.ts';
 import {
   readElementSegment,
   readConstExpression,
   readNumberType,
   readModule,
-  section,
   type WasmModule,
 } from './read-module.ts';
 import { NanFinder, writeCanonical, type FloatType } from './canonical-nans.ts';

@@ -4,7 +4,8 @@
 //
 //   loop { slow }   becomes   block $exit { block $next { slow; br $exit } loop { fast } }
 import type { WasmWriter } from './wasm-bytes.ts';
-import { InstructionReader, op } from './instruction-reader.ts';
+import { InstructionReader } from './instruction-reader.ts';
+import { op } from './opcodes.ts';
 import { isBranch, writeBranch } from './relabel-branch.ts';
 
 const none = 0x40;

@@ -1,5 +1,6 @@
 // The code that counts polls: it decrements a global, and calls the machine when that runs out.
-import { InstructionReader, op } from './instruction-reader.ts';
+import { InstructionReader } from './instruction-reader.ts';
+import { op } from './opcodes.ts';
 import { unsignedLeb } from './wasm-bytes.ts';
 
 const none = 0x40;

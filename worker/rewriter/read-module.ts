@@ -1,21 +1,7 @@
 // Reads the sections and index spaces of a WebAssembly module, without decoding function bodies.
 import { WasmReader } from './wasm-bytes.ts';
-import { InstructionReader, unsupportedFeatures, NotStoppable, op } from './instruction-reader.ts';
-
-export const section = {
-  ...{
-    custom: 0,
-    type: 1,
-    import: 2,
-    function: 3,
-    memory: 5,
-    global: 6,
-    export: 7,
-    start: 8,
-    element: 9,
-    code: 10,
-  },
-} as const;
+import { InstructionReader, unsupportedFeatures, NotStoppable } from './instruction-reader.ts';
+import { op, section } from './opcodes.ts';
 
 export interface Section {
   readonly id: number;

@@ -1,5 +1,6 @@
 // Copies a branch into code that is nested differently from the original.
-import { op, type InstructionReader } from './instruction-reader.ts';
+import type { InstructionReader } from './instruction-reader.ts';
+import { op } from './opcodes.ts';
 import { WasmReader, type WasmWriter } from './wasm-bytes.ts';
 
 export const isBranch = (code: number): boolean =>

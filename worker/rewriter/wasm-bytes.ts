@@ -1,5 +1,13 @@
 // Reads and writes the primitives of the WebAssembly binary format: bytes, LEB128 integers and
-// strings.
+// strings. The sandbox uses this beside untrusted code, which can replace any built-in. So only
+// `text`, `copy` and the two functions at the end may call one.
+
+const Bytes = Uint8Array;
+
+/** The bytes are malformed, or use a feature that the decoder does not know. */
+export class Undecodable extends Error {
+  override readonly name = 'Undecodable';
+}
 
 export class WasmReader {
   constructor(
@@ -19,6 +27,12 @@ export class WasmReader {
     }
     return value;
   }
+  /** The length of a vector, each of whose entries takes at least one byte. */
+  count(): number {
+    const count = this.leb();
+    if (this.bytes[this.at + count - 1] === undefined) throw new Undecodable('a truncated vector');
+    return count;
+  }
   skipLeb(): void {
     while (this.byte() > 127);
   }
@@ -30,23 +44,31 @@ export class WasmReader {
 }
 
 export class WasmWriter {
-  private bytes = new Uint8Array(65_536);
-  private length = 0;
+  #capacity = 65_536;
+  #bytes = new Bytes(this.#capacity);
+  #length = 0;
 
   finish(): Uint8Array<ArrayBuffer> {
-    return this.bytes.slice(0, this.length);
+    return this.#resized(this.#length);
   }
   put(...bytes: readonly number[]): void {
-    this.reserve(bytes.length);
-    for (const byte of bytes) this.bytes[this.length++] = byte;
+    this.copyRange(bytes, 0, bytes.length);
   }
+  /** An unsigned 32-bit LEB128. */
   leb(value: number): void {
-    this.put(...unsignedLeb(value));
+    this.#reserve(5);
+    for (; value > 127; value >>>= 7) this.#bytes[this.#length++] = value | 128;
+    this.#bytes[this.#length++] = value;
   }
   copy(bytes: Uint8Array): void {
-    this.reserve(bytes.length);
-    this.bytes.set(bytes, this.length);
-    this.length += bytes.length;
+    this.copyRange(bytes, 0, bytes.length);
+  }
+  copyRange(source: ArrayLike<number>, from: number, to: number): void {
+    this.#reserve(to - from);
+    const bytes = this.#bytes;
+    let length = this.#length;
+    for (let at = from; at < to; at++) bytes[length++] = source[at]!;
+    this.#length = length;
   }
   text(text: string): void {
     const bytes = new TextEncoder().encode(text);
@@ -56,17 +78,22 @@ export class WasmWriter {
   /** Prefixes the output of `write` with its size. */
   sized(write: () => void): void {
     this.put(128, 128, 128, 128, 0);
-    const from = this.length;
+    const from = this.#length;
     write();
-    let size = this.length - from;
-    for (let at = from - 5; at < from; at++, size = Math.floor(size / 128))
-      this.bytes[at] = (size % 128) + (at < from - 1 ? 128 : 0);
+    let size = this.#length - from;
+    for (let at = from - 5; at < from; at++, size >>>= 7)
+      this.#bytes[at] = (size & 127) + (at < from - 1 ? 128 : 0);
   }
-  private reserve(more: number): void {
-    if (this.length + more <= this.bytes.length) return;
-    const larger = new Uint8Array(Math.max(this.length + more, this.bytes.length * 2));
-    larger.set(this.bytes.subarray(0, this.length));
-    this.bytes = larger;
+  #reserve(more: number): void {
+    if (this.#length + more <= this.#capacity) return;
+    this.#capacity = 2 * (this.#length + more);
+    this.#bytes = this.#resized(this.#capacity);
+  }
+  #resized(size: number): Uint8Array<ArrayBuffer> {
+    const resized = new Bytes(size);
+    const bytes = this.#bytes;
+    for (let at = this.#length - 1; at >= 0; at--) resized[at] = bytes[at]!;
+    return resized;
   }
 }
 
