@@ -2,9 +2,10 @@
 // has a maximum. JavaScript's heap has no such limit; the page watches for jobs that fill it.
 // Untrusted code shares this realm and could replace methods, so this code calls only functions
 // that it captured beforehand, and otherwise reads and writes by index.
+import { replaceConstructor, replaceMember } from './replace-members.ts';
 
 const pageBytes = 65_536;
-const { apply, construct, defineProperty } = Reflect;
+const { apply, construct } = Reflect;
 const U8 = Uint8Array;
 const bigint = BigInt;
 const { isView } = ArrayBuffer;
@@ -145,13 +146,13 @@ export function capWebAssembly(wasm: typeof WebAssembly, mebibytes: number): voi
     construct(Memory, [cappedDescriptor(descriptor, pages)], newTarget),
   );
   for (const name of ['exports', 'imports', 'customSections'] as const)
-    defineProperty(wasm.Module, name, { value: Module[name], configurable: true, writable: true });
-  set(
+    replaceMember(wasm.Module, name, Module[name]);
+  replaceMember(
     wasm,
     'compile',
     async (source: unknown) => (await apply(compile, wasm, [capped(source)])) as unknown,
   );
-  set(
+  replaceMember(
     wasm,
     'instantiate',
     async (source: unknown, imports: unknown) =>
@@ -211,32 +212,3 @@ function lengthGetters(): { buffer: (value: unknown) => boolean } {
     },
   };
 }
-
-/**
- * The new constructor takes over the old one's prototype, so that nothing leads back to the old
- * one.
- */
-function replaceConstructor(
-  wasm: object,
-  name: string,
-  old: { prototype: object },
-  make: (newTarget: new () => unknown, argument: unknown) => object,
-): void {
-  const replaced = function (this: unknown, argument: unknown): object {
-    if (new.target === undefined)
-      throw new TypeError(`WebAssembly.${name} must be invoked with 'new'`);
-    return make(new.target as unknown as new () => unknown, argument);
-  };
-  defineProperty(replaced, 'name', { value: name });
-  defineProperty(replaced, 'prototype', { value: old.prototype, writable: false });
-  defineProperty(old.prototype, 'constructor', {
-    value: replaced,
-    configurable: true,
-    writable: true,
-  });
-  set(wasm, name, replaced);
-}
-
-const set = (owner: object, name: string, value: unknown) => {
-  defineProperty(owner, name, { value, configurable: true, writable: true });
-};

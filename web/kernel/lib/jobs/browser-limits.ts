@@ -1,0 +1,13 @@
+// Recognises the errors of items that may succeed in another browser.
+import { stackOverflow } from './interpreter-crash.ts';
+
+/** Starts the error about a module to which the sandbox cannot add termination polls. */
+export const unpollablePrefix = 'This browser cannot stop WebAssembly that has';
+
+/** The words of JavaScript and of a compiled program for a full stack. */
+const fullStack = /Maximum call stack size exceeded|Stack overflow: the program/;
+
+export const isBrowserLimit = ({ message }: { readonly message: string }): boolean =>
+  message === stackOverflow.message ||
+  fullStack.test(message) ||
+  message.includes(unpollablePrefix);

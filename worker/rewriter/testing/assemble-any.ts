@@ -1,0 +1,28 @@
+import binaryen from 'binaryen';
+
+const { Features } = binaryen;
+/** What browsers support. */
+const browserFeatures =
+  Features.Atomics |
+  Features.BulkMemory |
+  Features.BulkMemoryOpt |
+  Features.CallIndirectOverlong |
+  Features.ExceptionHandling |
+  Features.ExtendedConst |
+  Features.GC |
+  Features.Multivalue |
+  Features.MutableGlobals |
+  Features.NontrappingFPToInt |
+  Features.ReferenceTypes |
+  Features.SignExt |
+  Features.SIMD128 |
+  Features.TailCall;
+
+/** Assembles WebAssembly text that may use any of these features. */
+export function assembleAny(text: string): Uint8Array<ArrayBuffer> {
+  const module = binaryen.parseText(text);
+  module.setFeatures(browserFeatures);
+  const bytes = Uint8Array.from(module.emitBinary());
+  module.dispose();
+  return bytes;
+}

@@ -1,0 +1,80 @@
+// Makes every way to compile WebAssembly add termination polls, and every way to instantiate it
+// supply their imports. Like wasm-memory-limit.ts, it calls only functions that it has captured.
+import { unpollablePrefix } from '../../web/kernel/lib/jobs/browser-limits.ts';
+import { pollModule, withTerminationPolls } from '../rewriter/termination/add-polls.ts';
+import { pollBudget } from '../rewriter/termination/poll-code.ts';
+import { replaceConstructor, replaceMember } from './replace-members.ts';
+
+const { construct, get } = Reflect;
+const { isView } = ArrayBuffer;
+const { parse } = JSON;
+const Bytes = Uint8Array;
+const NativeProxy = Proxy;
+
+/** Any other member is removed, because it might compile code. */
+const knownMembers: ReadonlySet<string> = new Set([
+  ...['Module', 'Instance', 'compile', 'instantiate', 'validate'],
+  ...['Memory', 'Table', 'Global', 'Tag', 'JSTag', 'Exception', 'Suspending', 'promising'],
+  ...['CompileError', 'LinkError', 'RuntimeError', 'SuspendError'],
+]);
+
+function refill(): number {
+  // Once it is optimised, a function that only returns never looks for a termination.
+  parse('[0]');
+  return pollBudget;
+}
+
+/** Call it once, before an engine or untrusted code can retain the originals. */
+export function pollWebAssembly(wasm: typeof WebAssembly): void {
+  const { Module, Instance, CompileError, compile, instantiate, validate } = wasm;
+  const { imports: importsOf, exports: exportsOf, customSections } = Module;
+  // All instances share the counter. Otherwise each further one would bring a budget of its own.
+  const added = { r: refill, c: new wasm.Global({ value: 'i32', mutable: true }, 0) };
+
+  const polled = (source: unknown) => {
+    const view = isView(source)
+      ? new Bytes(source.buffer, source.byteOffset, source.byteLength)
+      : new Bytes(source as ArrayBuffer);
+    // The copy is private, so the bytes that are checked are the bytes that are used.
+    const bytes = new Bytes(view);
+    // The browser's own error says best why a module is invalid.
+    if (!validate(bytes)) construct(Module, [bytes]);
+    try {
+      return withTerminationPolls(bytes);
+    } catch (error) {
+      throw new CompileError(`${unpollablePrefix} ${(error as Error).message}.`);
+    }
+  };
+  const isModule = (source: unknown) => {
+    try {
+      exportsOf(source as WebAssembly.Module);
+      return true;
+    } catch {
+      return false;
+    }
+  };
+  // An object that inherited from `imports` would be passed to their getters.
+  const withAdded = (imports: unknown): WebAssembly.Imports => {
+    const lookUp = (_: object, name: string) =>
+      name === pollModule ? added : (get(imports as object, name) as unknown);
+    return new NativeProxy({}, { __proto__: null, get: lookUp } as object);
+  };
+
+  for (const name of Object.getOwnPropertyNames(wasm))
+    if (!knownMembers.has(name)) Reflect.deleteProperty(wasm, name);
+  replaceConstructor(wasm, 'Module', Module, (newTarget, source) =>
+    construct(Module, [polled(source)], newTarget),
+  );
+  replaceConstructor(wasm, 'Instance', Instance, (newTarget, module, imports) =>
+    construct(Instance, [module, withAdded(imports)], newTarget),
+  );
+  replaceMember(wasm.Module, 'exports', exportsOf);
+  replaceMember(wasm.Module, 'customSections', customSections);
+  replaceMember(wasm.Module, 'imports', (module: WebAssembly.Module) =>
+    importsOf(module).filter((one) => one.module !== pollModule),
+  );
+  replaceMember(wasm, 'compile', async (source: unknown) => compile(polled(source)));
+  replaceMember(wasm, 'instantiate', async (source: unknown, imports: unknown) =>
+    instantiate(isModule(source) ? (source as object) : polled(source), withAdded(imports)),
+  );
+}
