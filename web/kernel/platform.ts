@@ -22,6 +22,7 @@ import type {
   SandboxSpan,
 } from './protocol/sandbox/sandbox-types.ts';
 import type { TrackerFrame, TrackerRequest } from './protocol/signaling/tracker.ts';
+import type { WebKitSupport } from './protocol/donors/offer.ts';
 
 export type Cancel = () => void;
 
@@ -385,6 +386,8 @@ export interface Sandbox {
   ): Promise<Outcome<unknown>>;
   /** Undefined if the runtime needs no download, or each tab is to get it from the site. */
   sharedEngine?(runtime: Runtime): SharedEngine | undefined;
+  /** Undefined in other browsers. */
+  webKit?(): WebKitSupport | undefined;
   /** Keeps one empty frame warm, or drops it. */
   warm(on: boolean): void;
   /**

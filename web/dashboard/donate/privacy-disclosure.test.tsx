@@ -29,6 +29,7 @@ const offer = Object.values({
   claimed: 'capacity',
   itemsPerSecond: 'capacity',
   stretchSeconds: 'capacity',
+  webKit: 'machine',
 } satisfies Record<OfferField, Topic>);
 
 /** Nor does a new field of the report, which the roster's viewers get through the server. */

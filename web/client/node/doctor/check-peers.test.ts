@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork } from '../../sdk/testing/test-network.ts';
 import { checkDonors, checkStoreNodes } from './check-peers.ts';
 
@@ -60,4 +61,11 @@ test('finds a donor that is dormant until there is work', async () => {
   await net.setLimits([donor], { keepAwake: 'working' });
   await net.clock.advance(120_000);
   expect((await examine(net))[1]).toMatch(/^ok: 1 donor /);
+});
+
+test('warns of a donor in Safari that runs only JavaScript', async () => {
+  const net = await TestNetwork.open('safari', { groups: 0 });
+  const sandbox = scriptedSandbox(net.clock, () => 'hang');
+  await net.join('donor', true, { sandbox: { ...sandbox, webKit: () => 'only-javascript' } });
+  expect((await examine(net))[1]).toMatch(/^warning: .* 1 donor in Safari can run only JavaScript/);
 });

@@ -14,6 +14,8 @@ import { connectTimeoutMs } from '../../../kernel/limits.ts';
 import { groupStatsOf } from '../../../kernel/protocol/contracts/census.ts';
 import { workKey } from '../../../kernel/protocol/contracts/dormancy.ts';
 import { obstacleAdvice } from '../../../kernel/protocol/contracts/obstacle-advice.ts';
+import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
+import { safariRemedy } from '../../../kernel/protocol/donors/job-exclusions.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { plural } from '../../../data/text/format.ts';
 import { checkStoreOffers } from './check-store-health.ts';
@@ -78,7 +80,7 @@ export async function checkDonors(bus: Bus): Promise<Finding> {
     await dormancyClient.wakeTabs(bus, { keys: [workKey] });
     found = await findDonors(bus);
   }
-  const { donors, cores, peers } = found;
+  const { donors, cores, members } = found;
   if (donors === 0)
     return (
       (await checkUnreached(bus)) ??
@@ -87,11 +89,22 @@ export async function checkDonors(bus: Bus): Promise<Finding> {
         'Open this address in a browser and allow it to compute, or run "lull donors". A private network needs its invite link.',
       )
     );
-  return checkLinks(bus, `${plural(donors, 'donor')} with ${plural(cores, 'core')}.`, peers);
+  const summary = `${plural(donors, 'donor')} with ${plural(cores, 'core')}.`;
+  const links = await checkLinks(
+    bus,
+    summary,
+    members.map(({ peer }) => peer),
+  );
+  const limited = members.filter(({ offer }) => offer?.sandbox.webKit === 'only-javascript').length;
+  if (limited === 0 || links.status !== 'ok') return links;
+  return warning(
+    `${links.detail} ${plural(limited, 'donor')} in Safari can run only JavaScript.`,
+    safariRemedy,
+  );
 }
 
 /** The totals of the network, and the donors of a few groups. */
-async function findDonors(bus: Bus): Promise<{ donors: number; cores: number; peers: PeerId[] }> {
+async function findDonors(bus: Bus): Promise<{ donors: number; cores: number; members: Member[] }> {
   const own = bus.self.group();
   const groups = unwrap(await trackerClient.getCensus(bus)).body.census?.groups ?? [];
   const reported = new Map(groups.map(({ group, stats }) => [group, stats]));
@@ -100,7 +113,7 @@ async function findDonors(bus: Bus): Promise<{ donors: number; cores: number; pe
     .slice(0, otherGroupsMax)
     .map(({ group }) => group);
   const caller = new GroupCaller(bus);
-  const peers = await Promise.all(
+  const found = await Promise.all(
     [own, ...others].map(async (group) => {
       const reply = await caller.call(group, (peer) =>
         trackerClient.getGroupStatus(bus, {}, { peer }),
@@ -109,12 +122,12 @@ async function findDonors(bus: Bus): Promise<{ donors: number; cores: number; pe
       const donors = members.filter((member) => groupStatsOf([member], 0).donors > 0);
       // The census is a few seconds old, but also counts members that this peer cannot reach.
       if (donors.length > 0) reported.set(group, groupStatsOf(members, 0));
-      return donors.map(({ peer }) => peer);
+      return donors;
     }),
   );
   const total = (field: 'donors' | 'cores') =>
     [...reported.values()].reduce((sum, stats) => sum + (stats?.[field] ?? 0), 0);
-  return { donors: total('donors'), cores: total('cores'), peers: peers.flat() };
+  return { donors: total('donors'), cores: total('cores'), members: found.flat() };
 }
 
 async function checkLinks(bus: Bus, summary: string, peers: readonly PeerId[]): Promise<Finding> {

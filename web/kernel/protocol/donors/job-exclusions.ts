@@ -3,6 +3,9 @@
 // and the receiver supplies the message. All of a donor's job filters share one code.
 import { reasonLabel, remoteReasonMessage } from './idle-reasons.ts';
 
+export const safariRemedy =
+  'Its owner can allow Python and compiled programs on the Donate page, or open the link in Chrome, Edge or Firefox on a computer.';
+
 const messages = {
   'job-memory': {
     there: 'This donor allows less memory than the job needs.',
@@ -18,9 +21,16 @@ const messages = {
   },
   unloadable: { there: 'This donor cannot load the job’s code.', many: 'cannot load the code' },
   'no-engine': {
-    there:
-      'This donor’s tab lacks the job’s runtime. It is outdated and must be reloaded, or it is in Safari.',
+    there: 'This donor’s tab lacks the job’s runtime. It is outdated and must be reloaded.',
     many: 'missing the runtime',
+  },
+  'no-wasm': {
+    there: `This donor is in Safari, and runs only JavaScript. ${safariRemedy}`,
+    many: 'Safari runs only JavaScript there (allow Python on its Donate page, or use Chrome, Edge or Firefox on a computer)',
+  },
+  'browser-limit': {
+    there: 'An item needs a deeper stack or a feature that this donor’s Safari lacks.',
+    many: 'an item exceeds Safari’s limits, such as its stack (use Chrome, Edge or Firefox on a computer)',
   },
   'no-data': {
     there:

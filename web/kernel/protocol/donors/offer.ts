@@ -4,6 +4,10 @@ import { amount, natural, text } from '../schemas.ts';
 
 export const donorStates = ['off', 'in use', 'cooling', 'idle', 'constrained', 'stopped'] as const;
 
+/** What a donor in WebKit runs. Its stack is also smaller than other browsers'. */
+const webKitSchema = v.picklist(['all-jobs', 'only-javascript']);
+export type WebKitSupport = v.InferOutput<typeof webKitSchema>;
+
 export const offerSchema = v.strictObject({
   state: v.picklist(donorStates),
   /**
@@ -22,6 +26,7 @@ export const offerSchema = v.strictObject({
      * periods. Absent until there are some.
      */
     stretchSeconds: v.optional(natural),
+    webKit: v.optional(webKitSchema),
   }),
   storage: v.strictObject({
     keeps: v.boolean(),

@@ -1,7 +1,7 @@
 // Builds the offer that this tab advertises to its group.
 import type { ResourceState, WorkerCounts } from '../../protocol/contracts/resources.ts';
 import type { ReasonCode } from '../../protocol/donors/idle-reasons.ts';
-import { storeNodeReason, type Offer } from '../../protocol/donors/offer.ts';
+import { storeNodeReason, type Offer, type WebKitSupport } from '../../protocol/donors/offer.ts';
 
 export interface OfferInputs {
   readonly resources: ResourceState;
@@ -18,6 +18,7 @@ export interface OfferInputs {
   readonly workers: WorkerCounts;
   readonly itemsPerSecond: number;
   readonly idleSeconds: number | undefined;
+  readonly webKit?: WebKitSupport | undefined;
 }
 
 const mebibyte = 1024 * 1024;
@@ -34,6 +35,7 @@ export function offerOf({
   workers,
   itemsPerSecond,
   idleSeconds,
+  webKit,
 }: OfferInputs): Offer {
   const usedMiB = Math.round(storedBytes / mebibyte);
   const evictableMiB = usedMiB - Math.round((storedBytes - evictableBytes) / mebibyte);
@@ -55,6 +57,7 @@ export function offerOf({
       itemsPerSecond:
         itemsPerSecond < 10 ? Math.round(itemsPerSecond * 10) / 10 : Math.round(itemsPerSecond),
       ...(idleSeconds === undefined ? {} : { stretchSeconds: rounded(idleSeconds) }),
+      ...(webKit && { webKit }),
     },
     // Storing data for others needs no idle machine, only consent and free space.
     storage: {

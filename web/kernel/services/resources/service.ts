@@ -380,6 +380,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
       refusesWrites: this.#refusesWrites,
       workers: this.#counts,
       itemsPerSecond: this.#itemsPerSecond,
+      webKit: this.context.platform.sandbox.webKit?.(),
       idleSeconds: typicalIdleSeconds(
         this.#idlePeriods,
         this.#memory.started ? clock.now() - (this.#memory.startedAtMs ?? 0) : 0,
