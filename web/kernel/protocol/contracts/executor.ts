@@ -146,6 +146,7 @@ const runOutcomeSchema = v.strictObject({
     'died', // no sandbox was available; earlier results are included
     'no-data', // input or code could not be fetched
     'no-engine', // this tab lacks the job's runtime
+    'browser-limit', // the next item is left to another browser; earlier results are included
   ]),
   message: text(2_000),
   /** With 'unloadable': loading took too long, which may be this machine's fault. */

@@ -24,6 +24,8 @@ export interface RunDeps {
   /** Fetches the shared files that are needed before the first item. */
   fetchAhead(manifest: JobManifest, onProgress?: (loading: Loading) => void): Promise<void>;
   readonly fetchEngine: Sandbox['fetchEngine'];
+  /** Whether an item that exceeds this browser's limits gets no result here, instead of failing. */
+  leavesToOtherBrowsers(manifest: JobManifest): boolean;
   /** Identifies the content of a shared file. */
   segmentHashes(object: ObjectId): Promise<readonly string[]>;
   /** Serves a sandbox's reads of the job's shared files. */

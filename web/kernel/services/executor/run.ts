@@ -2,6 +2,7 @@
 // (worker-slot.ts). If a sandbox dies and the culprit is not certain, the rest is rerun under
 // closer supervision. After `shorten`, later items are not started, and any that the sandbox has
 // started die with it. Items are timed by the slot's `workerMs`, which leaves out pauses.
+import { isBrowserLimit } from '../../lib/jobs/browser-limits.ts';
 import { withReadAhead } from '../../lib/async/with-read-ahead.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import {
@@ -44,6 +45,7 @@ export const runResultBytesMax = 48 * 1024 * 1024;
 const runBlobsMax = 1_000;
 const reusedAfterBytesMax = 64 * 1024 * 1024;
 export const crashesPerRunMax = 8;
+const browserLimitMessage = 'An item exceeds this browser’s limits, and is left to another one.';
 const fullMessage = 'The part reached its result size limit. The remaining items were released.';
 
 /** Ends a run where it would end on any donor, so running it again would get no further. */
@@ -75,6 +77,8 @@ export interface RunResult {
 type SpanEnd =
   | { readonly type: 'finished' }
   | { readonly type: 'full' }
+  /** The next item is left to another browser. */
+  | { readonly type: 'browser-limit' }
   /**
    * The interpreter has crashed or is spent. A new sandbox frees its memory, and its start does not
    * count as the next item's time.
@@ -384,7 +388,7 @@ export class Run {
     while (this.#next < this.#end) {
       const span = await this.#slot.unlessStopped(spans.next());
       if (span === undefined || span.first >= this.#end) break;
-      await this.#runSpan(span, loadable, isStoppable(manifest));
+      await this.#runSpan(span, loadable, manifest);
     }
     this.#next = this.#end;
     this.#slot.releaseSandbox();
@@ -428,7 +432,8 @@ export class Run {
   }
 
   /** Runs until every item of the span has an outcome, in this sandbox or its replacements. */
-  async #runSpan(input: BatchSpan, code: LoadableJob, stoppable: boolean): Promise<void> {
+  async #runSpan(input: BatchSpan, code: LoadableJob, manifest: JobManifest): Promise<void> {
+    const stoppable = isStoppable(manifest);
     this.#collector.begin(input.batch);
     this.#next = input.first;
     const { itemMs } = code.job;
@@ -453,7 +458,7 @@ export class Run {
         ...(saved !== undefined && { restored: saved.chunks }),
       };
       const resultBytesBefore = this.#collector.bytes;
-      const end = await this.#compute(span, sandbox, stoppable);
+      const end = await this.#compute(span, sandbox, manifest);
       // An item that ends without a result has used the core too.
       if (end.type === 'dead') this.#computedMs += Math.min(itemMs, this.#itemMs);
       if (end.type === 'shortened') {
@@ -471,6 +476,7 @@ export class Run {
         );
       if (end.type === 'full') throw new RunLimitError(fullMessage);
       if (end.type === 'finished') continue;
+      if (end.type === 'browser-limit') throw new RunEndError(end.type, browserLimitMessage);
       this.#slot.killSandbox();
       if (end.type === 'replace') {
         this.#collector.dropLogs(this.#next);
@@ -508,8 +514,12 @@ export class Run {
     }
   }
 
-  async #compute(span: SandboxSpan, sandbox: LoadedSandbox, stoppable: boolean): Promise<SpanEnd> {
-    const running = new RunningSpan(sandbox, stoppable, this.deps.clock, {
+  async #compute(
+    span: SandboxSpan,
+    sandbox: LoadedSandbox,
+    manifest: JobManifest,
+  ): Promise<SpanEnd> {
+    const running = new RunningSpan(sandbox, isStoppable(manifest), this.deps.clock, {
       paused: () => this.#slot.pause(),
       incrementBytesMax: (isPeriodic) => this.#states.incrementBytesMax(this.#next, isPeriodic),
       saved: (state) => {
@@ -536,14 +546,23 @@ export class Run {
           return true;
         };
         sandbox.run(this.deps.amend?.(span) ?? span, (event) => {
-          const spent = event.type === 'results' && event.results.errors.find(isSpentInterpreter);
-          if (!spent || spent.index < firstAged) return this.#onEvent(event, span, resolve);
+          if (event.type !== 'results') return this.#onEvent(event, span, resolve);
           const { results } = event;
-          const before = { ...results, ...sliceResults(results, 0, spent.index - results.first) };
+          const unfinished = results.errors.find(
+            (error) =>
+              (isSpentInterpreter(error) && error.index >= firstAged) ||
+              (isBrowserLimit(error) && this.deps.leavesToOtherBrowsers(manifest)),
+          );
+          if (unfinished === undefined) return this.#onEvent(event, span, resolve);
+          const before = {
+            ...results,
+            ...sliceResults(results, 0, unfinished.index - results.first),
+          };
           if (before.ends.length > 0) this.#onEvent({ ...event, results: before }, span, resolve);
+          if (!isSpentInterpreter(unfinished)) return resolve({ type: 'browser-limit' });
           return resolve({
             type: 'replace',
-            ...(spent.name === spentByUncaught && { uncaught: spent.message }),
+            ...(unfinished.name === spentByUncaught && { uncaught: unfinished.message }),
           });
         });
       }),

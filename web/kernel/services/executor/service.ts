@@ -26,6 +26,7 @@ import { JobDataSource } from './job-data-source.ts';
 import { ItemTimeMeter } from './item-time-meter.ts';
 import { RunPublisher } from './run-publisher.ts';
 import { RunQueue } from './run-queue.ts';
+import { needsOtherBrowser } from './other-browsers.ts';
 import { SharedMemory } from './shared-memory.ts';
 
 /** Waiting and running together. A tab claims far fewer ahead. */
@@ -35,6 +36,7 @@ const takedownJobsMax = 256;
 export const executorService: ServiceFactory<typeof executorContract> = (context) => {
   const { platform } = context;
   const { clock } = platform;
+  const isWebKit = platform.sandbox.webKit?.() !== undefined;
   let pace: Pace = { shareOfTime: 100, probe: false };
   let publishedMemory = '';
   const memory: SharedMemory = new SharedMemory(
@@ -121,6 +123,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     pool,
     ...jobDataDepsOf(source),
     fetchEngine: platform.sandbox.fetchEngine && engines.fetch.bind(engines),
+    leavesToOtherBrowsers: (manifest) => isWebKit && needsOtherBrowser(manifest, engines.members),
     layers: (job) => layers.get(job),
     state: async (object) => prefetch.take(object) ?? source.state(object),
     enter: (run, alone) => runs.enter(run, alone),

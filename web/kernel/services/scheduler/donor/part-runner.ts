@@ -36,6 +36,7 @@ import { isUnreliable } from './retry-policy.ts';
 import { findAbleDonors } from './able-donors.ts';
 import type { PartOutcome } from './claim-ending.ts';
 import { countItems, subtract } from '../../../lib/collections/range-list.ts';
+import { patienceMs } from '../timing.ts';
 
 interface PartRunnerDeps {
   readonly backoff: JobBackoff;
@@ -251,7 +252,11 @@ export class PartRunner {
     if (timedOut) await this.#onLoadTimeout(job, message, workerMs);
     else if (ended === 'unloadable')
       await unloadable.report(job, message, deferral.othersMayTry({ failedBy: [] }));
-    else if (ended === 'no-engine') backoff.backOffFor(job, unloadableBackoffMs, 1, ended, message);
+    else if (ended === 'no-engine') {
+      const lacksWasm = this.context.platform.sandbox.webKit?.() === 'only-javascript';
+      backoff.backOffFor(job, unloadableBackoffMs, 1, lacksWasm ? 'no-wasm' : ended, message);
+    } else if (ended === 'browser-limit')
+      backoff.backOff(job, ended, message, patienceMs, unloadableBackoffMs);
     else if (ended === 'no-data')
       backoff.backOff(job, ended, message || 'Waiting for input data from others.');
     else if (ended === 'died')

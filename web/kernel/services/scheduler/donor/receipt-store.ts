@@ -109,7 +109,8 @@ export class ReceiptStore {
   ): void {
     // It never began.
     if (ended === 'no-engine' || (workerMs === 0 && committed.items === 0)) return;
-    addReceipt(this.#byJob, receiptOf(job, { ended, workerMs }, committed, this.scope.wall()));
+    const run = { ended: ended === 'browser-limit' ? 'stopped' : ended, workerMs };
+    addReceipt(this.#byJob, receiptOf(job, run, committed, this.scope.wall()));
     if (this.#isWritePending) return;
     this.#isWritePending = true;
     // Closing the scope ends the sleep, so that no receipt is lost.

@@ -10,7 +10,7 @@ import { filterReasonOf } from './job-filter.ts';
 /** Why this tab is backing off from a job. */
 export type JobBackoffCode = Extract<
   ExclusionCode,
-  'unloadable' | 'no-engine' | 'no-data' | 'no-storage' | 'broken'
+  'unloadable' | 'no-engine' | 'no-wasm' | 'browser-limit' | 'no-data' | 'no-storage' | 'broken'
 >;
 
 export interface EligibilityFacts {
