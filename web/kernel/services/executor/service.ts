@@ -49,6 +49,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       publishedMemory = JSON.stringify(state);
       context.publish('memory', state);
     },
+    isWebKit,
   );
   const newPool = (): SandboxPool =>
     new SandboxPool(

@@ -69,6 +69,7 @@ export class SharedMemory {
     private readonly clock: Clock,
     private readonly runs: () => readonly MemoryRun[],
     private readonly changed: () => void,
+    private readonly isWebKit: boolean,
   ) {
     this.#timer = new Timer(clock, () => this.#balance());
   }
@@ -120,7 +121,7 @@ export class SharedMemory {
     const use = (predecessor && this.#accounts.get(predecessor)?.use) ?? initialUse;
     if (predecessor !== undefined) this.#accounts.delete(predecessor);
     this.#accounts.set(tenant, { tenant, use, request: undefined, isLeaving: false });
-    this.#needs.expect(tenant.key, sandboxMiB(tenant.job, initialUse.bytes));
+    this.#needs.expect(tenant.key, sandboxMiB(tenant.job, initialUse.bytes, this.isWebKit));
     this.#timer.restart(0);
   }
 
@@ -167,9 +168,10 @@ export class SharedMemory {
 
   /** An upper bound can make a sandbox run alone, but never rules it out. */
   #sizeMiB({ tenant: { job, key }, use: held }: Account, use = held): number {
-    const knownMiB = sandboxMiB(job, Math.max(use.bytes, initialUse.bytes));
+    const knownMiB = sandboxMiB(job, Math.max(use.bytes, initialUse.bytes), this.isWebKit);
     if (this.#needs.of(key).hasTemporaries) return knownMiB;
-    return Math.max(knownMiB, Math.min(sandboxMiB(job, use.bytesMax), this.#forJobsMiB));
+    const upperMiB = sandboxMiB(job, use.bytesMax, this.isWebKit);
+    return Math.max(knownMiB, Math.min(upperMiB, this.#forJobsMiB));
   }
 
   #totalMiB(accounts: Iterable<Account> = this.#accounts.values()): number {

@@ -74,14 +74,15 @@ export class AppSandbox {
         this.kill(messageOf(error));
         return failure('not-found', messageOf(error));
       });
+    const isWebKit = sandbox.webKit?.() !== undefined;
     const load = async () => {
-      void this.memory.reserve(this, sandboxMiB(job, 0));
+      void this.memory.reserve(this, sandboxMiB(job, 0, isWebKit));
       if (this.#lost !== undefined) return;
       const opened = await sandbox.open(job, {
         event: (event) => this.#onEvent(event),
         read: readOrDie,
         grow: ({ bytes }, grant) =>
-          void this.memory.reserve(this, sandboxMiB(job, bytes)).then(grant),
+          void this.memory.reserve(this, sandboxMiB(job, bytes, isWebKit)).then(grant),
       });
       if (opened.ok) this.#sandbox = opened.value;
       else this.kill(opened.fault.message);
