@@ -33,7 +33,7 @@ export interface StarterOptions extends Pick<
   readonly site: Site;
   readonly joined: Pick<KernelOptions, 'network' | 'networkKey'>;
   readonly relay: Pick<RelayOnly, 'isOn'>;
-  /** Without it, all links go through the site's relay. Default: true. */
+  /** Without it, all links go through the site's relay. Default: whether the browser has it. */
   readonly hasWebRtc?: boolean;
   /** Default: the site of this page. */
   readonly access?: SiteAccess;
@@ -64,7 +64,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
     site,
     joined,
     relay,
-    hasWebRtc = true,
+    hasWebRtc = typeof RTCPeerConnection !== 'undefined',
     sandbox,
     onSite,
     onOutdated,

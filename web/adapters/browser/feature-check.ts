@@ -20,12 +20,6 @@ export function missingFeature(): MissingFeature | undefined {
       toDo: `The browser features that Lull needs are available only over https and on localhost. Open the site over https, or ask its operator to set TLS_CERT and TLS_KEY.`,
     };
   }
-  if (typeof RTCPeerConnection === 'undefined') {
-    return {
-      what: 'This browser has no WebRTC',
-      toDo: `Tabs need WebRTC to connect to each other. Check whether an extension or a policy disables it. ${supportedBrowsers}`,
-    };
-  }
   if (
     typeof Worker === 'undefined' ||
     typeof WebAssembly === 'undefined' ||
