@@ -10,6 +10,7 @@ import { durableStorage } from './adapters/storage/persistence-request.ts';
 import { ChoicesBackup } from './adapters/profile/choices-backup.ts';
 import { electLeaderTab } from './adapters/profile/leader-election.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
+import { webKitWasm } from './adapters/sandbox/webkit-wasm.ts';
 import { missingFeature } from './adapters/browser/feature-check.ts';
 import { sessionStorageIfAllowed, tabChannel } from './adapters/storage/site-data.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
@@ -24,6 +25,7 @@ import { mountDashboard, renderErrorPage } from './dashboard/mount.tsx';
 import { inUseLimits } from './dashboard/settings/in-use-limits.ts';
 import { reloadOnNewerSite } from './dashboard/shell/auto-reload.ts';
 import { isHeadless } from './dashboard/shell/headless.ts';
+import { isMobile } from './dashboard/shell/is-mobile.ts';
 import { prefetchPages } from './dashboard/shell/lazy-page.tsx';
 import { connectSnapshots, createSnapshotStore } from './dashboard/snapshot-store.ts';
 import { bytesOfHex } from './kernel/lib/bytes/bytes.ts';
@@ -61,6 +63,7 @@ async function run(): Promise<void> {
   const name = nameSettings();
   const team = teamSettings(random, profile.joined.network);
   const clock = browserClock();
+  const wasm = webKitWasm(clock, profile.joined.network, isMobile());
   const snapshots = createSnapshotStore();
   const fail = (message: string) => snapshots.setState({ phase: { kind: 'failed', message } });
   const codec = codecClient(clock);
@@ -116,6 +119,7 @@ async function run(): Promise<void> {
     },
     summarizeTable: codec.summarizeTable,
     chooseRelayOnly: (on) => relay.choose(on),
+    wasm,
   });
 
   const [site, identity] = await Promise.all([
@@ -153,7 +157,7 @@ async function run(): Promise<void> {
       signer: identity.value.signer,
       machine: browserMachine(),
       mayGoDormant: true,
-      sandbox: () => workerSandbox({ clock, sharesEngines: site.value.sharesEngines }),
+      sandbox: () => workerSandbox({ clock, sharesEngines: site.value.sharesEngines, wasm }),
       site: site.value,
       joined: profile.joined,
       relay,
@@ -183,6 +187,8 @@ async function run(): Promise<void> {
     });
   };
   relay.onChange(() => restart());
+  // The restart ends what is no longer allowed, and forgets which jobs were refused.
+  wasm?.onChoice(() => restart());
   /** The in-memory storage used while another tab was the leader. */
   let followerStorage: Storage | undefined;
   const tabs = tabChannel(`${profile.storeName}-leader-${site.value.siteVersion}`);

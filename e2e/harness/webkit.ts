@@ -1,23 +1,20 @@
-// A lone tab in WebKitGTK, driven by WebDriver on a virtual display. Debian's build has no WebRTC,
-// so the tab gets a stand-in that never connects.
+// A tab in WebKitGTK, driven by WebDriver on a virtual display. Debian's build has no WebRTC, so the
+// tab uses the site's relay.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  createServer as createHttpServer,
-  get,
-  type IncomingMessage,
-  type Server as HttpServer,
-} from 'node:http';
-import { connect, createServer, type AddressInfo } from 'node:net';
-import { pipeline } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
+import { createServer, type AddressInfo } from 'node:net';
 import { expect } from '@playwright/test';
+import { WorkerThreads } from './webkit-threads.ts';
 
 export interface WebKitTab {
   evaluate<Argument, Value>(
     run: (argument: Argument) => Value | Promise<Value>,
     argument?: Argument,
   ): Promise<Value>;
+  text(): Promise<string>;
+  /** Waits for the button or checkbox with this label. */
+  click(label: string): Promise<void>;
+  readonly threads: WorkerThreads;
   close(): Promise<void>;
 }
 
@@ -30,44 +27,10 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-const standIn = `globalThis.RTCPeerConnection = class extends EventTarget {
-  createDataChannel() { return { ordered: true }; }
-  close() {}
-};`;
-
-/** WebDriver cannot run a script before a page's own, so a proxy adds the stand-in to the page. */
-async function proxyWithStandIn(sitePort: number): Promise<HttpServer> {
-  const proxy = createHttpServer(({ url, headers }, response) => {
-    if (url === '/stand-in.js')
-      return void response.setHeader('Content-Type', 'text/javascript').end(standIn);
-    const relay = async (reply: IncomingMessage) => {
-      const body = await buffer(reply);
-      const { 'content-length': _, ...rest } = reply.headers;
-      const script = '<script src="/stand-in.js"></script>';
-      response.writeHead(reply.statusCode!, rest);
-      response.end(url === '/' ? String(body).replace('<script', `${script}<script`) : body);
-    };
-    const fail = () => response.destroy();
-    const plain = { ...headers, 'accept-encoding': 'identity' };
-    return void get({ port: sitePort, path: url, headers: plain })
-      .on('response', (reply) => void relay(reply).catch(fail))
-      .on('error', fail);
-  });
-  proxy.on('upgrade', ({ url, headers }, socket) => {
-    const site = connect(sitePort);
-    const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);
-    site.write(`GET ${url} HTTP/1.1\r\n${lines.join('')}\r\n`);
-    pipeline(socket, site, socket, () => undefined);
-  });
-  await once(proxy.listen(0, '127.0.0.1'), 'listening');
-  return proxy;
-}
-
-export async function openInWebKit(sitePort: number): Promise<WebKitTab> {
-  const proxy = await proxyWithStandIn(sitePort);
+export async function openInWebKit(url: string, env: NodeJS.ProcessEnv = {}): Promise<WebKitTab> {
   const port = await freePort();
   const driver = spawn('xvfb-run', ['--auto-servernum', 'WebKitWebDriver', `--port=${port}`], {
-    env: { ...process.env, LANG: 'en_US.UTF-8', LANGUAGE: 'en_US' },
+    env: { ...process.env, LANG: 'en_US.UTF-8', LANGUAGE: 'en_US', ...env },
     stdio: 'ignore',
     detached: true,
   });
@@ -83,23 +46,29 @@ export async function openInWebKit(sitePort: number): Promise<WebKitTab> {
     const exited = once(driver, 'exit');
     process.kill(-driver.pid!);
     await exited;
-    proxy.close();
   };
   try {
     await expect(() => command('/status')).toPass({ timeout: 60_000 });
     const { sessionId } = await command<{ sessionId: string }>('/session', {
-      capabilities: { alwaysMatch: { timeouts: { script: 120_000 } } },
+      capabilities: { alwaysMatch: { timeouts: { script: 240_000 } } },
     });
     const evaluate: WebKitTab['evaluate'] = (run, argument) =>
       command(`/session/${sessionId}/execute/sync`, {
         script: `return (${run.toString()})(arguments[0])`,
         args: [argument ?? null],
       });
-    await command(`/session/${sessionId}/url`, {
-      url: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/`,
-    });
-    await expect(() => evaluate(() => globalThis.lull.ready)).toPass({ timeout: 60_000 });
-    return { evaluate, close };
+    const press = (label: string) => {
+      const controls = document.querySelectorAll<HTMLElement>('button:enabled, label');
+      [...controls].find(({ textContent }) => textContent.trim() === label)!.click();
+    };
+    await command(`/session/${sessionId}/url`, { url });
+    return {
+      evaluate,
+      text: () => evaluate(() => document.body.textContent),
+      click: (label) => expect(() => evaluate(press, label)).toPass({ timeout: 60_000 }),
+      threads: new WorkerThreads(driver.pid!),
+      close,
+    };
   } catch (error) {
     await close();
     throw error;

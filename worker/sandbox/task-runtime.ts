@@ -50,6 +50,7 @@ import { scrub } from './scrub-globals.ts';
 import { provideRandomUUID } from './random-uuid.ts';
 import { seedGlobals } from '../item/seeded-globals.ts';
 import { capWebAssembly } from './wasm-memory-limit.ts';
+import { pollWebAssembly } from './wasm-termination.ts';
 import { ActivityGate } from './activity-gate.ts';
 import { cancelTimers, gateGlobals, hideEvent, isCompiling } from './gate-globals.ts';
 import { PausableClock } from './pausable-clock.ts';
@@ -327,8 +328,9 @@ Object.defineProperty(scope, 'console', {
   writable: true,
 });
 
-/** Once per Worker: the memory limit cannot be lifted again. */
+/** Once per Worker: neither the memory limit nor the polls can be lifted again. */
 async function loadEngine(
+  { wasm }: SandboxJob,
   memoryMiB: number,
   engine: ImportableEngine | undefined,
 ): Promise<Engine> {
@@ -336,6 +338,8 @@ async function loadEngine(
     throw new LoadError(
       `The sandbox cannot remove these globals in this browser: ${unremovable.join(', ')}.`,
     );
+  if (wasm === 'removed') Reflect.deleteProperty(scope, 'WebAssembly');
+  if (wasm === 'polled') pollWebAssembly(WebAssembly);
   if (typeof WebAssembly !== 'undefined') capWebAssembly(WebAssembly, memoryMiB);
   return engine === undefined
     ? js
@@ -356,8 +360,7 @@ async function open({
     const memoryMiB = job.memoryMiB ?? wasmMiBDefault;
     const read: EngineContext['read'] = (file, from, end) => pageRequests.read(file, from, end);
     const shared = job.shared ?? [];
-    if (job.withoutWasm) Reflect.deleteProperty(scope, 'WebAssembly');
-    const { open: start } = (loadedEngine ??= await loadEngine(memoryMiB, engine));
+    const { open: start } = (loadedEngine ??= await loadEngine(job, memoryMiB, engine));
     const code = typeof job.code === 'string' ? job.code : decodeText(job.code);
     if (engine === undefined) {
       const contained = replaceDynamicImports(job.app ? instrumentScopes(code) : code);

@@ -1,7 +1,14 @@
 import { expect, test } from 'vitest';
 import { success } from '../../kernel/lib/outcome.ts';
 import type { SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
-import { asStoppable } from './stoppable-code.ts';
+import { asStoppable, type StopMethod, type WasmPolicy } from './stoppable-code.ts';
+
+const policy = (method: StopMethod, isAllowed = true): WasmPolicy => ({
+  stopMethod: async () => method,
+  knownStopMethod: () => method,
+  isAllowed: () => isAllowed,
+});
+const refused = { fault: { code: 'not-found' } };
 
 const plain = { runtime: 'js', code: 'export default (n) => n' } as SandboxJob;
 const withWasm: Partial<SandboxJob>[] = [
@@ -10,14 +17,24 @@ const withWasm: Partial<SandboxJob>[] = [
   { code: new TextEncoder().encode('new WebAssembly.Module(bytes)') },
 ];
 
-test.each(withWasm)('a browser that cannot stop WebAssembly refuses job %#', (changes) => {
+test.each(withWasm)('job %# runs only as the browser can stop it', async (changes) => {
   const job = { ...plain, ...changes };
-  expect(asStoppable(job, false)).toMatchObject({ fault: { code: 'not-found' } });
-  expect(asStoppable(job)).toEqual(success(job));
+  expect(await asStoppable(job, policy('native'))).toEqual(success(job));
+  expect(await asStoppable(job, policy('polls'))).toEqual(success({ ...job, wasm: 'polled' }));
+  expect(await asStoppable(job, policy('none'))).toMatchObject(refused);
+  expect(await asStoppable(job, policy('native', false))).toMatchObject(refused);
 });
 
-test("it runs other JavaScript without WebAssembly, and the user's own trial runs with it", () => {
-  expect(asStoppable(plain, false)).toEqual(success({ ...plain, withoutWasm: true }));
+test('other JavaScript gets polls too, or no WebAssembly', async () => {
+  expect(await asStoppable(plain, policy('polls'))).toMatchObject({ value: { wasm: 'polled' } });
+  for (const without of [policy('none'), policy('polls', false)])
+    expect(await asStoppable(plain, without)).toMatchObject({ value: { wasm: 'removed' } });
+});
+
+test("the user's own trial needs the self-test, but not the donor's permission", async () => {
   const trial: SandboxJob = { ...plain, runtime: 'python', isOwn: true };
-  expect(asStoppable(trial, false)).toEqual(success(trial));
+  expect(await asStoppable(trial, policy('polls', false))).toMatchObject({
+    value: { wasm: 'polled' },
+  });
+  expect(await asStoppable(trial, policy('none'))).toMatchObject(refused);
 });

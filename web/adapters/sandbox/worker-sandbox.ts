@@ -13,7 +13,7 @@ import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
 import { CodeCacheStore } from './code-cache-store.ts';
 import { layerSources } from './layer-sources.ts';
-import { asStoppable } from './stoppable-code.ts';
+import { asStoppable, refusalOf, supportOf, type WasmPolicy } from './stoppable-code.ts';
 import { serviceWorkers } from '../storage/site-data.ts';
 import {
   parseFrameMessage,
@@ -29,6 +29,8 @@ export interface WorkerSandboxOptions {
   readonly url?: string;
   /** Whether tabs pass engines to each other. */
   readonly sharesEngines?: boolean;
+  /** Only in WebKit. */
+  readonly wasm?: WasmPolicy | undefined;
 }
 
 const framesMax = 64;
@@ -57,7 +59,7 @@ interface WarmFrame {
 }
 
 export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
-  const { clock, url = '/sandbox.html' } = options;
+  const { clock, url = '/sandbox.html', wasm } = options;
   const codeCaches = new CodeCacheStore(clock);
   const nextTurn = () => new Promise<void>((resolve) => clock.after(0, resolve));
   let keepWarm = false;
@@ -156,7 +158,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
 
   return {
     async open(requested, host) {
-      const stoppable = asStoppable(requested);
+      const stoppable = wasm ? await asStoppable(requested, wasm) : success(requested);
       if (!stoppable.ok) return stoppable;
       const job = stoppable.value;
       const engine = await engineLoader.load(job.runtime);
@@ -186,7 +188,11 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
         ),
       );
     },
-    fetchEngine: (...args) => engineLoader.load(...args),
+    async fetchEngine(runtime, ...rest) {
+      const refusal = wasm && runtime !== 'js' ? await refusalOf(wasm) : undefined;
+      return refusal ?? engineLoader.load(runtime, ...rest);
+    },
+    webKit: () => wasm && supportOf(wasm),
     sharedEngine: (runtime) => (options.sharesEngines ? engineLoader.shared(runtime) : undefined),
     allowGrace: (on) => process.allowGrace(on),
     // It fails if memory is short.

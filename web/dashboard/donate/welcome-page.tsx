@@ -11,6 +11,7 @@ import { AboutSite } from '../settings/about-site.tsx';
 import { KeepAwakeField } from './limits/keep-awake-field.tsx';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
 import { isWorking } from '../../kernel/protocol/donors/peer-state.ts';
+import { WasmField } from './limits/wasm-field.tsx';
 import { groupActivityOf, onePerMachine } from './group-activity.ts';
 import { otherProgramsNotice, useIdleDetection } from '../shell/idle-detection.ts';
 import { startDonating } from '../shell/start-donating.ts';
@@ -62,6 +63,7 @@ export function WelcomePage() {
           </p>
           <p className="sm mute">{otherPrograms}</p>
           <KeepAwakeField />
+          <WasmField />
           <div className="actions start">
             <button
               className="btn"

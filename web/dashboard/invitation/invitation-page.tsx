@@ -14,6 +14,7 @@ import type { Invitation } from '../sources/profile-source.ts';
 import { CauseClaim } from '../components/cause-claim.tsx';
 import { NameField } from './name-field.tsx';
 import { ReplacedLinkNotice } from './replaced-link-notice.tsx';
+import { useBrowserTerms } from './browser-terms.ts';
 import { termsOf } from './terms.ts';
 
 export function InvitationPage({ invitation }: { invitation: Invitation }) {
@@ -25,6 +26,7 @@ export function InvitationPage({ invitation }: { invitation: Invitation }) {
     if (sanitizeDisplayName(nameText) !== name.own()) name.choose(nameText);
     await profile.moveTo(network, answer);
   };
+  const terms = useBrowserTerms(network.network, termsOf(invitation));
   const button = (label: string, className: string, answer?: InviteAnswer) => (
     <button
       type="button"
@@ -57,7 +59,7 @@ export function InvitationPage({ invitation }: { invitation: Invitation }) {
           it.
         </p>
         <dl className="terms">
-          {termsOf(invitation).map(([subject, promise]) => (
+          {terms.map(([subject, promise]) => (
             <div key={subject}>
               <dt>{subject}</dt>
               <dd>{promise}</dd>

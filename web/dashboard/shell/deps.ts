@@ -15,6 +15,7 @@ import type { ProfileSource } from '../sources/profile-source.ts';
 import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
 import type { TimelineSource } from '../sources/timeline-source.ts';
 import type { TeamSource } from '../sources/team-source.ts';
+import type { WasmSource } from '../sources/wasm-source.ts';
 
 /** The user's display name; '' if they use the generated two-word name. */
 export interface NameSource {
@@ -63,6 +64,8 @@ export interface DashboardDeps {
   readonly name: NameSource;
   readonly team: TeamSource;
   readonly chooseRelayOnly: (on: boolean) => void;
+  /** Only in WebKit. */
+  readonly wasm?: WasmSource | undefined;
 }
 
 export const DepsContext = createContext<DashboardDeps | null>(null);

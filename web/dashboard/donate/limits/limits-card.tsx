@@ -9,6 +9,7 @@ import { ScheduleField } from './schedule-field.tsx';
 import { IdleDetectionField } from './idle-detection-field.tsx';
 import { KeepAwakeField } from './keep-awake-field.tsx';
 import { Slider } from './slider.tsx';
+import { WasmField } from './wasm-field.tsx';
 
 const mebibyte = 2 ** 20;
 const storageSteps = [128, 256, 512, 1024, 2048, 5120, 10_240, 20_480];
@@ -83,6 +84,7 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
         </p>
       )}
       <KeepAwakeField />
+      <WasmField />
       <RelayOnlyField />
       <details className="more-limits">
         <summary>More limits</summary>

@@ -69,8 +69,11 @@ export interface SandboxJob extends Semantics {
   readonly loadTimeouts?: number;
   /** The user's own trial run or reduce step, and not donated work. */
   readonly isOwn?: true;
-  /** The code gets no `WebAssembly` global. */
-  readonly withoutWasm?: true;
+  /**
+   * For a browser that cannot terminate WebAssembly: every module gets termination polls, or the
+   * code gets no `WebAssembly` global. A sandbox keeps the value of its first job.
+   */
+  readonly wasm?: 'polled' | 'removed';
   /** Its JavaScript gets safepoint polls, so that it can be paused without yielding. */
   readonly withPolls?: true;
   /** Its engine prepares to serve another job afterwards (`SandboxInstance.rewind`). */
