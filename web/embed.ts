@@ -9,7 +9,7 @@ import { codecClient } from './adapters/workers/codec-client.ts';
 import { openStorage } from './adapters/storage/idb-storage.ts';
 import { electLeaderTab } from './adapters/profile/leader-election.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
-import { missingFeature } from './adapters/browser/feature-check.ts';
+import { missingFeature, missingTransport } from './adapters/browser/feature-check.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { isLinkReplaced } from './adapters/server/replaced-link.ts';
@@ -110,7 +110,7 @@ async function serve({
   if (!identity.ok) return kernel.failed(identity.fault);
   if (await isLinkReplaced(site.value, networkKey))
     return kernel.failed({ code: 'refused', message: replacedLinkMessage });
-  const refusal = await refusalBy(site.value, networkKey);
+  const refusal = (await refusalBy(site.value, networkKey)) ?? missingTransport(site.value);
   if (refusal !== undefined) return kernel.failed({ code: 'refused', message: refusal });
   const relay = relayOnly();
   const starter = kernelStarter({

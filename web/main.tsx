@@ -11,7 +11,7 @@ import { ChoicesBackup } from './adapters/profile/choices-backup.ts';
 import { electLeaderTab } from './adapters/profile/leader-election.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { webKitWasm } from './adapters/sandbox/webkit-wasm.ts';
-import { missingFeature } from './adapters/browser/feature-check.ts';
+import { missingFeature, missingTransport } from './adapters/browser/feature-check.ts';
 import { sessionStorageIfAllowed, tabChannel } from './adapters/storage/site-data.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
@@ -141,7 +141,8 @@ async function run(): Promise<void> {
   if (!identity.ok) return host.failed(identity.fault);
   const siteRefusal = await refusalBy(site.value, profile.joined.networkKey);
   snapshots.setState({ isSitePrivate: site.value.isPrivate, siteRefusal });
-  if (siteRefusal !== undefined) return host.failed({ code: 'refused', message: siteRefusal });
+  const refusal = siteRefusal ?? missingTransport(site.value);
+  if (refusal !== undefined) return host.failed({ code: 'refused', message: refusal });
   snapshots.setState({
     siteVersion: site.value.siteVersion,
     identityPersistent: identity.value.persistent,

@@ -180,6 +180,20 @@ test(
   },
 );
 
+test.describe('on a site without a relay', () => {
+  test.use({ serverEnv: { RELAY_GIB_PER_DAY: '0' } });
+
+  test('a browser without WebRTC shows what is missing and what to do', async ({ cluster }) => {
+    const profile = await cluster.profile();
+    await profile.context.addInitScript(() => {
+      Object.defineProperty(globalThis, 'RTCPeerConnection', { value: undefined });
+    });
+    const page = await profile.context.newPage();
+    await page.goto(cluster.server.url);
+    await expect(page.getByText('This browser has no WebRTC')).toBeVisible();
+  });
+});
+
 test('a browser whose clock is 20 days off shows a warning, and still donates and submits', async ({
   cluster,
 }) => {

@@ -29,3 +29,9 @@ export function missingFeature(): MissingFeature | undefined {
   }
   return undefined;
 }
+
+/** Why this browser cannot reach other tabs on this site; undefined if it can. */
+export const missingTransport = (site: { readonly relay: boolean }): string | undefined =>
+  typeof RTCPeerConnection === 'undefined' && !site.relay
+    ? 'This browser has no WebRTC, and this site has no relay. Check whether an extension or a policy disables WebRTC, or ask the site’s operator to turn on the relay.'
+    : undefined;

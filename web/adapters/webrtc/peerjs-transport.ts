@@ -133,7 +133,7 @@ class PeerjsTransport implements Transport {
 
   async #start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>> {
     if (typeof RTCPeerConnection === 'undefined')
-      return failure('refused', 'This browser has no WebRTC, and this site has no relay.');
+      return failure('refused', 'This browser cannot connect to other tabs (WebRTC is disabled).');
     const run = Symbol('run');
     this.#run = run;
     this.#self = self;
