@@ -38,6 +38,7 @@ import { merging, stoppable } from './program-checkpoints.ts';
 import { blackout, keyPress } from './program-moves.ts';
 import { terminal } from './cli-overhead.ts';
 import { transfer } from './transfer.ts';
+import { webKit } from './webkit.ts';
 import { workerThread } from './worker-thread.ts';
 import { faults } from './anomaly-detection.ts';
 
@@ -64,6 +65,7 @@ const figures = [
   'merging',
   'pausing',
   'safepoints',
+  'webkit',
   'apps',
   'terminal',
   'buffer',
@@ -136,6 +138,7 @@ try {
   await measure('merging', merging);
   await measure('pausing', pausing);
   await measure('safepoints', safepoints);
+  await measure('webkit', webKit);
   await measure('apps', apps);
   await measure('terminal', async () => {
     await donate((await open()).page);
