@@ -41,7 +41,6 @@ let server: Server;
 let link: string;
 let tab: WebKitTab;
 
-test.describe.configure({ mode: 'serial' });
 test.beforeAll(async () => {
   server = await startServer(await siteWithWheels());
   link = `${server.url}/${inviteFragment({ key: 'ab'.repeat(32), name: 'Lab' })}`;
@@ -102,18 +101,19 @@ test(
     const thread = await tab.threads.busy(3_000);
     await tab.click('Stop donating');
     expect(await tab.threads.msUntilEnded(thread)).toBeLessThan(Infinity);
+
+    // With WebAssembly turned off, JavaScript runs without it, and the submitter learns why Python waits.
+    await tab.click('Start donating');
+    await tab.click('Run Python and compiled programs');
+    const id = await submitEndlessLoop();
+    await expect
+      .poll(() =>
+        tab.evaluate(async (job) => (await globalThis.lull.job(job)!.status()).message, id),
+      )
+      .toContain('Safari runs only JavaScript');
+    const found = await tab.evaluate(() =>
+      globalThis.lull.map("export default () => 'Web' + 'Assembly' in globalThis", [0]).values(),
+    );
+    expect(found).toEqual([false]);
   },
 );
-
-test('one who turns WebAssembly off runs JavaScript without it, and the submitter learns why Python waits', async () => {
-  await tab.click('Start donating');
-  await tab.click('Run Python and compiled programs');
-  const id = await submitEndlessLoop();
-  await expect
-    .poll(() => tab.evaluate(async (job) => (await globalThis.lull.job(job)!.status()).message, id))
-    .toContain('Safari runs only JavaScript');
-  const found = await tab.evaluate(() =>
-    globalThis.lull.map("export default () => 'Web' + 'Assembly' in globalThis", [0]).values(),
-  );
-  expect(found).toEqual([false]);
-});
