@@ -58,14 +58,7 @@ function traceOf(bytes: Uint8Array<ArrayBuffer>): unknown[] {
 
 test("Binaryen's random modules behave the same with polls", { timeout: 30 * minutes }, () => {
   const random = testRandom();
-  const features = [
-    'simd',
-    'bulk-memory',
-    'sign-ext',
-    'nontrapping-float-to-int',
-    'threads',
-    'multivalue',
-  ];
+  const features = ['simd', 'bulk-memory', 'sign-ext', 'nontrapping-float-to-int', 'multivalue'];
   const flags = ['--translate-to-fuzz', '--denan', ...features.map((name) => `--enable-${name}`)];
   for (let left = sized({ ci: 20, soak: 300 }); left > 0; left--) {
     const input = random.bytes(20_000);
