@@ -1,4 +1,5 @@
 // Every page passes axe in light and dark mode, and fits a phone screen.
+import type { Page } from 'playwright';
 import { createAccessibilityChecker } from '../../harness/accessibility.ts';
 import { hostSample, typeCall } from '../../harness/app-pages.ts';
 import { expect, test } from '../../harness/cluster.ts';
@@ -81,12 +82,14 @@ test('every page passes axe in light and dark mode, and fits a phone', async ({ 
   await page.getByRole('button', { name: 'View Some fail' }).click();
   await expect(page.getByRole('dialog').getByText('export default')).toBeVisible();
   await look('what runs here, looked at');
+  await page.keyboard.press('Escape');
+  await lookAtApps(page, look);
   expect(wrong).toEqual([]);
 });
 
-test('the app pages pass axe and fit a phone', async ({ cluster }) => {
-  const { page } = await cluster.join('/apps/new?from=program');
-  const { look, wrong } = await createAccessibilityChecker(page);
+async function lookAtApps(page: Page, look: (where: string) => Promise<void>): Promise<void> {
+  await page.evaluate(() => globalThis.lull.donate(false));
+  await goTo(page, '/apps/new?from=program');
   await expect(page.getByText('No donor in this group is free')).toBeVisible();
   await look('a new app');
   await donate(page);
@@ -119,5 +122,4 @@ test('the app pages pass axe and fit a phone', async ({ cluster }) => {
   await look('kept apps');
   await page.setViewportSize({ width: 360, height: 740 });
   await expect(page.getByRole('link', { name: 'Settings' })).toBeInViewport({ ratio: 1 });
-  expect(wrong).toEqual([]);
-});
+}
