@@ -107,11 +107,5 @@ export const forTypeScript: Adaptations = {
     },
     // It is about an argument that the submitter has passed.
     { file: /node-modules\.full\.test\.ts$/, from: /$/, to: "process.argv.push('1000');" },
-    // A statement's line now has a date below the job's name.
-    {
-      file: /usage-page\.test\.tsx$/,
-      from: '/theirs1212 s.*mine33.0 s',
-      to: '/theirstoday .{5}1212 s.*minetoday .{5}33.0 s',
-    },
   ],
 };
