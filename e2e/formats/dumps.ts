@@ -30,7 +30,7 @@ export const formats = new Map([
   [20, 'c6df0667'],
   [21, '2c9f71ec'],
   [22, '4dfaa173'],
-  [23, 'cde537cd'],
+  [23, '2f3301a6'],
 ]);
 
 /** The first format that has each of these. */
