@@ -42,6 +42,11 @@ export class InstructionDecoder extends WasmReader {
     else this.refuse();
   }
 
+  /** Skips a flag or a lane. A larger byte would begin a longer number for an engine that reads one. */
+  skipSmallByte(): void {
+    if (this.byte() > 127) this.refuse();
+  }
+
   skipValueType(): void {
     const type = this.byte();
     if (isReferencePrefix(type)) this.#heapType();
@@ -152,7 +157,7 @@ export class InstructionDecoder extends WasmReader {
     const lanes = more >= 0x54 && more <= 0x5b;
     if (more <= 11 || lanes || more === 0x5c || more === 0x5d) this.#access();
     if (more === 12 || more === 13) this.at += 16;
-    else if ((more >= 0x15 && more <= 0x22) || lanes) this.at++;
+    else if ((more >= 0x15 && more <= 0x22) || lanes) this.skipSmallByte();
   }
 
   #atomic(more: number): void {

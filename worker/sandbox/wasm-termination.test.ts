@@ -56,6 +56,15 @@ test.each([
   );
 });
 
+test('it compiles only the bytes that it was given, which the memory limit has checked', async () => {
+  const code = `const other = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0);
+    const exportsOf = (source) => WebAssembly.Module.exports(new WebAssembly.Module(source)).length;
+    const fromArray = await WebAssembly.compile([...bytes]).catch(({ name }) => name);
+    for (const name of ['buffer', 'byteLength']) Object.defineProperty(bytes, name, { value: other[name] });
+    return [fromArray, exportsOf(bytes)].join()`;
+  expect(await inRealm(code)).toBe('TypeError,1');
+});
+
 test('the added imports are hidden, and unknown members are removed', async () => {
   const code = `const names = WebAssembly.Module.imports(new WebAssembly.Module(bytes)).map(({ name }) => name);
     return [names, typeof WebAssembly.compileLater].join()`;

@@ -5,11 +5,41 @@ import { pollModule, withTerminationPolls } from '../rewriter/termination/add-po
 import { pollBudget } from '../rewriter/termination/poll-code.ts';
 import { replaceConstructor, replaceMember } from './replace-members.ts';
 
-const { construct, get } = Reflect;
+const { apply, construct, get } = Reflect;
 const { isView } = ArrayBuffer;
 const { parse } = JSON;
 const Bytes = Uint8Array;
 const NativeProxy = Proxy;
+const NativeDataView = DataView;
+
+function viewGettersOf(prototype: object) {
+  const getter = (name: string) => Reflect.getOwnPropertyDescriptor(prototype, name)!.get!;
+  return { buffer: getter('buffer'), offset: getter('byteOffset'), length: getter('byteLength') };
+}
+const typedArrayPrototype = Reflect.getPrototypeOf(Uint8Array.prototype)!;
+const typedArrayGetters = viewGettersOf(typedArrayPrototype);
+const dataViewGetters = viewGettersOf(DataView.prototype);
+/** It returns undefined for anything but a typed array. */
+const typedArrayName = Reflect.getOwnPropertyDescriptor(
+  typedArrayPrototype,
+  Symbol.toStringTag,
+)!.get!;
+
+/**
+ * The memory limit has checked `source`, so this must read exactly its bytes: no array, which that
+ * limit passes on for the browser to reject, and nothing that a replaced getter returns.
+ */
+function bytesOf(source: unknown): Uint8Array {
+  const view = isView(source) ? source : new NativeDataView(source as ArrayBuffer);
+  const { buffer, offset, length } = apply(typedArrayName, view, [])
+    ? typedArrayGetters
+    : dataViewGetters;
+  return new Bytes(
+    apply(buffer, view, []) as ArrayBuffer,
+    apply(offset, view, []) as number,
+    apply(length, view, []) as number,
+  );
+}
 
 /** Any other member is removed, because it might compile code. */
 const knownMembers: ReadonlySet<string> = new Set([
@@ -32,11 +62,8 @@ export function pollWebAssembly(wasm: typeof WebAssembly): void {
   const added = { r: refill, c: new wasm.Global({ value: 'i32', mutable: true }, 0) };
 
   const polled = (source: unknown) => {
-    const view = isView(source)
-      ? new Bytes(source.buffer, source.byteOffset, source.byteLength)
-      : new Bytes(source as ArrayBuffer);
     // The copy is private, so the bytes that are checked are the bytes that are used.
-    const bytes = new Bytes(view);
+    const bytes = new Bytes(bytesOf(source));
     // The browser's own error says best why a module is invalid.
     if (!validate(bytes)) construct(Module, [bytes]);
     try {

@@ -183,8 +183,9 @@ class ModuleRewriter {
   #field(): void {
     const { read } = this.#edit;
     const type = read.bytes[read.at];
-    if (type === packedTypes.i8 || type === packedTypes.i16) read.at += 2;
-    else this.#globalType();
+    if (type !== packedTypes.i8 && type !== packedTypes.i16) return this.#globalType();
+    read.at++;
+    read.skipSmallByte();
   }
 
   #importSection(): void {
@@ -208,7 +209,7 @@ class ModuleRewriter {
         this.#added.counter++;
         return this.#globalType();
       case kind.tag:
-        read.at++;
+        read.skipSmallByte();
         return read.skipLeb();
       default:
         throw new Undecodable('an unknown import');
@@ -230,7 +231,7 @@ class ModuleRewriter {
 
   #globalType(): void {
     this.#edit.read.skipValueType();
-    this.#edit.read.at++;
+    this.#edit.read.skipSmallByte();
   }
 
   #export(): void {
@@ -250,7 +251,7 @@ class ModuleRewriter {
     if ((flags & 3) === 2) read.skipLeb();
     if ((flags & 1) === 0) this.#constant();
     if ((flags & 3) !== 0 && areExpressions) read.skipValueType();
-    else if ((flags & 3) !== 0) read.at++;
+    else if ((flags & 3) !== 0) read.skipSmallByte();
     this.#each(() => (areExpressions ? this.#constant() : this.#functionIndex()));
   }
 
