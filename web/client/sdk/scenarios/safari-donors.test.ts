@@ -35,6 +35,20 @@ test.each([1, 2])(
   },
 );
 
+test('a module that Safari refuses to load is left to another browser', async () => {
+  const net = await groupOf(0, 0);
+  const message = "WebAssembly.Module doesn't parse at byte 9: too many locals";
+  const load = () => ({ index: 0, name: 'CompileError', message, stack: '' });
+  for (const name of ['one', 'two', 'three']) {
+    const sandbox = scriptedSandbox(net.clock, () => overflow, { load });
+    await net.join(name, true, { sandbox: { ...sandbox, webKit: () => 'all-jobs' } });
+  }
+  const job = await net.map(4, { redundancy: 2 });
+  await net.clock.advance(120_000);
+  for (const name of ['late', 'later']) await net.join(name, true);
+  expect(await net.settle(job.values())).toEqual(tripled(4));
+});
+
 test.each([0, 1])(
   'an item that is too deep for all fails, with %i other browsers',
   async (others) => {

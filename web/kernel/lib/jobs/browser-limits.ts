@@ -7,7 +7,11 @@ export const unpollablePrefix = 'This browser cannot stop WebAssembly that has';
 /** The words of JavaScript and of a compiled program for a full stack. */
 const fullStack = /Maximum call stack size exceeded|Stack overflow: the program/;
 
+/** WebKit's words for a module that it refuses, such as one that its polls have made too large. */
+const refusedModule = /WebAssembly\.Module doesn't (?:parse|validate)/;
+
 export const isBrowserLimit = ({ message }: { readonly message: string }): boolean =>
   message === stackOverflow.message ||
   fullStack.test(message) ||
+  refusedModule.test(message) ||
   message.includes(unpollablePrefix);

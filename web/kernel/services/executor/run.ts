@@ -432,6 +432,17 @@ export class Run {
   }
 
   /** Runs until every item of the span has an outcome, in this sandbox or its replacements. */
+  async #loadSandbox(code: LoadableJob, manifest: JobManifest): Promise<LoadedSandbox> {
+    try {
+      return await this.#slot.sandbox(code);
+    } catch (error) {
+      const isRefused = error instanceof RunEndError && isBrowserLimit(error);
+      if (isRefused && this.deps.leavesToOtherBrowsers(manifest))
+        throw new RunEndError('browser-limit', browserLimitMessage);
+      throw error;
+    }
+  }
+
   async #runSpan(input: BatchSpan, code: LoadableJob, manifest: JobManifest): Promise<void> {
     const stoppable = isStoppable(manifest);
     this.#collector.begin(input.batch);
@@ -447,7 +458,7 @@ export class Run {
         throw new RunLimitError(fullMessage);
       }
       const loadingSince = this.deps.clock.now();
-      const sandbox = await this.#slot.sandbox(code);
+      const sandbox = await this.#loadSandbox(code, manifest);
       // Starting an engine and loading the code use the core too.
       this.#computedMs += this.deps.clock.now() - loadingSince;
       const saved = await this.#slot.unlessStopped(this.#states.load(this.#next));
