@@ -5,28 +5,42 @@ import type { Clock } from '../../kernel/platform.ts';
 import { tabLocks } from '../storage/site-data.ts';
 import type { StopMethod } from './stoppable-code.ts';
 
-const spinMs = 600;
 /** Lets the Worker get from its message into the loop. */
 const headStartMs = 40;
 /** From the start of the loop. The rest of `spinMs` is the margin for a loop that speeds up. */
 const stoppedMsMax = 200;
 const startMsMax = 10_000;
-/** A busy machine can spoil an attempt. So polls have to pass one of these, and plain code all. */
-const attempts = 3;
+
+/** What the Worker runs, and for how long. */
+export type Trial = Omit<SpinRequest, 'lock' | 'withPolls'>;
+
+/**
+ * A busy machine can spoil a trial, so polls have to pass one of these, and plain code all. A loop
+ * that is still interpreted, or that ends early, would pass without polls, so the later ones are longer.
+ */
+const trials: readonly Trial[] = [
+  { shape: 'loop', warmUpMs: 60, spinMs: 600 },
+  { shape: 'loop', warmUpMs: 500, spinMs: 2_000 },
+  { shape: 'tail calls', warmUpMs: 500, spinMs: 2_000 },
+];
 
 export async function findStopMethod(
-  stops: (withPolls: boolean) => Promise<boolean>,
+  stops: (withPolls: boolean, trial: Trial) => Promise<boolean>,
 ): Promise<StopMethod> {
   const passes = async (withPolls: boolean, decisive: boolean) => {
-    for (let attempt = 0; attempt < attempts; attempt++)
-      if ((await stops(withPolls)) === decisive) return decisive;
+    for (const trial of trials)
+      if ((await stops(withPolls, withPolls ? trials[0]! : trial)) === decisive) return decisive;
     return !decisive;
   };
   if (!(await passes(true, true))) return 'none';
   return (await passes(false, false)) ? 'native' : 'polls';
 }
 
-export async function stopsInTime(clock: Clock, withPolls: boolean): Promise<boolean> {
+export async function stopsInTime(
+  clock: Clock,
+  withPolls: boolean,
+  trial: Trial,
+): Promise<boolean> {
   const worker = new Worker(
     new URL('../../../worker/sandbox/stop-test-worker.ts', import.meta.url),
     {
@@ -44,7 +58,7 @@ export async function stopsInTime(clock: Clock, withPolls: boolean): Promise<boo
     worker.addEventListener('message', ({ data }: MessageEvent<number | undefined>) =>
       clock.after(headStartMs, () => resolve(data)),
     );
-    worker.postMessage({ lock, withPolls, spinMs } satisfies SpinRequest);
+    worker.postMessage({ lock, withPolls, ...trial } satisfies SpinRequest);
   });
   worker.terminate();
   if (startedAt === undefined) return false;

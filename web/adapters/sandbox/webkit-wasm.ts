@@ -16,7 +16,7 @@ export function webKitWasm(
 ): WebKitWasm | undefined {
   const selfTest = async () => {
     const { findStopMethod, stopsInTime } = await import('./stop-test.ts');
-    return findStopMethod((withPolls) => stopsInTime(clock, withPolls));
+    return findStopMethod((withPolls, trial) => stopsInTime(clock, withPolls, trial));
   };
   return isWebKit() ? new WebKitWasm(selfTest, network, isMobile) : undefined;
 }
@@ -92,6 +92,8 @@ export class WebKitWasm implements WasmPolicy {
   #apply(on: boolean): void {
     const changes = on !== this.isAllowed();
     this.#choice = on;
+    // The test may have failed only because the machine was busy, or its script did not load.
+    if (changes && this.#method === 'none') this.#testing = this.#method = undefined;
     if (changes) for (const listener of [...this.#listeners, ...this.#choiceListeners]) listener();
   }
 }
