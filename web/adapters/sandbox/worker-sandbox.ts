@@ -188,9 +188,9 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
         ),
       );
     },
-    async fetchEngine(runtime, ...rest) {
+    async fetchEngine(runtime, onProgress, fromPeers) {
       const refusal = wasm && runtime !== 'js' ? await refusalOf(wasm) : undefined;
-      return refusal ?? engineLoader.load(runtime, ...rest);
+      return refusal ?? engineLoader.load(runtime, onProgress, fromPeers);
     },
     webKit: () => wasm && supportOf(wasm),
     sharedEngine: (runtime) => (options.sharesEngines ? engineLoader.shared(runtime) : undefined),

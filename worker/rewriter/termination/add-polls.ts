@@ -64,7 +64,7 @@ class ModuleRewriter {
   }
 
   /** Rewrites a section that gets further entries, or creates it. */
-  #extend(id: typeof section.type | typeof section.import, entries: (end: number) => void): void {
+  #extend(id: number, entries: (end: number) => void): void {
     const { read, write } = this.#edit;
     const append = () => {
       this.#edit.flush();
