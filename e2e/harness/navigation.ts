@@ -7,3 +7,9 @@ export async function goTo(page: Page, path: string): Promise<void> {
     dispatchEvent(new PopStateEvent('popstate'));
   }, path);
 }
+
+/** On the Network page of a network of two machines, opens the card of the other one. */
+export async function selectOtherMachine(page: Page): Promise<void> {
+  const list = page.getByRole('region', { name: 'Peers' });
+  await list.getByRole('cell').filter({ hasNotText: '(you' }).getByRole('button').click();
+}

@@ -9,6 +9,7 @@ import {
   test as withCluster,
   waitingCode,
 } from '../../harness/cluster.ts';
+import { selectOtherMachine } from '../../harness/navigation.ts';
 import { examplesOf } from '../../harness/markdown-examples.ts';
 import { donate, waitForMembers } from '../../harness/profile.ts';
 import { lull, test as withShell, withoutBrowser } from '../../harness/shell.ts';
@@ -66,7 +67,7 @@ test("with the manual's SOAP document, tabs and a terminal run a job and use ser
       const handlers = { greeting: { get: (name: unknown) => `<Hello ${String(name)}>` } };
       return (await globalThis.lull.serve(handlers, { name: 'greeter' })).uri;
     });
-    await page.getByRole('region', { name: 'Peers' }).getByRole('button').nth(1).click();
+    await selectOtherMachine(page);
     const card = page.getByRole('region', { name: 'Selected peer' });
     await expect(card).toContainText('greeter/greeting get');
     await expect(card).toContainText('SOAP binding');

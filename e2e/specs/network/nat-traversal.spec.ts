@@ -4,6 +4,7 @@ import { expect } from '@playwright/test';
 import type { Page } from 'playwright';
 import { ensureBrowser } from '../../../web/client/node/chromium/browser.mjs';
 import { expectDoubles, openProfile, submitRange, waitingCode } from '../../harness/cluster.ts';
+import { selectOtherMachine } from '../../harness/navigation.ts';
 import { startFirefox, type Firefox } from '../../harness/firefox.ts';
 import { HomeNetworks, type NatKind } from '../../harness/nat-networks.ts';
 import { donate, waitForMembers, type Profile } from '../../harness/profile.ts';
@@ -44,8 +45,7 @@ async function computesFor(submitter: Page, donor: Page, way: string): Promise<v
   const job = await submitRange(submitter, 'To another home', waitingCode(20), 50);
   await expectDoubles(submitter, job, 50);
   for (const page of [submitter, donor]) {
-    // The first peer is this tab itself.
-    await page.getByRole('region', { name: 'Peers' }).getByRole('button').nth(1).click();
+    await selectOtherMachine(page);
     await expect(page.getByRole('region', { name: 'Selected peer' })).toContainText(way);
   }
 }

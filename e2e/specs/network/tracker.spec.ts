@@ -83,11 +83,11 @@ test(
 
       await submitRange(host, 'Seen from afar', waitingCode(20_000), 10);
       const page = visitors.at(-1)!;
-      const network = page.getByRole('region', { name: 'The whole network' });
+      const totals = page.getByRole('region', { name: 'Totals' }).getByRole('definition');
       // Each of the seven groups has to report to the tracker before the page's next poll.
-      await expect(network.getByRole('definition')).toHaveText(['7', '7', '1', '1 / 1', '1'], {
-        timeout: 45_000,
-      });
+      await expect(totals).toHaveText(['1', '1', '1', '1'], { timeout: 45_000 });
+      await expect(page.getByRole('heading', { level: 1 })).toContainText('in 7 groups');
+      const network = page.getByRole('region', { name: 'Groups', exact: true });
       await network.getByRole('row').filter({ hasText: '1 / 1' }).getByRole('button').click();
       const card = page.getByRole('region', { name: 'Selected group' });
       await expect(card).toContainText(await host.evaluate(() => globalThis.lull.self.name));

@@ -1,6 +1,7 @@
 // The lower part of the Network page: the map, the selected peer, the history and the ledgers.
 import { useEffect } from 'react';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { peerBelongsTo, peerId } from '../../kernel/lib/ids.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { Roster } from '../../kernel/protocol/contracts/roster.ts';
 import { machinesOf } from '../../kernel/protocol/donors/machines.ts';
@@ -37,7 +38,14 @@ export function NetworkDetails({ roster, ways, selected, onSelect }: DetailsProp
   const machines = machinesOf(group.members);
   const members = machines.map(({ member }) => member);
   const name = group.groupName || groupNameOf(group.group);
-  const chosen = members.find(({ peer }) => peer === selected);
+  // A tab that reloads gets a new peer id, so its machine is found again by its identity.
+  const chosen =
+    members.find(({ peer }) => peer === selected) ??
+    (roster.machines.some(({ peer }) => peer === selected)
+      ? undefined
+      : members.find(
+          ({ identity }) => selected !== null && peerBelongsTo(peerId(selected), identity),
+        ));
   const remote = chosen === undefined ? findRemotePeer(roster, neighbours, selected) : undefined;
   const shown = chosen ?? members[0]!;
   return (

@@ -19,6 +19,7 @@ import { NetworkDetails } from './network-details.tsx';
 export function NetworkPage() {
   useStayOnline();
   const own = useSnapshot((snapshot) => snapshot.group?.group);
+  const isAlone = useSnapshot((snapshot) => snapshot.group?.members.length === 1);
   const [opened, open] = useState<GroupId | null>(null);
   const { value: roster, error } = useRoster(opened);
   const [selected, select] = useState<string | null>(null);
@@ -37,6 +38,8 @@ export function NetworkPage() {
       </>
     );
   }
+  // The server lists machines whether or not this tab can reach them.
+  const isCutOff = isAlone && ways.unreached > 0;
   const isByGroups = roster.extent === 'groups';
   const groups = <GroupsCard roster={roster} own={own} chosen={opened} onChoose={open} />;
   const listed = roster.groups.filter(({ isListed }) => isListed);
@@ -44,7 +47,11 @@ export function NetworkPage() {
     <>
       <div className="page-head">
         <div>
-          <Heading title="Network">{headingOf(roster, groupNameOf(own))}</Heading>
+          <Heading title="Network">
+            {isCutOff
+              ? `Nobody else in ${groupNameOf(own)} can be reached`
+              : headingOf(roster, groupNameOf(own))}
+          </Heading>
           <p className="mute">{summaryOf(roster)}</p>
         </div>
       </div>
