@@ -112,7 +112,7 @@ export interface DashboardSnapshot {
   /** Activity samples of the last hour, the newest last. */
   readonly lastHour: readonly ActivitySample[];
   readonly networkHistory: NetworkHistory;
-  /** Those of the whole network; null until they are known. */
+  /** The totals of the whole network are null until the server has sent them. */
   readonly totals: RosterTotals | null;
   /** Null until a page has asked for one. */
   readonly lastRoster: DatedRoster | null;

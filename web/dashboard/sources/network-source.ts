@@ -81,7 +81,7 @@ export interface NetworkSource {
   clocksOf(job: JobId, members: readonly PeerId[]): Promise<JobClocks>;
   /** The current routes of this tab's links. Rejects with a message for the user. */
   ways(): Promise<Connectivity>;
-  /** Of a large network, it lists only this tab's group and the `opened` ones. */
+  /** A large network's roster lists only this tab's group and the `opened` ones. */
   roster(opened: GroupId[]): Promise<Roster>;
   totals(): Promise<RosterTotals>;
   /** Requested from a member of that group. Rejects if none responds. */

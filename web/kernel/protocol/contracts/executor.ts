@@ -400,7 +400,7 @@ export const executorContract = contract({
         }),
       ),
     },
-    /** Of the job that this tab computed last; null if it has computed nothing. */
+    /** The reply describes the job that this tab computed last, and is null if there is none. */
     itemTime: {
       get: operation('local', empty, v.strictObject({ itemTime: v.nullable(itemTimeSchema) })),
     },

@@ -116,7 +116,7 @@ const jobSummarySchema = v.strictObject({
    * it.
    */
   partial: v.optional(v.literal(true)),
-  /** Its manifest has just arrived, and its events may follow. Until then it only seems queued. */
+  /** The job's manifest has just arrived. Until its events follow, the job only seems queued. */
   isLoading: v.optional(v.literal(true)),
   /**
    * `active`: the job has leases, or needs them. `here` counts this group's shards, and `version`

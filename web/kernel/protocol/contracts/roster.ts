@@ -43,7 +43,7 @@ export type StatusReport = v.InferOutput<typeof statusReportSchema>;
 
 const rosterMachineSchema = v.strictObject({
   identity: identityIdSchema,
-  /** Its leader tab. */
+  /** This is the id of the machine's leader tab. */
   peer: peerIdSchema,
   tabs: natural,
   group: groupIdSchema,
@@ -75,7 +75,7 @@ const rosterSchema = v.strictObject({
       ...groupStatsSchema.entries,
     }),
   ),
-  /** Those of the listed groups, this one first. */
+  /** Only the machines of listed groups appear, and the viewer's own comes first. */
   machines: v.array(rosterMachineSchema),
   /** 'groups': only some groups are listed. 'offline': only this tab's group is known. */
   extent: v.picklist(['whole', 'groups', 'offline']),

@@ -41,7 +41,7 @@ export const announcementSchema = v.object({
   add: v.optional(keyHashesSchema),
   /** A hash of the jobs that want workers; null if there are none. */
   demand: v.optional(v.nullable(keyHashSchema)),
-  /** Those of the tab's group. A dormant tab announces its own. */
+  /** A member announces the figures of its group, and a dormant tab its own. */
   stats: v.optional(groupStatsSchema),
   report: v.optional(sealedReportSchema),
   /** Between servers: the tabs whose reports this peer's query needs. */

@@ -36,7 +36,7 @@ export class ItemTimeMeter {
     while (fillsWindow(sumOf(batches.slice(1)))) batches.shift();
   }
 
-  /** Of the job that this tab computed last; null if it has computed nothing. */
+  /** Returns the item time of the job that this tab computed last, or null if there is none. */
   read(): ItemTime | null {
     const [job, batches] = [...this.#batchesByJob].at(-1) ?? [];
     if (job === undefined || batches === undefined) return null;
