@@ -102,7 +102,9 @@ test('machine and user reasons appear on the page, in metrics and to other membe
     .filter({ hasText: await page.evaluate(() => globalThis.lull.self.name) })
     .first()
     .click();
-  await expect(watcher.page.getByText(remoteReasonMessage('on-battery'))).toBeVisible();
+  await expect(watcher.page.getByRole('region', { name: 'Selected peer' })).toContainText(
+    remoteReasonMessage('on-battery'),
+  );
   await limits(page, { onBattery: true });
   await free(page);
   await setBattery(page, false, 0.1);
