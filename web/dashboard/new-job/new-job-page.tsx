@@ -1,5 +1,6 @@
 // The New job page: lays out the form, validates it, and submits it.
 import { useRef, useState, type FormEvent } from 'react';
+import { flushSync } from 'react-dom';
 import { takesOption } from '../../client/api/runtimes.ts';
 import { Checkbox } from '../components/form-fields.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
@@ -39,11 +40,10 @@ export function NewJobPage() {
 
   const check = async (written = draft) => {
     const checked = await compileDraft(written);
-    setErrors(checked.ok ? [] : checked.errors);
+    // The fields must show their errors before the first of them can be found.
+    flushSync(() => setErrors(checked.ok ? [] : checked.errors));
     if (!checked.ok)
-      requestAnimationFrame(() =>
-        form.current?.querySelector<HTMLElement>('[aria-invalid=true], [data-wrong=true]')?.focus(),
-      );
+      form.current?.querySelector<HTMLElement>('[aria-invalid=true], [data-wrong=true]')?.focus();
     return checked;
   };
   const submit = async (event: FormEvent) => {
