@@ -2,21 +2,11 @@
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import { identityId, makePeerId, storeId } from '../../../kernel/lib/ids.ts';
 import { groupPeersMax } from '../../../kernel/limits.ts';
-import type { DirectoryListener } from '../../../kernel/platform.ts';
 import { Timer } from '../../../kernel/runtime/timer.ts';
+import { deafListener } from '../../../kernel/services/membership/deaf-listener.ts';
 import { crowdReport, crowdStats } from '../../../kernel/testing/roster-crowd.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, type Tab } from './test-network.ts';
-
-const ignore = () => undefined;
-const deaf: DirectoryListener = {
-  welcome: ignore,
-  moved: ignore,
-  around: ignore,
-  joined: ignore,
-  left: ignore,
-  state: ignore,
-};
 
 export interface CrowdedNetwork {
   readonly net: TestNetwork;
@@ -41,7 +31,7 @@ export async function openCrowdedNetwork(donorsMin: number): Promise<CrowdedNetw
     };
     const update = new Timer(net.clock, report);
     tracker.listen({
-      state: ignore,
+      state: () => undefined,
       frame(frame) {
         if (frame.type === 'elected') tracker.send({ type: 'announce', change: crowdStats });
         if (frame.type !== 'watched') return;
@@ -51,7 +41,7 @@ export async function openCrowdedNetwork(donorsMin: number): Promise<CrowdedNetw
     });
     const store = storeId(hexOf(random.bytes(16)));
     const join = { peer, identity, store, network: 'test', lastGroup: null };
-    directory.start({ ...join, prove: async () => new Uint8Array(64) }, deaf);
+    directory.start({ ...join, prove: async () => new Uint8Array(64) }, deafListener);
   }
   await net.clock.advance(1_000);
   const viewer = await net.join('viewer', false);

@@ -9,23 +9,13 @@ import { networkClient } from '../../clients/network.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import { dormantNetworkOf } from '../../protocol/signaling/tracker.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
+import { deafListener } from './deaf-listener.ts';
 import { tickEveryMs } from './swim.ts';
 import type { PeerContact } from './swim-events.ts';
 import { ViewPublisher } from './view-publisher.ts';
 import { SwimDriver } from './swim-driver.ts';
 
 type Signaling = GroupView['signaling'];
-
-const ignore = () => undefined;
-/** Dormant tabs have nothing to do with each other. */
-const deaf: DirectoryListener = {
-  welcome: ignore,
-  moved: ignore,
-  around: ignore,
-  joined: ignore,
-  left: ignore,
-  state: ignore,
-};
 
 export const membershipService: ServiceFactory<typeof membershipContract> = (context) => {
   const { platform, self, scope } = context;
@@ -189,7 +179,10 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     dialler.reset();
     publishNeighbourhood({ absorbed: [], neighbours: [] });
     const network = dormantNetworkOf(networkId);
-    platform.directory.start({ ...contact, network, store: null, lastGroup: null, prove }, deaf);
+    platform.directory.start(
+      { ...contact, network, store: null, lastGroup: null, prove },
+      deafListener,
+    );
   };
 
   const rejoin = async () => {
