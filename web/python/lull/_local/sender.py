@@ -38,6 +38,8 @@ from lull._values.decoder import ENCODED_VALUE
 # Each report is a signed event, which costs the gateway about as much as a result.
 _REPORT_EVERY_SECONDS = 3
 _FLUSH_SECONDS_MAX = 1
+_NO_ANSWER = "No donor returned a result in time."
+_UNUSED_ANSWERS = "The script ended before it reached the calls that donors had computed."
 
 _Complaint = Callable[[Relay, Workload, str], None]
 
@@ -123,7 +125,7 @@ class Sender:
             tally.say(session.files.workspace.describe())
         self.has_asked = True
         if is_first:
-            tally.reason = "No donor returned a result in time."
+            tally.reason = _NO_ANSWER
 
     def _offer(self, relay: Relay, code: BundleCode, spans: list[Span]) -> None:
         self._ask(relay)
@@ -157,6 +159,8 @@ class Sender:
             if "error" in line:
                 texts = {key: printable(line["error"].get(key, "")) for key in ("name", "message")}
                 return self._fail(relay, span, _reason_of({"stack": "", **texts}))
+            if relay.tally.reason == _NO_ANSWER:
+                relay.tally.reason = _UNUSED_ANSWERS
             value = line.get("value")
             span.answer = job, line
             span.answer_bytes = len(value.get(ENCODED_VALUE, "")) if type(value) is dict else 0
