@@ -1,11 +1,12 @@
 import 'fake-indexeddb/auto';
 import { deleteDB, openDB } from 'idb';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Storage } from '../../kernel/platform.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { storageContract } from '../../kernel/testing/storage-contract.ts';
 import { vitestSuite } from '../../kernel/testing/vitest-suite.ts';
 import { openStorage } from './idb-storage.ts';
+import { stalledAfterMs } from './stall-watchdog.ts';
 import { blockGlobals } from '../testing/block-globals.ts';
 
 let made = 0;
@@ -97,6 +98,27 @@ test('an upgrade in another tab closes the database and reports it', async () =>
     fault: { code: 'storage', message: expect.stringContaining('Reload') },
   });
   newer.close();
+});
+
+test('a database that finishes no write for a minute is closed, but a slow one is not', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const [name, told] = [freshName(), [] as string[]];
+  const storage = await opened(name, { onClosed: (message) => told.push(message) });
+  const other = await openDB(name);
+  const writeWhileBlockedFor = async (ms: number) => {
+    const blocking = other.transaction('locks', 'readwrite');
+    const written = storage.write([{ table: 'locks', key: 'a', value: ms }]);
+    vi.advanceTimersByTime(ms);
+    await blocking.done;
+    return written;
+  };
+  for (let round = 0; round < 2; round++)
+    expect(await writeWhileBlockedFor(stalledAfterMs * 0.8)).toMatchObject({ ok: true });
+  expect(told).toEqual([]);
+  expect(await writeWhileBlockedFor(stalledAfterMs)).toMatchObject({ ok: false });
+  expect(told).toEqual(['This site’s database has stopped responding.']);
+  other.close();
 });
 
 test('a slow open returns a fault, and delivers the database later', async () => {

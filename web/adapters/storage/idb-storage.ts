@@ -12,6 +12,7 @@ import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { isHex32, storeId, type StoreId } from '../../kernel/lib/ids.ts';
 import { failure, success, type Fault, type Outcome } from '../../kernel/lib/outcome.ts';
 import { databases, isSiteDataBlocked } from './site-data.ts';
+import { StallWatchdog } from './stall-watchdog.ts';
 import {
   tables,
   type Random,
@@ -28,8 +29,8 @@ export interface StorageOptions {
   readonly name?: string;
   readonly random: Random;
   /**
-   * Called once if the database is closed externally: another tab upgrades it, or the browser has
-   * removed it.
+   * Called once if the database can no longer be used: another tab upgrades it, the browser has
+   * removed it, or it has stopped responding.
    */
   readonly onClosed?: (reason: string) => void;
   /** How long the tab waits for the database before it starts without it. */
@@ -134,7 +135,8 @@ async function openOnce({ name = 'lull', random, onClosed }: StorageOptions): Pr
   };
   try {
     database = await open(name, close);
-    return new IdbStorage(database, await storeOf(database, random), () => closed);
+    const watchdog = new StallWatchdog(() => close('This site’s database has stopped responding.'));
+    return new IdbStorage(database, await storeOf(database, random), () => closed, watchdog);
   } catch (error) {
     database?.close();
     throw error;
@@ -210,6 +212,7 @@ class IdbStorage implements Storage {
     private readonly database: Database,
     readonly store: StoreId,
     private readonly closedBecause: () => string | undefined,
+    private readonly writeWatchdog: StallWatchdog,
   ) {}
   #closed = false;
   /**
@@ -267,7 +270,7 @@ class IdbStorage implements Storage {
         throw error;
       }
       try {
-        await done;
+        await this.writeWatchdog.watch(done);
       } catch (error) {
         // Prefer the transaction's own error (quota) to that of a request.
         throw transaction.error ?? error;
