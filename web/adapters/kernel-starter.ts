@@ -116,6 +116,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
     const canDial = hasWebRtc && (!relayOnly || site.hasTurn);
     return canDial ? fallbackTransport(direct, relayed, clock) : relayed;
   };
+  const contribution = { parts: 0, items: 0, cpuMs: 0 };
   const carried = new WeakSet<Storage>();
   return async (storage, profileRole, before) => {
     // Only once, however often the start is retried, because counters are added to the stored ones.
@@ -141,6 +142,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
     });
     const platform: Platform = {
       ...ports,
+      contribution,
       digest: webDigest,
       report,
       ...(operator && { operator }),

@@ -446,8 +446,16 @@ export interface OperatorClient {
   sendReport(report: SignedReport): Promise<Outcome<void>>;
 }
 
+export interface Contribution {
+  parts: number;
+  items: number;
+  cpuMs: number;
+}
+
 export interface Platform {
   readonly clock: Clock;
+  /** The kernel adds its work to these totals, which so outlive its restarts. */
+  readonly contribution?: Contribution;
   readonly random: Random;
   readonly digest: Digest;
   readonly coder: Coder;

@@ -111,6 +111,8 @@ test(
         tab.evaluate(async (job) => (await globalThis.lull.job(job)!.status()).message, id),
       )
       .toContain('Safari runs only JavaScript');
+    const { contributed } = await tab.evaluate(() => globalThis.lull.metrics());
+    expect(contributed.items, 'the work done before the change').toBeGreaterThanOrEqual(5);
     const found = await tab.evaluate(() =>
       globalThis.lull.map("export default () => 'Web' + 'Assembly' in globalThis", [0]).values(),
     );

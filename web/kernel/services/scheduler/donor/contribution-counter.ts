@@ -1,10 +1,9 @@
 // Counts what this tab has contributed since it was opened, and its current rate. It counts like
 // the receipts (receipt-store.ts): parts with at least one committed item, committed items, and all
 // worker time, whatever its outcome.
-export interface ContributionTotals {
-  readonly parts: number;
-  readonly items: number;
-  readonly cpuMs: number;
+import type { Contribution } from '../../../platform.ts';
+
+export interface ContributionTotals extends Readonly<Contribution> {
   readonly itemsPerSecond: number;
 }
 
@@ -12,22 +11,21 @@ const windowMs = 5_000;
 const entriesMax = 4_096;
 
 export class ContributionCounter {
-  #parts = 0;
-  #items = 0;
-  #cpuMs = 0;
   readonly #recent: { at: number; items: number }[] = [];
+
+  constructor(private readonly totals: Contribution = { parts: 0, items: 0, cpuMs: 0 }) {}
 
   /** Counts a part of which something was committed. */
   addPart(): void {
-    this.#parts++;
+    this.totals.parts++;
   }
 
   addWorkerTime(workerMs: number): void {
-    this.#cpuMs += workerMs;
+    this.totals.cpuMs += workerMs;
   }
 
   addItems(now: number, items: number): void {
-    this.#items += items;
+    this.totals.items += items;
     this.#recent.push({ at: now, items });
     if (this.#recent.length > entriesMax) this.#recent.shift();
   }
@@ -35,11 +33,6 @@ export class ContributionCounter {
   read(now: number): ContributionTotals {
     while (this.#recent.length > 0 && now - this.#recent[0]!.at > windowMs) this.#recent.shift();
     const items = this.#recent.reduce((sum, one) => sum + one.items, 0);
-    return {
-      parts: this.#parts,
-      items: this.#items,
-      cpuMs: this.#cpuMs,
-      itemsPerSecond: items / (windowMs / 1_000),
-    };
+    return { ...this.totals, itemsPerSecond: items / (windowMs / 1_000) };
   }
 }

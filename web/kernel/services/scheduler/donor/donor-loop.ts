@@ -45,7 +45,7 @@ import { UnloadableReporter } from './unloadable-reporter.ts';
 type ClaimAction = Extract<DonorAction, { kind: 'claim' }>;
 
 export class DonorLoop {
-  readonly contribution = new ContributionCounter();
+  readonly contribution: ContributionCounter;
   readonly receipts: ReceiptStore;
   readonly checkpoints: CheckpointManager;
   readonly migrator: ItemMigrator;
@@ -74,6 +74,7 @@ export class DonorLoop {
     private readonly log: DecisionLog,
     private readonly changed: () => void,
   ) {
+    this.contribution = new ContributionCounter(context.platform.contribution);
     const parts = (this.#parts = new ClaimedParts(context, log));
     this.supervisor = new RunSupervisor(context, parts);
     this.#memory = new MemoryBudget(parts);
