@@ -138,11 +138,8 @@ export class Dispatcher {
       scope,
       platform: { ...this.platform, clock: scope },
       expiryClock: this.#expiryClock,
-      watch: (contract, publication, listener, options) => {
-        const cancel = bus.watch(contract, publication, listener, options);
-        scope.defer(cancel);
-        return cancel;
-      },
+      watch: (contract, publication, listener, options) =>
+        scope.adopt(bus.watch(contract, publication, listener, options)),
       publish: (publication, body) => this.#publish(`${name}/${publication}`, body),
     };
   }

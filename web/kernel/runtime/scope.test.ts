@@ -22,6 +22,15 @@ test('runs a timer unless it is cancelled or the scope closes first', async () =
   expect(times).toEqual([10]);
 });
 
+test('lets go of an adopted cleanup that has been called early', async () => {
+  const { scope } = setUp();
+  const calls: string[] = [];
+  scope.adopt(() => void calls.push('early'))();
+  scope.adopt(() => void calls.push('at the end'));
+  await scope.close();
+  expect(calls).toEqual(['early', 'at the end']);
+});
+
 test('repeats at intervals that may vary, until the scope closes', async () => {
   const { clock, scope, times, record } = setUp();
   let ms = 0;

@@ -6,7 +6,7 @@ type Cleanup = () => Promise<void> | void;
 export class Scope implements Clock {
   readonly #timers = new Set<Cancel>();
   readonly #sleepers = new Set<(hasElapsed: boolean) => void>();
-  readonly #cleanups: Cleanup[] = [];
+  readonly #cleanups = new Set<Cleanup>();
   #isClosed = false;
 
   constructor(private readonly clock: Clock) {}
@@ -66,7 +66,15 @@ export class Scope implements Clock {
   /** Runs `cleanup` when the scope closes, or immediately if it has. */
   defer(cleanup: Cleanup): void {
     if (this.#isClosed) void cleanup();
-    else this.#cleanups.push(cleanup);
+    else this.#cleanups.add(cleanup);
+  }
+
+  /** Defers `cancel`. The result calls it earlier, and the scope then lets go of it. */
+  adopt(cancel: Cancel): Cancel {
+    this.defer(cancel);
+    return () => {
+      if (this.#cleanups.delete(cancel)) cancel();
+    };
   }
 
   /**
@@ -79,7 +87,8 @@ export class Scope implements Clock {
     this.#timers.clear();
     for (const wake of this.#sleepers) wake(false);
     this.#sleepers.clear();
-    const cleanups = this.#cleanups.splice(0).toReversed();
+    const cleanups = [...this.#cleanups].toReversed();
+    this.#cleanups.clear();
     await Promise.all(cleanups.map(async (cleanup) => cleanup()));
   }
 }
