@@ -14,7 +14,7 @@ import { TunnelService } from './tunnel-service.ts';
 const expect = expectSoon.configure({ timeout: 180_000 });
 const limits = { timeout: 600_000 };
 const steps = 10_000_000;
-const script = `import multiprocessing, os
+const script = `import multiprocessing, os, sys
 
 def simulate(seed):
     total = 0
@@ -24,7 +24,7 @@ def simulate(seed):
 
 if __name__ == "__main__":
     with multiprocessing.Pool(1) as pool:
-        for total in pool.imap(simulate, range(5000)):
+        for total in pool.imap(simulate, range(int(sys.argv[1]))):
             print(total)
             if os.path.exists("enough"):
                 break
@@ -99,10 +99,10 @@ async function accept(link: string): Promise<Page> {
 
 const metricsOf = (page: Page) => page.evaluate(() => globalThis.lull.metrics());
 
-/** More than the calls that it may already have. */
-async function helps(page: Page, parts = 3): Promise<void> {
+/** Waits for more parts than the tab may already have claimed. */
+async function helps(page: Page): Promise<void> {
   const computed = async () => (await metricsOf(page)).contributed.parts;
-  await expect.poll(computed).toBeGreaterThanOrEqual((await computed()) + parts);
+  await expect.poll(computed).toBeGreaterThanOrEqual((await computed()) + 3);
 }
 
 async function stopsComputing(page: Page, { output }: RunningProgram): Promise<void> {
@@ -112,8 +112,8 @@ async function stopsComputing(page: Page, { output }: RunningProgram): Promise<v
   await expect.poll(async () => (await metricsOf(page)).running).toEqual([]);
 }
 
-async function finish({ ended }: RunningProgram): Promise<number> {
-  await laptop.shell.write({ enough: '' });
+/** Waits for the script's end, and returns how many results it has printed. */
+async function expectHelpedResults({ ended }: RunningProgram): Promise<number> {
   const { code, stdout, stderr } = await ended;
   assert.equal(code, 0, stderr);
   assert.match(stderr, /donors took/);
@@ -123,7 +123,6 @@ async function finish({ ended }: RunningProgram): Promise<number> {
     totals,
     totals.map((_, seed) => BigInt(seed) * sumOfSteps),
   );
-  await laptop.shell.run(['rm', 'enough']);
   return totals.length;
 }
 
@@ -144,7 +143,7 @@ step('one command makes a link, and a friend helps a script', async (t) => {
   assert.ok(latestLink().startsWith(`${service.origin}/#join=`));
   friend = await accept(latestLink());
   await share.prints('joined, with Chrome on Linux. 1 here.');
-  running = start('script', 'python', '-m', 'lull', 'script.py');
+  running = start('script', 'python', '-m', 'lull', 'script.py', '5000');
   t.diagnostic(`help: ${await timed(() => helps(friend))}`);
   t.diagnostic(`sent: ${laptop.sentMegabytes.toFixed(1)} MB`);
   assert.match(running.output.stderr, /Using the site of "lull share"/);
@@ -197,7 +196,9 @@ step('at a new address, the same script gets help, also by relay', async (t) => 
   await closeBrowser(friend);
   friend = await accept(latestLink());
   await helps(friend);
-  t.diagnostic(`right results: ${await finish(running)}`);
+  await laptop.shell.write({ enough: '' });
+  t.diagnostic(`right results: ${await expectHelpedResults(running)}`);
+  await laptop.shell.run(['rm', 'enough']);
 });
 
 step("after a power cut, the link, stored jobs and donors' time remain", async (t) => {
@@ -212,14 +213,13 @@ step("after a power cut, the link, stored jobs and donors' time remain", async (
   const { stdout } = await start('results', 'lull', 'results', job, '--quiet').ended;
   assert.equal(stdout, '1\n4\n9\n');
 
-  const killed = start('killed-script', 'python', '-m', 'lull', 'script.py');
+  const killed = start('killed-script', 'python', '-m', 'lull', 'script.py', '5000');
   await helps(friend);
   laptop.losePower();
   t.diagnostic(`rest: ${await timed(() => stopsComputing(friend, killed))}`);
   await startSharing('share-after-second-cut');
-  const next = start('next-script', 'python', '-m', 'lull', 'script.py');
+  // Donors begin at the end of the queue, so this script must run that far to use their results.
+  const next = start('next-script', 'python', '-m', 'lull', 'script.py', '200');
   t.diagnostic(`help: ${await timed(() => helps(friend))}`);
-  // A script checks a donor's first results against its own.
-  await helps(friend, 12);
-  await finish(next);
+  assert.equal(await expectHelpedResults(next), 200);
 });
