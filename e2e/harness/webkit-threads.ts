@@ -32,6 +32,11 @@ export class WorkerThreads {
     throw new Error('No Worker computes.');
   }
 
+  /** Waits until the thread has used no processor time for half a second. */
+  async blocked(task: string): Promise<void> {
+    for (let cpuMs = -1; cpuMs !== cpuMsOf(task); await wait(5 * sampleMs)) cpuMs = cpuMsOf(task);
+  }
+
   /** How long it takes from now until the thread has ended; Infinity if it outlasts `msMax`. */
   async msUntilEnded(task: string, msMax = 20_000): Promise<number> {
     const began = performance.now();

@@ -5,7 +5,7 @@ import { assembleAny } from '../../../worker/rewriter/testing/assemble-any.ts';
 import { attacks } from '../../fixtures/attacks/attacks.ts';
 import { attempt, runInJob } from '../../fixtures/attacks/attempt.ts';
 import { expectKnownGlobals } from '../../fixtures/attacks/globals.ts';
-import { hiddenLoops, msToStop } from '../../fixtures/attacks/hidden-loops.ts';
+import { endlessWait, hiddenLoops, msToStop } from '../../fixtures/attacks/hidden-loops.ts';
 import { keepSecrets, secret } from '../../fixtures/attacks/witness.ts';
 import { startAttackSite, type AttackSite } from '../../harness/attack-site.ts';
 import { openInWebKit, type WebKitTab } from '../../harness/webkit.ts';
@@ -73,6 +73,10 @@ test.describe('in WebKit', { tag: '@soak-only' }, () => {
       const { errors } = await runInJob(tab, code, { runtime });
       expect(errors.filter(isBrowserLimit), JSON.stringify(errors)).toHaveLength(1);
     }
+  });
+
+  test('an endless wait on shared memory ends with its sandbox', async () => {
+    expect(await msToStop(tab, endlessWait, true)).toBeLessThan(Infinity);
   });
 
   for (const [name, code] of Object.entries(hiddenLoops))
