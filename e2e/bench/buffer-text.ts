@@ -1,4 +1,5 @@
-// How long `Buffer#toString` takes in a bundled job, relative to the browser's own `TextDecoder`.
+// Measures how long `Buffer#toString` takes in a bundled job, relative to the browser's own
+// `TextDecoder`.
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
-// Whether a pool with local=True beats the pool that it replaces. payoff_work.py has the work.
+// Measures whether a pool with local=True beats the pool that it replaces. payoff_work.py has the
+// work.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';

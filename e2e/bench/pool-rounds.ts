@@ -1,10 +1,11 @@
-// How well one pool uses real tabs: in rounds across two groups, and what its calls cost the gateway.
+// Measures how well one pool uses real tabs in rounds across two groups, and what its calls cost
+// the gateway.
 import { openCluster } from '../harness/cluster.ts';
 import { openDonorWith, runRounds, type Round } from '../harness/pool-rounds.ts';
 import { report } from './report.ts';
 import { bootstrapMedian } from './statistics.ts';
 
-/** The first round starts Python on every core, and is left out. */
+/** Times a pool's rounds, except for the first, which starts Python on every core. */
 async function measure(groupSize: number, cores: number[], shapes: string[]): Promise<Round[]> {
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: String(groupSize) });
   try {

@@ -12,10 +12,13 @@ import { intervalText, report } from './report.ts';
 import { bootstrapMedian } from './statistics.ts';
 
 const moves = 9;
-/** Before, during and after a donor's first periodic upload. */
+/** The key is pressed before, during and after a donor's first periodic upload. */
 const pressAfterMs = [4_000, 10_500, 14_000];
 
-/** In each step, rewrites the next `share` of its 16 MiB, computes, and logs the step's number. */
+/**
+ * A program whose every step rewrites the next `share` of its 16 MiB, computes, and logs the step's
+ * number.
+ */
 const stepper = (share: number) => `const size = 16 << 20, data = heap.alloc(size); let x: u32 = 1;
   for (let step = 0, at = 0; ; step++) {
     for (let left = step == 0 ? size / 4 : ${Math.round(share * 2 ** 22)}; left > 0; left--, at = (at + 4) % size)
@@ -27,7 +30,7 @@ const stepper = (share: number) => `const size = 16 << 20, data = heap.alloc(siz
 const timesOf = (page: Page) => page.evaluate(() => globalThis.sandboxes);
 const handOverOf = (page: Page) => page.evaluate(() => globalThis.lull.metrics().handOver!);
 
-/** Runs the program on the first of `count` tabs. The last one submits it. */
+/** Runs the program on the first of `count` tabs. The last tab submits it. */
 async function withProgram(
   server: Server,
   source: string,
@@ -96,7 +99,8 @@ export async function keyPress(server: Server): Promise<void> {
     for (const afterMs of pressAfterMs)
       await withProgram(server, stepper(share), 3, async ([from, to]) => {
         await sleep(afterMs);
-        // The defaults apply only now, because the tabs take each other's work for their owner's.
+        // The default limits apply only now, because the tabs take each other's work for their
+        // owner's.
         await donate(from, { idleAfterSeconds: 15, whenBusy: 'yield' });
         const pressedAt = Date.now();
         await from.keyboard.press('a');

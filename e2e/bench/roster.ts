@@ -9,7 +9,7 @@ import { Profile } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
 import * as v from 'valibot';
 
-/** Thirteen full groups, so that the viewer gets one of its own. */
+/** The donors fill thirteen groups, so that the viewer gets a group of its own. */
 const donors = 312;
 const seconds = 30;
 
@@ -48,7 +48,7 @@ async function longestTask(): Promise<void> {
       sockets.push(await scriptedDonor(`ws://127.0.0.1:${server.port}`, n));
     const page = await profile.tab(`${server.url}/network`);
     await page.getByRole('button', { name: /^Slow \([1-9]/ }).waitFor();
-    // A long task has over 50 ms, so shorter ones are found as delays of a timer.
+    // Browsers report only tasks of over 50 ms, so shorter ones are measured as delays of a timer.
     const delays = await page.evaluate(async (ms) => {
       const found: number[] = [];
       for (const end = performance.now() + ms; performance.now() < end;) {

@@ -1,4 +1,5 @@
-// A new donor's first Python result on a slow line, against the time that the download needs.
+// Compares the time to a new donor's first Python result on a slow line with the time that the
+// download needs.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -59,7 +60,10 @@ const firstResultSeconds = (submitter: Page) =>
     return (performance.now() - began) / 1_000;
   });
 
-/** Playwright stays attached to service workers, which lifts their time limit. */
+/**
+ * Starts Chromium without Playwright, which stays attached to service workers and so lifts their
+ * time limit.
+ */
 async function startChromium(): Promise<Firefox> {
   const folder = await mkdtemp(join(tmpdir(), 'lull-chromium-'));
   const browser = await launch({

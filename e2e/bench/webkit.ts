@@ -1,4 +1,5 @@
-// What termination polls cost in WebKit, and how long endless WebAssembly outlives its sandbox.
+// Measures what termination polls cost in WebKit, and how long endless WebAssembly outlives its
+// sandbox.
 import { readFile } from 'node:fs/promises';
 import { hiddenLoops, msToStop } from '../fixtures/attacks/hidden-loops.ts';
 import type {} from '../fixtures/attacks/host.ts';
@@ -44,7 +45,10 @@ const workloads: Readonly<Record<string, () => Promise<PausableJob>>> = {
   }),
 };
 
-/** The first pairs only let the compiler finish. */
+/**
+ * Returns the ratios of a workload's times with and without polls. The first pairs of runs are
+ * dropped, because they only let the compiler finish.
+ */
 const ratiosOf = (tab: WebKitTab, workload: PausableJob) =>
   tab.evaluate(async (job) => {
     const plain = await window.range.openPausable({ ...job, isPatient: true });

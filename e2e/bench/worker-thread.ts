@@ -1,5 +1,5 @@
-// Whether a JavaScript program finishes sooner on Lull than on a worker thread of its own. The
-// program and the site share one core, and a donor has the other. Needs Linux, for `taskset`.
+// Measures whether a JavaScript program finishes sooner on Lull than on a worker thread of its own.
+// The program and the site share one core, and a donor has the other. Needs Linux, for `taskset`.
 import { execFileSync, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -34,7 +34,9 @@ const thread = `import { parentPort, workerData } from 'node:worker_threads';
 import work from './work.mjs';
 parentPort.postMessage(workerData.map((item) => work(item)));`;
 
-/** Plain Node runs it, because a TypeScript loader would slow down the SDK's lazy imports. */
+/**
+ * Plain Node runs this program, because a TypeScript loader would slow down the SDK's lazy imports.
+ */
 const program = `import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { connect } from '${sdk}';
@@ -101,7 +103,7 @@ async function compare(time: Time, startDonating: () => Promise<void>): Promise<
   await startDonating();
   const donated = await time(count, { local: false });
   const both = await time(count, { local: true });
-  // The machine's speed drifts, so the baseline is taken on both sides.
+  // The machine's speed drifts, so the baseline is taken before and after.
   const threadSeconds = (before.seconds + (await time(count)).seconds) / 2;
   for (const [cores, { answer, seconds }, aim] of [
     ['one donated core', donated, 1.1],

@@ -1,5 +1,6 @@
 // Edits that fit old tests to today's harness, private names and messages. Each saves tests of a
-// program's behaviour from becoming exceptions, and none may change a program or its expected result.
+// program's behaviour from becoming exceptions, and none may change a program or its expected
+// result.
 import { releases, type ReleaseName } from '../harness/past-releases.ts';
 import type { Adaptation } from './adaptations/adaptation.ts';
 import { forLocalPools } from './adaptations/local-pools.ts';

@@ -1,5 +1,6 @@
 // Finds the tests of a past release that today's version of their file no longer has. A test counts
-// as the same only if its own text is, and that of every definition which it names, however indirectly.
+// as the same only if its own text is, and that of every definition which it names, however
+// indirectly.
 import {
   applyEdits,
   childrenOf,
@@ -18,7 +19,9 @@ export interface Definition {
 
 const fileName = /(?<![\w-])[\w-]+\.\w+/g;
 
-/** The texts that `test` consists of. Whitespace is left out, because formatters change it. */
+/**
+ * Returns the texts that `test` consists of. Whitespace is left out, because formatters change it.
+ */
 function contentOf(test: Definition, definitions: readonly Definition[]): string {
   const used = new Set([test]);
   for (const { text } of used) {
@@ -40,7 +43,9 @@ function changedIn<Test extends Definition>(past: TestFile<Test>, today: TestFil
   return past.tests.filter((test) => !kept.has(contentOf(test, past.definitions)));
 }
 
-/** A top-level statement of formatted Python, with its decorators. Its strings may have any lines. */
+/**
+ * A top-level statement of formatted Python, with its decorators. Its strings may have any lines.
+ */
 const pythonStatement =
   /^(?:@(?:.|\n(?![\w@]))*\n)*\w(?:"""[^]*?"""|'''[^]*?'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|#.*|.|\n(?![\w@#]))*/gm;
 
@@ -53,11 +58,11 @@ export function pythonDefinitions(source: string): Definition[] {
 
 export interface TestSource {
   readonly source: string;
-  /** What the tests' helper modules define, and their scripts and tables. */
+  /** The definitions of the tests' helper modules, and the tests' scripts and tables. */
   readonly shared: readonly Definition[];
 }
 
-/** Returns the names of the functions. */
+/** Returns the names of the past test functions that have since been changed or deleted. */
 export function changedPythonTests(past: TestSource, today: TestSource): string[] {
   function read({ source, shared }: TestSource): TestFile<Definition> {
     const own = pythonDefinitions(source);
@@ -67,7 +72,7 @@ export function changedPythonTests(past: TestSource, today: TestSource): string[
   return changedIn(read(past), read(today)).flatMap(({ names }) => names);
 }
 
-/** The `test` of `test(...)` and `test.each(...)(...)`. */
+/** Returns the name that a call starts with: `test` for `test(...)` and `test.each(...)(...)`. */
 const calledBy = (node: AnyNode): string =>
   node.type === 'CallExpression' ? calledBy(node.callee) : nameOf(node).split('.')[0]!;
 

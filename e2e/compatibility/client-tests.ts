@@ -15,12 +15,17 @@ import { currentFiles, root, type PastTree } from './history.ts';
 import { outcomesIn } from './junit.ts';
 import { withMovedModules, withMovedPythonModules } from './moved-imports.ts';
 
-/** Tables of cases, which lie among the harness. */
+/** Matches the tables of test cases, which are stored among the harness's files. */
 const cases = /^web\/.*-cases\.(json|ts)$/;
-/** Today's harness stays, and so does the check of the source's layout. */
+/**
+ * Matches a release's Python test files, except for the harness and the check of the source's
+ * layout, of which today's versions are used.
+ */
 const pythonFiles =
   /^web\/python\/tests\/(?!conftest|open_gateway|stub_gateway|step_records|test_layers)/;
-/** The tests of what a program passes and gets: options, flags, routes, settings and output. */
+/**
+ * Matches the tests of what a program passes and gets: options, flags, routes, settings and output.
+ */
 const typeScriptTests = new RegExp(
   `^(${[
     'web/(client/)?sdk/(scenarios|spec|submit)/[\\w-]+',
@@ -34,7 +39,7 @@ const typeScriptTests = new RegExp(
 
 export interface Selection {
   readonly files: RegExp;
-  /** Leaves out the tests that today's suites run as they were. */
+  /** Whether to leave out the tests that today's suites still run unchanged. */
   readonly onlyChanged: boolean;
 }
 
@@ -57,7 +62,9 @@ export function runPythonTests(past: PastTree, folder: string, selection: Select
   ]);
 }
 
-/** The helper modules' definitions, and the scripts and tables, in the release and today. */
+/**
+ * Returns the helper modules' definitions, and the scripts and tables, in the release and today.
+ */
 function sharedDefinitions(past: PastTree, files: readonly string[]): [Definition[], Definition[]] {
   const definitionsIn = (read: (file: string) => string) =>
     files.flatMap((file) =>
@@ -71,7 +78,7 @@ function sharedDefinitions(past: PastTree, files: readonly string[]): [Definitio
   ];
 }
 
-/** Returns pytest's ids. */
+/** Returns pytest's ids for the past tests in `files` that have since been changed or deleted. */
 function changedPythonTestsIn(past: PastTree, files: readonly string[]): string[] {
   const helpers = past.files(pythonFiles).filter((file) => !isPythonTest(file));
   const [pastShared, currentShared] = sharedDefinitions(past, [...helpers, ...past.files(cases)]);

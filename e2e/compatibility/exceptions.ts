@@ -9,13 +9,16 @@ export interface Outcome {
 
 export interface Exception {
   readonly part: string;
-  /** A test, a test with all its parameters, or a file. */
+  /** The id of a test, of a test with all its parameters, or of a file. */
   readonly tests: string;
 }
 
 const reason = /^(corrected wrong result|test of internals|unavoidable break): \S/;
 
-/** Each paragraph has a reason, and then an indented line for each test: `  python: file > test`. */
+/**
+ * Parses a list of exceptions. Each paragraph has a reason, and then an indented line for each
+ * test: `  python: file > test`.
+ */
 export function parseExceptions(text: string, parts: readonly string[]): Exception[] {
   const paragraphs = text.split(/\n{2,}/).filter((paragraph) => paragraph.trim() !== '');
   return paragraphs.flatMap((paragraph) => {
@@ -36,7 +39,10 @@ export function parseExceptions(text: string, parts: readonly string[]): Excepti
 const covers = (tests: string, id: string): boolean =>
   id === tests || id.startsWith(`${tests} > `) || id.startsWith(`${tests}[`);
 
-/** What fails the run. An exception may cover only failing tests, so that it cannot be too broad. */
+/**
+ * Returns the outcomes that fail the run. An exception may cover only failing tests, so that it
+ * cannot be too broad.
+ */
 export function problemsOf(
   outcomes: readonly Outcome[],
   excepted: readonly string[],

@@ -13,7 +13,7 @@ const linesOf = (...args: string[]): string[] =>
     .split('\n')
     .filter(Boolean);
 
-/** Includes those that are not committed yet. */
+/** Lists today's files, including those that are not committed yet. */
 export const currentFiles = (): string[] =>
   linesOf('ls-files', '--cached', '--others', '--exclude-standard').filter((path) =>
     existsSync(join(root, path)),
@@ -34,13 +34,16 @@ export class PastTree {
     return git('show', `${this.commit}:${path}`);
   }
 
-  /** The text is empty if the file has been deleted. */
+  /** Returns today's text of a past file, or '' if the file has been deleted. */
   currentText(path: string): string {
     const current = this.currentPath(path);
     return current === undefined ? '' : readFileSync(join(root, current), 'utf8');
   }
 
-  /** Follows each commit's renames: over a whole release, files change too much to be recognised. */
+  /**
+   * Finds where a past file is today. It follows each commit's renames, because over a whole
+   * release files change too much to be recognised.
+   */
   currentPath(path: string): string | undefined {
     if (existsSync(join(root, path))) return path;
     this.#renames ??= linesOf(

@@ -26,7 +26,7 @@ const partsOf: Record<ReleaseName, readonly Part[]> = {
   'wire 10': allParts,
   'wire 4': allParts,
   '0.2.0': allParts,
-  // Their client tests need a harness that no longer exists.
+  // The client tests of these releases need a harness that no longer exists.
   '0.1.0': ['manual', 'sdk-copy'],
   '0.0.1': ['manual', 'sdk-copy'],
 };
@@ -74,7 +74,7 @@ async function check(
   return { passed, report: report.join('\n') };
 }
 
-// As in playwright.config.ts.
+// Chromium cannot use its sandbox as root. playwright.config.ts makes the same exception.
 if (process.getuid?.() === 0) process.env['LULL_NO_SANDBOX'] = '1';
 
 const newestFirst = Object.keys(partsOf) as ReleaseName[];
@@ -83,7 +83,7 @@ for (const release of selected('RELEASES', selection.onlyChanged ? [newestFirst[
   for (const part of selected<Part>('PARTS', isPartial ? ['python', 'typescript'] : allParts))
     if (partsOf[release].includes(part)) results.push(await check(release, part));
 if (results.length === 0) throw new Error('These releases have none of these parts.');
-// At the end, because the runners also print the failures of exceptions.
+// The reports come last, because the runners also print the failures of exceptions.
 for (const { report } of results) console.log(report);
 // The shared browser would keep the process alive.
 process.exit(results.every(({ passed }) => passed) ? 0 : 1);

@@ -31,7 +31,7 @@ const timeoutMs = 180_000;
 const isScript = ({ language, code }: Example): boolean =>
   language === 'js' && documentedOutputOf(code).length > 0;
 const importsSdk = ({ code }: Example): boolean => code.includes(`${named}/sdk.js`);
-/** The others install programs. */
+/** Whether the example is a shell command to run. The other shell examples install programs. */
 const isCommand = ({ language, code, output }: Example): boolean =>
   language === 'sh' && (output !== undefined || code.includes(named));
 
@@ -44,7 +44,7 @@ export async function runManual(past: PastTree, folder: string): Promise<Outcome
   ]);
 }
 
-/** As in a project that has copied or bundled the release's `sdk.js`. */
+/** Runs a release's examples as in a project that has copied or bundled the release's `sdk.js`. */
 export async function runWithCopiedSdk(past: PastTree, folder: string): Promise<Outcome[]> {
   const { site } = await builtRelease(past.commit);
   const copy = await readFile(join(site, 'sdk.js'), 'utf8');
@@ -75,7 +75,7 @@ async function withDonors<T>(work: (cluster: Cluster) => Promise<T>): Promise<T>
   }
 }
 
-/** One at a time, as a reader runs them. */
+/** Checks the examples one at a time, as a reader runs them. */
 async function outcomesOf(
   examples: readonly Example[],
   check: (example: Example) => Promise<void>,
@@ -122,7 +122,10 @@ async function runInBrowser(
 const moduleOf = (code: string): string =>
   `await importFrom(URL.createObjectURL(new Blob([${JSON.stringify(code)}], { type: 'text/javascript' })));`;
 
-/** The manual shows strings verbatim, and other values as JSON. */
+/**
+ * Runs code in the page, and returns what it prints as the manual shows it: strings verbatim, and
+ * other values as JSON.
+ */
 const printedBy = (page: Page, code: string): Promise<string[]> =>
   page.evaluate(`new Promise((resolve, reject) => {
     const printed = [];
@@ -137,7 +140,7 @@ async function runInShell(
   examples: readonly Example[],
   cwd: string,
 ): Promise<Outcome[]> {
-  // As in a project that has installed the package.
+  // The folder is set up like a project that has installed the package.
   await mkdir(join(cwd, 'node_modules'));
   await symlink(root, join(cwd, 'node_modules/lull'));
   const npx = `#!/bin/sh\nshift\nexec "${process.execPath}" "${lull}" "$@"\n`;

@@ -19,7 +19,10 @@ const exported = sourcesOf(/^(web|worker|signaling)\/.*\.ts$/).flatMap(([file, s
 export function withMovedModules(source: string, file: string, past: PastTree): string {
   const folder = posix.dirname(file);
   const relative = (path: string): string => `./${posix.relative(folder, path)}`;
-  /** Nothing if the name's module has gone, so that only the tests that use it fail. */
+  /**
+   * Returns today's import of a name, or none if its module has gone, so that only the tests that
+   * use it fail.
+   */
   function importFrom(path: string, name: string): string[] {
     const definers = exported.filter((one) => one.name === name);
     const module = definers.length === 1 ? definers[0]!.file : past.currentPath(path);
@@ -54,7 +57,10 @@ function currentModule(module: string, past: PastTree): string | undefined {
   return file && moduleOf(file);
 }
 
-/** Nothing if the name has gone, so that only the tests that use it fail. */
+/**
+ * Returns today's import of a name, or none if the name has gone, so that only the tests that use
+ * it fail.
+ */
 function importOf(module: string, name: string, past: PastTree): string[] {
   if (module === 'lull' && !name.startsWith('_')) return [`from lull import ${name}`];
   const submodule = currentModule(`${module}.${name}`, past);

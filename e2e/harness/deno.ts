@@ -1,4 +1,4 @@
-// Deno from PyPI, as the extra of Lull's wheel installs it. It is downloaded once.
+// Provides Deno from PyPI, as the extra of Lull's wheel installs it. It is downloaded once.
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -7,7 +7,7 @@ import { cachedBuild } from './build-cache.ts';
 const requirement = 'deno==2.9.10';
 const pip = (...args: string[]) => promisify(execFile)('python3', ['-m', 'pip', '-q', ...args]);
 
-/** `wheels` is a folder for --find-links. */
+/** Returns the path of Deno's program, and `wheels`, a folder for pip's --find-links. */
 export async function cachedDeno(): Promise<{ wheels: string; program: string }> {
   const wheels = await cachedBuild('deno', [requirement], async (folder) => {
     await pip('download', '--only-binary=:all:', '--dest', folder, requirement);

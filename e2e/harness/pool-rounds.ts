@@ -26,7 +26,10 @@ export async function openDonorWith(cores: number, cluster: Cluster): Promise<Pa
   return page;
 }
 
-/** `rounds` such as '5x2': five calls that sleep for 2 s. The script checks their values. */
+/**
+ * Runs a pool in rounds such as '5x2', which is five calls that sleep for 2 s. The script checks
+ * their values.
+ */
 export async function runRounds(site: string, rounds: readonly string[]): Promise<Round[]> {
   const folder = await mkdtemp(join(tmpdir(), 'lull-rounds-'));
   const PYTHONPATH = pathOf('../../web/python');

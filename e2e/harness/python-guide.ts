@@ -1,9 +1,12 @@
-// What the manual tells a Python user to run first.
+// Extracts what the manual tells a Python user to run first.
 import { examplesOf } from './markdown-examples.ts';
 
 const page = (path: string) => new URL(`../../docs/${path}`, import.meta.url);
 
-/** The block of the page on installing that begins with `start`, with the address of `site`. */
+/**
+ * Returns the code block of the installation page that begins with `start`, with the address of
+ * `site` filled in.
+ */
 export function installStep(start: string, site: string): string {
   const { code } = examplesOf(page('start/install.md')).find((one) => one.code.startsWith(start))!;
   return code.replace('https://lull.example', site);
@@ -12,7 +15,7 @@ export function installStep(start: string, site: string): string {
 /** The manual's command for pip. */
 export const pipCommand = (site: string): string => installStep('pip install', site).trim();
 
-/** What that command installs. */
+/** The requirement that the manual's pip command installs. */
 export const pipRequirement = (site: string): string => pipCommand(site).split('"')[1]!;
 
 const sineOf = (period: number) =>

@@ -1,10 +1,11 @@
-// Measures the JavaScript heap and buffers that a process or tab retains after a garbage collection.
+// Measures the JavaScript heap and buffers that a process or tab retains after a garbage
+// collection.
 import type { Peer } from './cluster.ts';
 import type { RunningProgram } from './user-shell.ts';
 
 export type MemoryGauge = () => Promise<{ heapBytes: number; bufferBytes: number }>;
 
-/** The environment of a program for `programGauge`. */
+/** The environment in which a program must run for `programGauge` to measure it. */
 export const probed = {
   NODE_OPTIONS: `--import=${new URL('../fixtures/memory-probe.mjs', import.meta.url).href}`,
 };

@@ -1,4 +1,5 @@
-// A proxy in front of a site that stands for a slow or unsteady line. WebSockets pass unhindered.
+// A proxy in front of a site that simulates a slow or unreliable connection. WebSockets pass
+// unhindered.
 import { once } from 'node:events';
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
@@ -6,15 +7,15 @@ import { pipeline, type Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const pieceBytes = 16_384;
-/** A late timer does not lower the rate. */
+/** The line makes up for this much delay, so that a late timer does not lower the rate. */
 const catchUpMs = 200;
 
 export class SiteLine {
-  /** Shared by all responses. */
+  /** The line's rate, which all responses share. */
   bytesPerSecond = Infinity;
   /** The first response for each file of an engine breaks off after this share of it. */
   breaksAt = Infinity;
-  /** Of the engines' files: what the line has carried, and their sizes by path. */
+  /** The bytes of engine files that the line has carried. `engineSizes` has their sizes by path. */
   engineBytes = 0;
   readonly engineSizes = new Map<string, number>();
   #freeAt = 0;

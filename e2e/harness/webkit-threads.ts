@@ -1,8 +1,9 @@
-// Watches the Worker threads of a WebKit in /proc, because a page cannot tell whether they have ended.
+// Watches the Worker threads of a WebKit in /proc, because a page cannot tell whether they have
+// ended.
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 
-/** A process or thread may end at any moment. */
+/** Returns `gone` if the read fails, because a process or thread may end at any moment. */
 function orElse<T>(read: () => T, gone: T): T {
   try {
     return read();
@@ -37,7 +38,7 @@ export class WorkerThreads {
     for (let cpuMs = -1; cpuMs !== cpuMsOf(task); await wait(5 * sampleMs)) cpuMs = cpuMsOf(task);
   }
 
-  /** How long it takes from now until the thread has ended; Infinity if it outlasts `msMax`. */
+  /** Returns the time from now until the thread has ended, or Infinity if it outlasts `msMax`. */
   async msUntilEnded(task: string, msMax = 20_000): Promise<number> {
     const began = performance.now();
     while (read(`${task}/comm`) !== '') {

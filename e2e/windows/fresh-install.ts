@@ -10,7 +10,7 @@ import type { Wine } from './wine.ts';
 export async function checkFreshInstall(wine: Wine, invite: string): Promise<void> {
   const folder = join(wine.driveC, 'fresh');
   await new Shell(folder).write(guide.files);
-  // Linux has the registry's settings.
+  // The packages are downloaded on Linux, where pip is configured for the registry.
   const forWindows = ['--only-binary=:all:', '--platform=win_amd64', '--python-version=3.12'];
   const download = ['-m', 'pip', 'download', '--quiet', '--dest', join(folder, 'index')];
   execFileSync('python3', [...download, ...forWindows, 'deno', 'numpy']);
@@ -34,11 +34,14 @@ export async function checkFreshInstall(wine: Wine, invite: string): Promise<voi
   assert.match(findings, /^donors +ok/m);
 }
 
-/** pip asks WMI for the version of Windows, which crashes Wine 8. */
+/** Hides WMI from pip, whose query for the version of Windows crashes Wine 8. */
 const withoutWmi = (packages: string) =>
   writeFile(join(packages, 'wine.pth'), 'import sys; sys.modules["_wmi"] = None');
 
-/** Wine 8 has VirtualAlloc2, but not its placeholders. V8 does without if it finds no such name. */
+/**
+ * Hides VirtualAlloc2 from V8, which then does without it. Wine 8 has that function, but not its
+ * placeholders.
+ */
 async function withoutPlaceholders(program: string): Promise<void> {
   const bytes = await readFile(program);
   bytes.write('_', bytes.indexOf('VirtualAlloc2\0'));

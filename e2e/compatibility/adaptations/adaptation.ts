@@ -6,5 +6,5 @@ export interface Adaptation {
   readonly to: string;
 }
 
-/** An edit applies to the release under which it stands, and to all earlier ones. */
+/** An edit applies to the release under which it is listed, and to all earlier ones. */
 export type Adaptations = Partial<Record<ReleaseName, readonly Adaptation[]>>;

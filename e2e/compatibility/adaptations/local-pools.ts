@@ -1,5 +1,5 @@
-// Edits that give the tests of 0.5.0's `local=True` today's hooks. That release had its own processes
-// and its own scheduler, which these tests patched to decide which side runs a call.
+// Edits that give the tests of 0.5.0's `local=True` today's hooks. That release had its own
+// processes and its own scheduler, which these tests patched to decide which side runs a call.
 import type { Adaptations } from './adaptation.ts';
 
 export const forLocalPools: Adaptations = {
@@ -63,8 +63,8 @@ from lull._local.worker_session import WorkerSession`,
       from: 'taken(notices) >= 2, notices',
       to: 'taken(notices), notices',
     },
-    // Today's hooks wait for a donor's answers. Donors now get a worker's own state, and so may help
-    // where 0.5.0 kept all calls here. The results must be the same.
+    // Today's hooks wait for a donor's answers. Donors now get a worker's own state, and so may
+    // help where 0.5.0 kept all calls here. The results must be the same.
     {
       file: /test_both_sides\.py$/,
       from: /(every_line|the_forks)\(manual/g,
@@ -80,7 +80,7 @@ from lull._local.worker_session import WorkerSession`,
       from: / +monkeypatch.setattr\(request, "_SEARCHED_CALLS_MAX".*\n([^]*?) +assert not taken.*/,
       to: '$1',
     },
-    // Besides the results, it counts the calls of a private function.
+    // Besides checking the results, the test counts the calls of a private function.
     {
       file: /test_both_sides\.py$/,
       from: /load = saved_call.*\n.*\n +(assert run\(\) == first).*/,

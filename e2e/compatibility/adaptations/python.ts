@@ -22,9 +22,9 @@ export const forPython: Adaptations = {
     },
   ],
   'wire 10': [
-    // Besides the script's output, it counts the jobs that were needed.
+    // Besides checking the script's output, the test counts the jobs that were needed.
     { file: /test_drop_in\.py$/, from: 'assert len(open_gateway.jobs) == 3', to: 'pass' },
-    // They wait for the end of the job by a state of the kernel's private record.
+    // The tests detect the end of the job by a state in the kernel's private record.
     {
       file: /test_reconnection\.py$/,
       from: /(manual\.jobs\[0\]|job)\.release\.get\("state"\) == "discarded"/g,
@@ -71,7 +71,8 @@ export const forPython: Adaptations = {
       to: '[result.get() for result in deliver_effects(manual, pool, write, write)]',
     },
     { file: /test_calls\.py$/, from: 'manual.deliver(job, None, ', to: 'manual.deliver(job, ' },
-    // These are exceptions. They would wait for ever for what only the stand-in could do.
+    // These tests are listed as exceptions. They would wait for ever for something that only the
+    // stand-in could do.
     {
       file: /test_(calls|progress)\.py$/,
       from: /^def test_\w+\(.*\):\n(?=(?: .*\n)*? +(?:manual.refusal|open_gateway.reason) = )/gm,
@@ -83,7 +84,7 @@ export const forPython: Adaptations = {
       from: `rpartition('data="""')[2])`,
       to: `rpartition('data="""')[2].partition('"')[0])`,
     },
-    // These compare the scripts' output, and also wanted no other notices than their release's.
+    // These tests compare the scripts' output, but also allowed only their own release's notices.
     {
       file: /test_drop_in\.py$/,
       from: /\(changed.stdout, \S+\) == \(expected, \S+\)/,
@@ -148,13 +149,14 @@ export const forPython: Adaptations = {
       from: 'assert gateway.request("GET", "/python-packages/absent")',
       to: 'assert __import__("os").environ["LULL_GATEWAY"] == "stub" or gateway.request("GET", "/python-packages/absent")',
     },
-    // Its item now reaches a donor, which needs NumPy for it.
+    // The test's item now reaches a donor, which needs NumPy for it.
     {
       file: /test_library_objects\.py$/,
       from: 'with_its_class_and_the_remedy(network)',
       to: 'with_its_class_and_the_remedy(scientific)',
     },
-    // Besides the error, it asserts that no job exists. A job now finds out whether the value is used.
+    // Besides checking the error, the test asserts that no job exists. A job now finds out whether
+    // the value is used.
     {
       file: /test_functions\.py$/,
       from: /(def test_refusals_name_the_cause[^]*?)assert network\.jobs == \[\]/,

@@ -11,7 +11,7 @@ export const forTypeScript: Adaptations = {
     },
   ],
   '0.4.0': [
-    // Its own imitation of the sandbox has become a part of the harness.
+    // The test's own imitation of the sandbox has become a part of the harness.
     {
       file: /terminal\/bundler\/asset-collector\.test\.ts$/,
       from: /^const inSandbox = [^]*?^\}$/m,
@@ -51,7 +51,7 @@ export const forTypeScript: Adaptations = {
       from: /(a mandatory header block is refused.*\n)( +const block[^]*?toBe\(200\);)/,
       to: '$1results = [0, 1, 2].map((index) => ({ ...complete[0], index })); $2 results = complete;',
     },
-    // It reads a page of the manual, which has moved.
+    // The test reads a page of the manual, which has moved.
     { file: /dry-run\.test\.ts$/, from: /\bcli\.md/g, to: 'changelog.md' },
     // Private names have changed.
     { file: /item-source\.test\.ts$/, from: /given(?=: )|(?<=batch\.)given/g, to: 'inputs' },
@@ -76,7 +76,7 @@ export const forTypeScript: Adaptations = {
       from: 'outdated.resolve()',
       to: "outdated.resolve('site-upgraded')",
     },
-    // It tries all of today's routes, and has no request bodies or answers for the new ones.
+    // The test tries all of today's routes, and has no request bodies or answers for the new ones.
     {
       file: /gateway\/server\.test\.ts$/,
       from: 'if (inJson !== undefined) fits(',
@@ -87,9 +87,10 @@ export const forTypeScript: Adaptations = {
       from: 'hasPythonPackage: async',
       to: "pythonVersions: async () => ['python-3.14.0'], pythonPackages: async () => [], pythonRequirements: async () => [], $&",
     },
-    // Besides the results, it bounds a donor's attempts, which depend on the length of parts.
+    // Besides checking the results, the test bounds a donor's attempts, which depend on the length
+    // of parts.
     { file: /faulty-donors\.test\.ts$/, from: /expect\(failures\)\.toBeLessThan\(.*/, to: '' },
-    // It is about a variable that the submitter has set.
+    // The test is about a variable that the submitter has set.
     { file: /bundle-module\.test\.ts$/, from: /$/, to: "process.env.SCALE = '1000';" },
   ],
   '0.5.0': [
@@ -105,7 +106,7 @@ export const forTypeScript: Adaptations = {
       from: 'argv cwd emitWarning env exitCode hrtime mainModule nextTick platform stderr stdout',
       to: 'arch argv argv0 cwd debugPort emitWarning env execArgv execPath exitCode hrtime mainModule nextTick pid platform ppid sourceMapsEnabled stderr stdout title',
     },
-    // It is about an argument that the submitter has passed.
+    // The test is about an argument that the submitter has passed.
     { file: /node-modules\.full\.test\.ts$/, from: /$/, to: "process.argv.push('1000');" },
   ],
 };

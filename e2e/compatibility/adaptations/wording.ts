@@ -1,4 +1,5 @@
-// Edits for messages that have been reworded. The class, code and status of an error stay as they are.
+// Edits for messages that have been reworded. The class, code and status of an error stay as they
+// are.
 import type { Adaptations } from './adaptation.ts';
 
 export const forWording: Adaptations = {

@@ -1,4 +1,4 @@
-// The `bash` blocks of Start and Guides: commands that can run without a browser.
+// Runs the `bash` blocks of Start and Guides, whose commands need no browser.
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -15,7 +15,7 @@ const lab = builtProgram();
 const examplesOn = (page: string) =>
   examplesOf(new URL(`../../../docs/${page}.md`, import.meta.url));
 
-/** Each line's arguments after `npx lull`, and the documented output of its block. */
+/** Returns each line's arguments after `npx lull`, and the documented output of its block. */
 function commandsOn(page: string) {
   const blocks = examplesOn(page).filter(({ language }) => language === 'bash');
   expect(blocks).not.toEqual([]);

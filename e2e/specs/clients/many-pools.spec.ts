@@ -8,12 +8,15 @@ import { lull, test as withShell } from '../../harness/shell.ts';
 const test = mergeTests(withCluster, withShell);
 
 const pools = 1_000;
-/** A job stays indexed until it expires or makes room. Its inputs and results have 560 kB. */
+/**
+ * The memory that a pool may leave behind. Its job stays indexed until it expires or makes room,
+ * whereas its inputs and results have 560 kB.
+ */
 const bytesPerPoolMax = 40_000;
 /** Released slices stay in a gateway's buffers until its next sweeps, which are a minute apart. */
 const sweptWithinMs = 240_000;
 
-/** Runs the number of pools that each line of its input names. */
+/** A script that runs as many pools as each line of its input says. */
 const script = `
 import lull, os, sys
 

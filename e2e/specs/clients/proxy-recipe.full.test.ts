@@ -1,4 +1,4 @@
-// The nginx configuration of docs/operating/deploying.md, in front of the built server.
+// Tests the nginx configuration of docs/operating/deploying.md, in front of the built server.
 import { expect, onTestFinished, test } from 'vitest';
 import { openMultiServerSite } from '../../harness/multi-server-site.ts';
 

@@ -1,4 +1,4 @@
-// A teacher's Network page, with a class of real tabs in several groups.
+// Tests a teacher's Network page, with a class of real tabs in several groups.
 import { createAccessibilityChecker } from '../../harness/accessibility.ts';
 import { expect, submitRange, test, waitForCommitted } from '../../harness/cluster.ts';
 import { donate } from '../../harness/profile.ts';

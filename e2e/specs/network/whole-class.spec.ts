@@ -1,4 +1,4 @@
-// More real peers than one group holds, at the default size, under a pool that works in rounds.
+// Tests a pool that works in rounds, on more real peers than a group of the default size holds.
 import { join } from 'node:path';
 import type { Page } from '@playwright/test';
 import { groupPeersMax } from '../../../web/kernel/limits.ts';
@@ -6,7 +6,7 @@ import { expect, openCluster } from '../../harness/cluster.ts';
 import { openDonorWith, runRounds } from '../../harness/pool-rounds.ts';
 import { lull, test } from '../../harness/shell.ts';
 
-/** Gateways fill the first group up. With CLASS_TABS=24, all peers are tabs. */
+/** Gateways fill the rest of the first group. With CLASS_TABS=24, all peers are tabs. */
 const tabsInFirstGroup = Number(process.env['CLASS_TABS'] ?? 3);
 const tabsInSecondGroup = 3;
 

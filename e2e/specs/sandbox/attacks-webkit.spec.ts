@@ -1,4 +1,5 @@
-// The sandbox escapes of attacks.spec.ts in WebKitGTK, and the ways to hide a loop from its polls.
+// Tries the sandbox escapes of attacks.spec.ts in WebKitGTK, and the ways to hide a loop from its
+// polls.
 import { expect, test } from '@playwright/test';
 import { isBrowserLimit } from '../../../web/kernel/lib/jobs/browser-limits.ts';
 import { assembleAny } from '../../../worker/rewriter/testing/assemble-any.ts';
@@ -13,7 +14,7 @@ import { openInWebKit, type WebKitTab } from '../../harness/webkit.ts';
 const growing = assembleAny(
   '(module (memory 1) (func (export "grow") (result i32) (memory.grow (i32.const 20000))))',
 );
-/** Asks for 1.25 GiB in three ways, and the limit is 1 GiB. */
+/** A job that asks for 1.25 GiB in three ways, although the limit is 1 GiB. */
 const growsMemories = `export default async () => {
   const { instance } = await WebAssembly.instantiate(Uint8Array.of(${growing.join()}));
   const refusal = (grow) => { try { return typeof grow(); } catch (error) { return error.name; } };
