@@ -21,7 +21,10 @@ export class Admission {
     return id !== undefined && [id, dormantNetworkOf(id)].some((own) => isSame(own, network));
   }
 
-  /** A request's address proves nothing: behind a tunnel, all come from this machine. */
+  /**
+   * Admits a request by its header alone, because behind a tunnel all requests come from this
+   * machine.
+   */
   admitsRequest({ headers }: IncomingMessage): boolean {
     return this.admitsNetwork(String(headers[networkHeader.toLowerCase()] ?? ''));
   }

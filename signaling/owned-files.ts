@@ -24,13 +24,13 @@ export function inheritOwner(...paths: string[]): void {
 export function makePrivateFolder(path: string): void {
   if (existsSync(path)) return;
   if (dirname(path) !== path) makePrivateFolder(dirname(path));
-  // Another process may be creating it too.
+  // Another process may be creating the folder too.
   mkdirSync(path, { recursive: true, mode: 0o700 });
   inheritOwner(path);
 }
 
 /**
- * The file appears complete, because a server may be reading it.
+ * Writes a file that appears only once it is complete, because a server may be reading it.
  * @param publish `link` never replaces a file, but fails instead
  */
 export async function writeFileAtomically(

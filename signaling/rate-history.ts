@@ -1,5 +1,5 @@
-// Records each change of RATES, so that usage statements keep the rates of their time. The site does
-// this, because a submitter must not choose its own prices.
+// Records each change of RATES, so that usage statements keep the rates of their time. The site
+// does this, because a submitter must not choose its own prices.
 import { randomUUID } from 'node:crypto';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -13,16 +13,19 @@ import {
 import { readFileIfExists } from './operator/operator-files.ts';
 import { makePrivateFolder, writeFileAtomically } from './owned-files.ts';
 
-/** Enough for a change on every day that a statement is kept. */
+/** The history has room for a change of rates on every day that a statement is kept. */
 const periodsMax = 500;
 
 interface RateFiles {
   readonly file: string;
-  /** Is continued if `file` does not exist yet. */
+  /** The file whose history is continued if `file` does not exist yet. */
   readonly earlier?: string;
 }
 
-/** In a store's folder, the history is part of its backups. */
+/**
+ * Returns where the history is kept. A store's folder is preferred, so that its backups include the
+ * history.
+ */
 export function rateFiles(
   storeFolder: string | undefined,
   port: number,
@@ -35,7 +38,10 @@ export function rateFiles(
     : { file: join(storeFolder, 'rates.json'), earlier: file };
 }
 
-/** Never rejects, since a site must also run on a read-only disk. A damaged file is left as it is. */
+/**
+ * Adds changed rates to the history, and returns it. Never rejects, since a site must also run on a
+ * read-only disk. A damaged file is left as it is.
+ */
 export async function recordRates(
   { file, earlier }: RateFiles,
   rates: Rates | null,
@@ -74,7 +80,10 @@ async function save(file: string, history: RateHistory): Promise<void> {
   await writeFileAtomically(file, `${JSON.stringify(history, null, 2)}\n`);
 }
 
-/** A restored backup lacks the later changes, so a copy stays outside, under the store's id. */
+/**
+ * Returns the path of the history's copy outside the store, which is named by the store's id. The
+ * copy is needed because a restored backup lacks the later changes.
+ */
 async function copyFileOf(file: string, folder: string): Promise<string> {
   const idFile = join(dirname(file), 'rates-id.json');
   let id = (await readFileIfExists(idFile))?.match(/[\da-f-]{36}/)?.[0];

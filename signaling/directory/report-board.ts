@@ -36,7 +36,7 @@ export class ReportBoard {
     this.#slots.delete(peer);
   }
 
-  /** The request to send to those of `tabs` that have not been asked recently. */
+  /** Returns the request to send to those of `tabs` that have not been asked recently. */
   dueWatch(tabs: readonly MachineTab[]): Watch {
     const isDue = (peer: PeerId) =>
       this.now() - (this.#slots.get(peer)?.askedAt ?? -Infinity) >= watchRenewalMs;
@@ -64,7 +64,7 @@ export class ReportBoard {
     });
   }
 
-  /** The report of a tab that has never been asked is dropped. */
+  /** Stores a tab's report, unless that tab has never been asked for one. */
   onReport(peer: PeerId, report: string): void {
     const slot = this.#slots.get(peer);
     if (slot === undefined) return;

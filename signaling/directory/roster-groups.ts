@@ -49,7 +49,9 @@ export function surveyOf(announced: readonly RosterGroup[]): NetworkSurvey {
   return { groups, totals, isListedWhole: tabs.length <= listedTabsMax };
 }
 
-/** The rows of a listing, those of the listed groups first, and the tabs of those groups. */
+/**
+ * Returns the rows of a listing, those of the listed groups first, and the tabs of those groups.
+ */
 export function selectGroups(
   { groups, isListedWhole }: NetworkSurvey,
   opened: readonly GroupId[],

@@ -1,17 +1,17 @@
-// Range requests (RFC 9110, section 14), with which clients resume broken downloads.
+// Handles range requests (RFC 9110, section 14), with which clients resume broken downloads.
 import type { IncomingMessage } from 'node:http';
 
 export interface SelectedBytes {
   readonly status: 200 | 206 | 416;
   readonly headers: Readonly<Record<string, string>>;
   readonly start: number;
-  /** Exclusive. */
+  /** The offset just past the last selected byte. */
   readonly end: number;
 }
 
 /**
- * What to send of a file. Only a single range with a start is honoured; a server may answer any
- * other with the whole file.
+ * Selects the bytes of a file to send. Only a single range with a start is honoured; a server may
+ * answer any other with the whole file.
  */
 export function selectBytes(
   { headers }: Pick<IncomingMessage, 'headers'>,

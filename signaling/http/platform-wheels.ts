@@ -1,4 +1,5 @@
-// The client wheels that `npm run wheels` has built, and the page from which pip chooses one.
+// Serves the client wheels that `npm run wheels` has built, and the page from which pip chooses
+// one.
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { portableWheelName } from './package-paths.ts';
@@ -15,7 +16,7 @@ export class PlatformWheels {
     private readonly version: string,
   ) {}
 
-  /** The page or a wheel, by its path below `wheelsPath`. Never rejects. */
+  /** Returns the page or a wheel, by its path below `wheelsPath`. Never rejects. */
   async get(path: string): Promise<SiteFile | undefined> {
     const names = await this.#names();
     if (path === '') return pageOf([...names, `../${portableWheelName(this.version)}`]);
@@ -33,7 +34,7 @@ export class PlatformWheels {
     return this.#files.get(name);
   }
 
-  /** The wheels of other builds may not work with this site. */
+  /** Lists this version's wheels. Those of other builds may not work with this site. */
   async #names(): Promise<string[]> {
     const names = this.directory === undefined ? [] : await readdir(this.directory).catch(() => []);
     const prefix = `lull-${this.version}-py3-none-`;

@@ -1,10 +1,15 @@
 import { readFile } from 'node:fs/promises';
 import { unzipSync } from 'fflate';
 
-/** By the wheel's path. It is bounded, because a server knows all its wheels at startup. */
+/**
+ * The metadata by wheel path. The map is bounded, because a server knows all its wheels at startup.
+ */
 const known = new Map<string, Promise<Uint8Array>>();
 
-/** A wheel's METADATA file. Empty if it has none. @throws the error of reading the wheel */
+/**
+ * Returns a wheel's METADATA file, or no bytes if it has none.
+ * @throws the error of reading the wheel
+ */
 export function wheelMetadata(path: string): Promise<Uint8Array> {
   let metadata = known.get(path);
   if (metadata === undefined) {

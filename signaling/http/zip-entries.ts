@@ -1,5 +1,5 @@
-// Edits a zip archive without inflating it. Only for fflate's archives, which have neither comments
-// nor ZIP64 records. The offsets are those of APPNOTE.TXT, 4.3.12 and 4.3.16.
+// Edits a zip archive without inflating it. It works only for fflate's archives, which have neither
+// comments nor ZIP64 records. The offsets are those of APPNOTE.TXT, 4.3.12 and 4.3.16.
 const endBytes = 22;
 const [entryCountAt, directorySizeAt, directoryStartAt] = [10, 12, 16];
 const headerBytes = 46;
@@ -18,7 +18,9 @@ export function replaceLastEntries(archive: Uint8Array, replacements: Uint8Array
   return Buffer.concat([old.entries.subarray(0, keptBytes), added.entries, directory, old.end]);
 }
 
-/** The headers of the central directory, and its end record, are copies. */
+/**
+ * Splits an archive into its entries and copies of its central directory's headers and end record.
+ */
 function partsOf(archive: Uint8Array) {
   const end = Buffer.from(archive.subarray(-endBytes));
   const directoryStart = end.readUInt32LE(directoryStartAt);

@@ -1,7 +1,10 @@
 // Draws a link as a QR code in a terminal.
 import { renderUnicodeCompact } from 'uqr';
 
-/** The QR code needs `colours` to be dark on white in any terminal, and not only a dark one. */
+/**
+ * Draws the QR code. With `colours` it is dark on white in any terminal, and without them only in a
+ * dark one.
+ */
 export const terminalQrCode = (link: string, colours: boolean): string =>
   renderUnicodeCompact(link, { border: 2, invert: colours })
     .split('\n')
