@@ -1,6 +1,6 @@
-// Copies the donor's consent, limits and pause to localStorage. When a disk fills up, Chromium deletes
-// all of a site's databases, but leaves localStorage alone. A user who clears the site's data clears
-// both, and is asked again.
+// Copies the donor's consent, limits and pause to localStorage. When a disk fills up, Chromium
+// deletes all of a site's databases, but leaves localStorage alone. A user who clears the site's
+// data clears both, and is asked again.
 import * as v from 'valibot';
 import { success } from '../../kernel/lib/outcome.ts';
 import type { Storage, Table } from '../../kernel/platform.ts';
@@ -14,7 +14,7 @@ const isChoice = (table: Table, key: string) => table === 'meta' && choiceKeys.i
 
 export class ChoicesBackup {
   readonly #name: string;
-  /** They are saved as one, so that consent is never restored without its limits. */
+  /** The choices are saved together, so that consent is never restored without its limits. */
   readonly #choices: Record<string, unknown>;
 
   constructor(

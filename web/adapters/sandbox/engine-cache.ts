@@ -26,6 +26,6 @@ export async function cacheFile(
       if (!current.includes(new URL(request.url).pathname)) await cache.delete(request);
     await cache.put(path, new Response(file));
   } catch {
-    // The next visit downloads it again.
+    // The next visit downloads the file again.
   }
 }

@@ -1,5 +1,5 @@
-// Gets the files of one engine: from the browser's cache, else from peers, else from the site. Other
-// tabs may read their segments meanwhile and afterwards.
+// Gets the files of one engine: from the browser's cache, else from peers, else from the site.
+// Other tabs may read their segments meanwhile and afterwards.
 import type { EngineFile, SiteEngine } from '../../data/http/engine-index.ts';
 import { ResumableDownload } from '../../data/http/resumable-download.ts';
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
@@ -23,12 +23,12 @@ export class EngineDownload implements SharedEngine {
   readonly #files: readonly EngineFile[];
   /** The segments of all files, one file after another. */
   readonly #segments: readonly { readonly file: EngineFile; readonly index: number }[];
-  /** They outlast a failure, so that the next attempt resumes. */
+  /** The incomplete files. They outlast a failure, so that the next attempt resumes. */
   readonly #partial = new Map<EngineFile, PartialFile>();
-  /** Present during `fetch`. */
+  /** The callback that reports progress. It is set only during `fetch`. */
   #reportProgress: (() => void) | undefined;
 
-  /** `currentPaths` are those of all the site's engines, which the cache retains. */
+  /** `currentPaths` are the paths of all the site's engine files, which the cache retains. */
   constructor(
     engine: SiteEngine,
     private readonly currentPaths: readonly string[],
@@ -42,7 +42,7 @@ export class EngineDownload implements SharedEngine {
   }
 
   /**
-   * The files as the site serves them, in the order of `filesOf`. Calls must not overlap.
+   * Returns the files as the site serves them, in the order of `filesOf`. Calls must not overlap.
    * @throws StatusError, or another Error if a download fails or is damaged
    */
   async fetch(

@@ -22,13 +22,13 @@ export class EngineLoader {
     this.#downloads = new Map(engines.map((engine) => [engine, new EngineDownload(engine, paths)]));
   }
 
-  /** Undefined for a runtime that needs no download. */
+  /** Returns the engine that peers may read, or undefined for a runtime that needs no download. */
   shared(runtime: Runtime): SharedEngine | undefined {
     const engine = this.index[runtime];
     return typeof engine === 'object' ? this.#downloads.get(engine) : undefined;
   }
 
-  /** Undefined for the engine that is built into the sandbox page. */
+  /** Loads a runtime's engine. Its files are undefined if it is built into the sandbox page. */
   async load(
     runtime: Runtime,
     onProgress: ReportProgress = () => undefined,
@@ -58,7 +58,10 @@ export class EngineLoader {
   }
 }
 
-/** A Blob from the cache is only a reference to a file, which Chromium deletes if the disk fills up. */
+/**
+ * Whether the files still exist. A Blob from the cache is only a reference to a file, which
+ * Chromium deletes if the disk fills up.
+ */
 async function isReadable({ script, assets }: EngineFiles): Promise<boolean> {
   const files = [script, ...Object.values(assets)] as Blob[];
   const reads = await Promise.allSettled(files.map((file) => file.slice(-1).arrayBuffer()));

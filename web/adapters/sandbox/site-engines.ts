@@ -1,5 +1,5 @@
 import { engines } from 'virtual:engines';
 import { EngineLoader } from './engine-loader.ts';
 
-/** One for the page, whose kernel may restart. */
+/** The page has one engine loader, which outlasts restarts of its kernel. */
 export const engineLoader = new EngineLoader(engines);

@@ -5,9 +5,12 @@ import type { Clock } from '../../kernel/platform.ts';
 import { tabLocks } from '../storage/site-data.ts';
 import type { StopMethod } from './stoppable-code.ts';
 
-/** Lets the Worker get from its message into the loop. */
+/** The time that the Worker is given to get from its message into the loop. */
 const headStartMs = 40;
-/** From the start of the loop. The rest of `spinMs` is the margin for a loop that speeds up. */
+/**
+ * The Worker must have stopped this long after the start of its loop. The rest of `spinMs` is the
+ * margin for a loop that speeds up.
+ */
 const stoppedMsMax = 200;
 const startMsMax = 10_000;
 
@@ -15,8 +18,9 @@ const startMsMax = 10_000;
 export type Trial = Omit<SpinRequest, 'lock' | 'withPolls'>;
 
 /**
- * A busy machine can spoil a trial, so polls have to pass one of these, and plain code all. A loop
- * that is still interpreted, or that ends early, would pass without polls, so the later ones are longer.
+ * A busy machine can spoil a trial, so code with polls has to pass one trial, and code without them
+ * all. A loop that is still interpreted, or that ends early, would pass without polls, so the later
+ * ones are longer.
  */
 const trials: readonly Trial[] = [
   { shape: 'loop', warmUpMs: 60, spinMs: 600 },
@@ -62,7 +66,8 @@ export async function stopsInTime(
   });
   worker.terminate();
   if (startedAt === undefined) return false;
-  // It counts from the Worker's own start, so that a delay of this page cannot pass for a stop.
+  // The time counts from the Worker's own start, so that a delay of this page cannot pass for a
+  // stop.
   return new Promise((resolve) => {
     clock.after(stoppedMsMax, () => resolve(false));
     const onFree = () => resolve(Date.now() - startedAt < stoppedMsMax);

@@ -1,4 +1,5 @@
-// WebAssembly in a page in WebKit: the outcome of the self-test, and the donor's choice in each network.
+// Tracks whether a page in WebKit runs WebAssembly: the outcome of the self-test, and the donor's
+// choice in each network.
 import { publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import { isWebKit } from '../browser/is-webkit.ts';
@@ -8,7 +9,9 @@ import type { StopMethod, WasmPolicy } from './stoppable-code.ts';
 
 const storageKeyOf = (network: string) => `lull-webassembly~${network}`;
 
-/** Undefined in other browsers, which stop WebAssembly as they stop JavaScript. */
+/**
+ * Returns undefined in browsers other than WebKit, which stop WebAssembly as they stop JavaScript.
+ */
 export function webKitWasm(
   clock: Clock,
   network: string,
@@ -51,13 +54,16 @@ export class WebKitWasm implements WasmPolicy {
     return this.#method;
   }
 
-  /** The default is cautious, because the polls have not yet run on an Apple device. */
+  /**
+   * Whether the donor allows WebAssembly in a network. The default is cautious, because the polls
+   * have not yet run on an Apple device.
+   */
   isAllowed(network = this.network): boolean {
     const choice = network === this.network ? this.#choice : this.#storedChoice(network);
     return choice ?? (network !== publicNetwork && !this.isMobile);
   }
 
-  /** Applies to this network, in all tabs of the profile. */
+  /** Sets the donor's choice for this network, in all tabs of the profile. */
   allow(on: boolean): void {
     try {
       this.storage?.setItem(storageKeyOf(this.network), String(on));
@@ -67,7 +73,7 @@ export class WebKitWasm implements WasmPolicy {
     this.#apply(on);
   }
 
-  /** Called after the choice or the known stop method has changed. */
+  /** Calls the listener whenever the donor's choice or the known stop method has changed. */
   subscribe(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -11,7 +11,9 @@ export const isLinkReplaced = async (
 ): Promise<boolean> =>
   invite !== null && networkKey !== undefined && isReplaced(webDigest.sha256, networkKey, invite);
 
-/** Asks the site again. False if it does not say. */
+/**
+ * Asks the site again whether the link has been replaced. Returns false if the site does not say.
+ */
 export async function isLinkReplacedNow(
   access: SiteAccess,
   networkKey: Uint8Array | undefined,

@@ -7,7 +7,7 @@ import { isLinkReplaced } from './replaced-link.ts';
 import type { SiteAccess } from './site-access.ts';
 import type { Site } from './site-config.ts';
 
-/** Why the site would refuse a peer with this key; undefined if it would not. */
+/** Returns why the site would refuse a peer with this key, or undefined if it would not. */
 export async function refusalBy(
   site: Site,
   networkKey: Uint8Array | undefined,
