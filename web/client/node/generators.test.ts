@@ -1,4 +1,4 @@
-// A generator as a job's input.
+// Tests a generator as a job's input.
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { describeEachClient } from './testing/each-client.ts';
 import { RunningNetwork } from './testing/running-network.ts';

@@ -1,4 +1,4 @@
-// A loop over a job has every result, or it warns or throws.
+// Checks that a loop over a job has every result, or it warns or throws.
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ItemError } from '../sdk/errors.ts';
 import { describeEachClient } from './testing/each-client.ts';

@@ -1,4 +1,5 @@
-// What a long-lived connection, such as a gateway's, keeps in memory of the jobs that it has run.
+// Checks what a long-lived connection, such as a gateway's, keeps in memory of the jobs that it has
+// run.
 import { queryObjects } from 'node:v8';
 import { expect, test, vi } from 'vitest';
 import type { Job, Lull } from '../api/types.ts';

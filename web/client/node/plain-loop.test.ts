@@ -14,7 +14,7 @@ const freshArgs = () => ({ list: [9, 5, 7], bytes: Uint8Array.of(1) });
 type Input = ReturnType<typeof freshInput>;
 type Args = ReturnType<typeof freshArgs>;
 
-/** Depends on every part of its input and arguments, and then damages them. */
+/** Returns a value that depends on every part of its input and arguments, and then damages them. */
 function compute(input: Input, task: Task<Args>): string {
   const { n, samples, tags } = input;
   if (n % 11 === 0) throw Object.assign(new RangeError('unlucky'), { code: `E${n}` });
@@ -40,7 +40,10 @@ const change = fc.record({
 const step = fc.record({
   via: fc.constantFrom('call', 'list', 'append', 'generator'),
   reader: fc.constantFrom('each', 'loop', 'completed', 'results', 'values'),
-  /** One for each item. They come before it, or for a list between the call and the next step. */
+  /**
+   * The changes, one for each item. Each precedes its item, or for a list comes between the call
+   * and the next step.
+   */
   changes: fc.array(change, { minLength: 1, maxLength: 6 }),
   abortAfterMs: fc.option(fc.constantFrom(0, 5, 40, 400), { freq: 2 }),
   failuresMax: fc.option(fc.constant(0), { freq: 2 }),
@@ -48,7 +51,7 @@ const step = fc.record({
 });
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** An item's value, or the code of its error. */
+/** Computes an item on copies, and returns its value or the code of its error. */
 function locally(input: Input, args: Args): string {
   try {
     return compute(structuredClone(input), { args: structuredClone(args) } as Task<Args>);

@@ -1,4 +1,4 @@
-// One job's results as the next job's input, with each kind of client.
+// Tests one job's results as the next job's input, with each kind of client.
 import { expect, test } from 'vitest';
 import { encodedPythonValue } from '../../kernel/lib/encoding/encoded-python-value.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';

@@ -22,7 +22,7 @@ const connectMsMax = 2_000;
 export const sharedSiteFile = (env: Environment): string =>
   join(configFolder(env), 'shared-site.json');
 
-/** Returns the function that withdraws it. */
+/** Writes the file that names the site, and returns the function that removes it. */
 export async function advertiseSharedSite(
   site: SharedSite,
   env: Environment,
@@ -32,7 +32,10 @@ export async function advertiseSharedSite(
   return () => rm(sharedSiteFile(env), { force: true });
 }
 
-/** A killed `lull share` leaves its file, so the file counts only while its port is open. */
+/**
+ * Finds the running site. A killed `lull share` leaves its file, so the file counts only while its
+ * port is open.
+ */
 export async function findSharedSite(env: Environment): Promise<SharedSite | undefined> {
   const site = await readFile(sharedSiteFile(env), 'utf8')
     .then((text) => v.parse(sharedSiteSchema, JSON.parse(text)))

@@ -25,7 +25,8 @@ export const injectedGlobals: Record<string, [module: string, name: string]> = {
   ...Object.fromEntries(
     Object.keys(nodeGlobals).map((name) => [name, [importPrefix + name, 'value']]),
   ),
-  // The others are tested for in this form, by code that must take its path for browsers.
+  // Only `Buffer` is supplied in this form. Code tests for the other globals this way, and must
+  // then take its path for browsers.
   'globalThis.Buffer': [`${importPrefix}Buffer`, 'value'],
   [targetName]: [shim, 'suppliedGlobals'],
 };
@@ -38,7 +39,7 @@ const seemsStrict = /^(?:import|export)\b|^["']use strict["']/m;
 const commonJsNames = new Set(['exports', 'module', 'require']);
 
 export function assignedGlobalsPlugin(): Plugin {
-  // A job is bundled more than once.
+  // The edits are cached, because a job is bundled more than once.
   const cache = new Map<string, readonly Edit[]>();
   return {
     name: 'lull:assigned-globals',

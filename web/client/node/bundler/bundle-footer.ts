@@ -1,4 +1,4 @@
-// What is appended to a bundle, because it depends on all of its files.
+// Builds the code that is appended to a bundle, because it depends on all of the bundle's files.
 import { failOnUncaughtMark } from '../../../data/values/uncaught-errors.ts';
 import { environmentFor, environmentName } from './environment.ts';
 
@@ -7,7 +7,7 @@ const mayCallBack =
 const listensAsInBrowsers =
   /(?:(?<![\w$.])|\b(?:self|globalThis)\.)addEventListener(?:\?\.)?\(\s*['"`](?:error|unhandledrejection)\b/;
 
-/** `ownCode` is the text of the user's own files. */
+/** Returns the code to append to `bundle`. `ownCode` is the text of the user's own files. */
 export function footerOf(
   bundle: string,
   ownCode: string,
@@ -17,7 +17,8 @@ export function footerOf(
   let footer = '';
   if (bundle.includes(environmentName))
     footer += `\nfunction ${environmentName}() { return ${JSON.stringify(environmentFor(ownCode, bundle, args))}; }`;
-  // Node's rule costs each item a turn of the event loop, which synchronous code is spared.
+  // Node's rule for uncaught errors costs each item a turn of the event loop, which synchronous
+  // code is spared.
   if (hasItems && mayCallBack.test(bundle) && !listensAsInBrowsers.test(ownCode))
     footer += `\n// ${failOnUncaughtMark}: an uncaught error fails the item.`;
   return footer;

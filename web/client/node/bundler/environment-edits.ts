@@ -1,5 +1,5 @@
-// Edits the reads of environment variables that shims/node/own-process.ts alone cannot answer: those
-// behind a test for `process`, and tests of a variable whose value is withheld.
+// Edits the reads of environment variables that shims/node/own-process.ts alone cannot answer:
+// those behind a test for `process`, and tests of a variable whose value is withheld.
 import { isSetMark } from './shims/node/refusals.ts';
 import { nameOf, nodesOf, replace, stringOf, type AnyNode, type Edit } from './syntax.ts';
 
@@ -31,7 +31,7 @@ export function environmentEdits(program: AnyNode, code: string): Edit[] {
       ...(isCondition ? [`${env}?.['${isSetMark}']?.('${name}')`] : []),
       `${env}?.['${name}']`,
     ]);
-    // With a leading parenthesis, it would continue a line that has no semicolon.
+    // With a leading parenthesis, the replacement would continue a line that has no semicolon.
     return replace(node, `Array.of(${reads.join(' ?? ')})[0]`);
   });
 }

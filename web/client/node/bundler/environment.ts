@@ -1,5 +1,6 @@
-// What a bundle learns about its submitter's environment and arguments. Donors are strangers, so
-// that is only what cannot be a secret, and only about the variables and flags that the code names.
+// Decides what a bundle learns about its submitter's environment and arguments. Donors are
+// strangers, so that is only what cannot be a secret, and only about the variables and flags that
+// the code names.
 import type { Environment } from './shims/node/own-process.ts';
 
 /** The function that gives shims/node/own-process.ts its `Environment`. */
@@ -13,11 +14,14 @@ export const isWithheld = (name: string): boolean =>
   name !== 'NODE_ENV' && Object.hasOwn(process.env, name) && !switchValue.test(process.env[name]!);
 
 const variableName = /\b[A-Z][A-Z\d_]*\b|(?<=\benv\W{1,3})\w+|(?<=\(\s*['"])\w+(?=['"])/g;
-/** The constant start or end of a name, as in `SCALE_${n}` or `name + '_MAX'`. */
+/** Matches the constant start or end of a name, as in `SCALE_${n}` or `name + '_MAX'`. */
 const nameFragment = /(?<=['"`])\w+(?=\$\{|['"`]\s*\+)|(?<=\}|\+\s*['"`])\w+(?=['"`])/g;
 const flagName = /(?<=['"`])--?\w[\w-]*(?=['"`])/g;
 
-/** `code` is the text of the user's own files, and `args` are the arguments of the user's program. */
+/**
+ * Returns what the bundle may know of its environment. `code` is the text of the user's own files,
+ * and `args` are the arguments of the user's program.
+ */
 export function environmentFor(code: string, bundle: string, args: readonly string[]): Environment {
   // Comments and unused code are not sent, so their words must not be either.
   const sent = new Set(bundle.match(/\w+/g));

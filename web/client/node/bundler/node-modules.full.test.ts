@@ -1,4 +1,4 @@
-// Holds every export of Node's modules against the Node that runs the test.
+// Compares every export of the shims for Node's modules with the Node that runs the test.
 import { createRequire } from 'node:module';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeModules } from './polyfills.ts';

@@ -14,7 +14,10 @@ function lastName(node: AnyNode | null | undefined): string {
     : nameOf(node);
 }
 
-/** The refused exports that `code` may mean. Only the user's own code has those of `process`. */
+/**
+ * Returns the refused exports that `code` may refer to. Those of `process` count only in the user's
+ * own code.
+ */
 export function refusedNamesIn(code: string, isOwn: boolean): Set<string> {
   const modules = new Set([...code.matchAll(importedModule)].map(([, name]) => name!));
   if (isOwn && /\bprocess\b/.test(code)) modules.add('process');
@@ -26,7 +29,10 @@ export function refusedNamesIn(code: string, isOwn: boolean): Set<string> {
   );
 }
 
-/** Code that tests whether an export exists must find that it does not, and take its other path. */
+/**
+ * Returns the edits that make a test for a refused export find it missing, so that the code takes
+ * its other path.
+ */
 export function featureTestEdits(
   program: AnyNode,
   end: number,
@@ -55,7 +61,10 @@ export function featureTestEdits(
   return edits.length === 0 ? [] : [...edits, { start: end, end, text: hideFunction }];
 }
 
-/** Gives its value, unless that is a refused export, or has one under `key`. */
+/**
+ * The source of a function that returns its value, unless that is a refused export or has one under
+ * `key`.
+ */
 const hideFunction = `
 ;function lull$hide(value, key) {
   const one = key ? value?.[key] : value;

@@ -1,4 +1,4 @@
-// Checks what this machine runs the command line with.
+// Checks the runtime and the WebRTC module with which this machine runs the command line.
 import { failed, passed, warning, type Finding } from './finding.ts';
 import type { SiteFacts } from './inspect-site.ts';
 

@@ -1,5 +1,5 @@
-// Keeps the usage statements of a peer whose other data ends with its process. Each is a file of its
-// own, so that several processes can share the folder without a lock.
+// Keeps the usage statements of a peer whose other data ends with its process. Each is a file of
+// its own, so that several processes can share the folder without a lock.
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makePrivateFolder, writeFileAtomically } from '../../../../signaling/owned-files.ts';
@@ -18,8 +18,8 @@ const isStatement = (op: WriteOp) =>
   op.table === 'meta' && op.key.startsWith(statementKeyPrefix) && isHex64(nameOf(op));
 
 /**
- * Files are written in the background: the kernel commits its writes in groups, and a slow or
- * read-only folder must not hold up or fail a job.
+ * Returns a storage that keeps statements in files. They are written in the background: the kernel
+ * commits its writes in groups, and a slow or read-only folder must not hold up or fail a job.
  */
 export function withStatementFiles(
   storage: Storage,
@@ -32,7 +32,7 @@ export function withStatementFiles(
     const names = (await readdir(folder).catch(() => [])).filter(isHex64);
     const entries: [string, unknown][] = [];
     await forEachConcurrently(names, openFilesMax, async (name) => {
-      // Another process may have evicted it.
+      // Another process may have evicted the statement.
       const bytes = await readFile(join(folder, name)).catch(() => undefined);
       if (bytes) entries.push([statementKeyPrefix + name, decodeWire(new Uint8Array(bytes))]);
     });

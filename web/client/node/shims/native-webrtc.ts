@@ -1,2 +1,2 @@
-/** Undefined if the library has no binary for this machine, or that does not load. */
+/** The native WebRTC library, or undefined if it has no binary that loads on this machine. */
 export const nativeWebRtc = await import('node-datachannel/polyfill').catch(() => undefined);

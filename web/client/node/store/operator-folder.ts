@@ -1,5 +1,5 @@
-// Finds the operator's key and lists for a site's folder. OPERATOR_DIRECTORY is usually set only for
-// the service, so the site records it for `lull backup`.
+// Finds the operator's key and lists for a site's folder. OPERATOR_DIRECTORY is usually set only
+// for the service, so the site records it for `lull backup`.
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { publicKeyFile, readFileIfExists } from '../../../../signaling/operator/operator-files.ts';
@@ -15,7 +15,10 @@ export const operatorSubfolder = (folder: string): string => join(folder, 'opera
 export const operatorFolderIn = (folder: string): string | undefined =>
   [operatorSubfolder(folder), folder].find(hasKey);
 
-/** Never rejects: the store reports a full or read-only disk. */
+/**
+ * Records the operator's folder in the site's. Never rejects, because the store already reports a
+ * full or read-only disk.
+ */
 export async function recordOperatorFolder(folder: string, operator = ''): Promise<void> {
   const text = operator && resolve(operator);
   if (text !== (await recordedIn(folder).catch(() => undefined)))
@@ -25,7 +28,7 @@ export async function recordOperatorFolder(folder: string, operator = ''): Promi
 const recordedIn = async (folder: string) => (await readFileIfExists(recordIn(folder))) ?? '';
 
 /**
- * The folder that the site last used, or else `requested`, or else the default.
+ * Returns the operator's folder that the site last used, or else `requested`, or else the default.
  * @throws Error if the site has an operator whose files cannot be read
  */
 export async function findOperatorFolder(

@@ -1,4 +1,4 @@
-// The `URL` of the standard, which is Node's. Browsers deviate from it: Chromium's accepts a space
+// Provides the standard `URL`, as Node has it. Browsers deviate from it: Chromium's accepts a space
 // in a host, and escapes `|` in a path.
 import { URL as StandardURL, URLSearchParams as StandardParams } from 'whatwg-url';
 

@@ -2,7 +2,7 @@
 const assigned = new Map<string | symbol, unknown>();
 const setters: [name: string, set: (value: unknown) => void][] = [];
 
-/** Calls `set` with each value that is assigned, also with one that already has been. */
+/** Calls `set` with each value that is assigned to the global, including its current one. */
 export function follow(name: string, set: (value: unknown) => void): void {
   if (assigned.has(name)) set(assigned.get(name));
   setters.push([name, set]);

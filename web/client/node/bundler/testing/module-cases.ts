@@ -1,5 +1,6 @@
-// For each of Node's modules: the exports that a case covers, and the expression that it evaluates.
-// `m` is the module, and `x` each of those exports in turn. `t(f)` gives f's value or its error's code.
+// Lists, for each of Node's modules, the exports that a case covers, and the expression that it
+// evaluates. `m` is the module, and `x` each of those exports in turn. `t(f)` gives f's value or
+// its error's code.
 
 export const prelude = `
   const t = (run) => { const fail = (error) => 'threw ' + (error.code ?? error.name); try { const value = run(); return value?.catch?.(fail) ?? value; } catch (error) { return fail(error); } };
@@ -193,7 +194,10 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
   ],
 };
 
-/** Exports that describe the sandbox rather than the submitter's machine, or that polyfills.test.ts tries on files. */
+/**
+ * Exports that describe the sandbox rather than the submitter's machine, or that polyfills.test.ts
+ * tries on files.
+ */
 export const ofTheSandbox: Readonly<Record<string, string>> = {
   buffer: 'constants kMaxLength',
   fs: 'F_OK R_OK W_OK X_OK access accessSync close closeSync constants createReadStream existsSync fstat fstatSync lstat lstatSync open openSync promises read readFile readFileSync readSync readdir readdirSync stat statSync',

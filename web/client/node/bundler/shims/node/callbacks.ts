@@ -1,4 +1,4 @@
-// `process.nextTick`, through which Node's modules call back.
+// Provides `process.nextTick`, through which Node's modules call back.
 
 export function defer<Args extends unknown[]>(
   callback: (...args: Args) => void,

@@ -1,7 +1,8 @@
-// AES's modes, continued from one piece of a message to the next. The library takes only whole ones.
+// Implements AES's modes so that they continue from one piece of a message to the next. The cipher
+// library takes only whole messages.
 import { cbc, cfb, ctr, ecb } from '@noble/ciphers/aes.js';
 
-/** Gives the output, and the `iv` for what follows the input's last whole block. */
+/** A mode returns the output, and the `iv` for what follows the input's last whole block. */
 export type Mode = (
   key: Uint8Array,
   iv: Buffer,
@@ -28,7 +29,7 @@ const chained =
     return [output, lastBlock(way === 'encrypt' ? output : input, iv)];
   };
 
-/** CFB with a feedback of less than a block. */
+/** Returns the CFB mode whose feedback is less than a block. */
 const shifting =
   (bits: 1 | 8): Mode =>
   (key, iv, input, way) => {
@@ -65,7 +66,7 @@ export const modes: Readonly<Record<string, Mode>> = {
       lastBlock(stream, iv, wholeBytes(input)),
     ];
   },
-  // Only the last 32 bits of its counter count.
+  // GCM increments only the last 32 bits of its counter.
   gcm(key, iv, input) {
     const [prefix, count] = [iv.subarray(0, 12), iv.readUInt32BE(12)];
     const counter = (value: number) => Buffer.concat([prefix, blockOf(BigInt(value)).subarray(12)]);

@@ -1,4 +1,4 @@
-// What `createCipheriv` and `createDecipheriv` of `node:crypto` give.
+// Implements the objects that `createCipheriv` and `createDecipheriv` of `node:crypto` return.
 import { Transform } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { ecb, gcm } from '@noble/ciphers/aes.js';
@@ -14,7 +14,7 @@ export class Cipher extends Transform {
   readonly #key: Buffer;
   readonly #nonce: Buffer;
   readonly #hasBlocks: boolean;
-  /** In GCM, the tag is computed at the end, from these. */
+  /** The additional data and the plaintext, from which GCM's tag is computed at the end. */
   readonly #authenticated = { data: [] as Uint8Array[], plain: [] as Uint8Array[] };
   #iv: Buffer;
   /** The input since the last whole block. */
@@ -52,7 +52,7 @@ export class Cipher extends Transform {
       throw invalid(TypeError, 'IV', 'initialization vector');
     if (this.#key.length * 8 !== Number(bits)) throw invalid(RangeError, 'KEYLEN', 'key length');
     if (mode !== 'gcm') return;
-    // A block of zeros is encrypted to the encrypted first counter.
+    // Encrypting a block of zeros yields the encrypted first counter.
     const first = gcm(this.#key, this.#nonce).encrypt(new Uint8Array(16)).subarray(0, 16);
     this.#iv = Buffer.from(ecb(this.#key, { disablePadding: true }).decrypt(first));
   }

@@ -29,7 +29,7 @@ export class Codec {
   readonly #stream = new pako.ZStream();
   readonly #dictionary: Uint8Array | undefined;
   #hasMembers: boolean | undefined;
-  /** The bytes of input that were used. Those after the end of the compressed data are not. */
+  /** The number of input bytes that were used, which excludes any after the compressed data. */
   bytesRead = 0;
 
   constructor(
@@ -63,7 +63,7 @@ export class Codec {
       pako.zlibInflateSetDictionary(this.#stream, dictionary);
   }
 
-  /** Stops when `output` is full. Gives how many bytes are left of each. */
+  /** Processes input until `output` is full. Returns how many bytes are left of each. */
   step(input: Uint8Array, output: Uint8Array, flush: number): [input: number, output: number] {
     const stream = Object.assign(this.#stream, {
       input,
@@ -95,7 +95,7 @@ export class Codec {
     return [stream.avail_in, stream.avail_out];
   }
 
-  /** All the output for `input`, in pieces. */
+  /** Yields all the output for `input`, in pieces. */
   *run(input: Uint8Array, flush: number, pieceBytes = 16_384): Generator<Uint8Array<ArrayBuffer>> {
     for (let room = 0; room === 0;) {
       const output = new Uint8Array(pieceBytes);

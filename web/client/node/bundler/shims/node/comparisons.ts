@@ -1,4 +1,5 @@
-// Node's deep equality, for `node:util` and in place of the outdated one in the package `assert`.
+// Implements Node's deep equality, for `node:util` and in place of the outdated one in the package
+// `assert`.
 import { bytesOf } from './bytes.ts';
 
 type Equal = (a: unknown, b: unknown) => boolean;
@@ -16,7 +17,7 @@ function stateOf(value: object): unknown[] {
     return [value.name, value.message, 'cause' in value, value.cause, Reflect.get(value, 'errors')];
   if (Array.isArray(value)) return [value.length];
   if (value instanceof Map || value instanceof Set) return [value.size];
-  // Their contents cannot be read, so each equals only itself.
+  // The contents of these objects cannot be read, so each equals only itself.
   if ([WeakMap, WeakSet, Promise].some((Type) => value instanceof Type)) return [Symbol()];
   const Box = [Date, Number, String, Boolean, BigInt, Symbol].find((Type) => value instanceof Type);
   return Box ? [(Box.prototype as object).valueOf.call(value)] : [];

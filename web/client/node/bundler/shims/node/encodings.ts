@@ -1,4 +1,4 @@
-// Node's encodings of text, on the platform's codecs.
+// Implements Node's text encodings on the platform's codecs.
 import { nodeError } from './errors.ts';
 
 export interface Encoding {
@@ -7,13 +7,13 @@ export interface Encoding {
   decode(bytes: Uint8Array): string;
 }
 
-/** Older browsers lack these. */
+/** The native encoding methods of `Uint8Array`, which older browsers lack. */
 type Native = Partial<Record<'toHex' | 'toBase64', () => string>>;
 
 const [encoder, utf8] = [new TextEncoder(), new TextDecoder('utf-8', { ignoreBOM: true })];
 const utf16 = new TextDecoder('utf-16le', { ignoreBOM: true, fatal: true });
 
-/** Decoders refuse shared and resizable memory. */
+/** Copies bytes out of shared or resizable memory, which decoders refuse. */
 const fixed = (bytes: Uint8Array) =>
   Reflect.get(bytes.buffer, 'growable') === undefined && !Reflect.get(bytes.buffer, 'resizable')
     ? bytes
@@ -35,7 +35,7 @@ function unitsOf<Units extends Uint8Array | Uint16Array>(text: string, units: Un
 
 const toUtf8 = (bytes: Uint8Array) => utf8.decode(fixed(bytes));
 
-/** A character for each byte. ASCII, the usual case, is fastest as UTF-8. */
+/** Decodes each byte as one character. ASCII, the usual case, is fastest as UTF-8. */
 function toLatin1(bytes: Uint8Array, mask = 255): string {
   const text = toUtf8(bytes);
   if (text.length === bytes.length && !text.includes('\uFFFD')) return text;
@@ -46,7 +46,10 @@ function toLatin1(bytes: Uint8Array, mask = 255): string {
 const fromLatin1 = (text: string) => unitsOf(text, new Uint8Array(text.length));
 const toBase64 = (bytes: Uint8Array) => (bytes as Native).toBase64?.() ?? btoa(toLatin1(bytes));
 
-/** Takes both alphabets, skips other characters, and ends at the padding. */
+/**
+ * Decodes Base64 as Node does: it accepts both alphabets, skips other characters, and ends at the
+ * padding.
+ */
 function fromBase64(text: string): Uint8Array {
   const narrow = /[\u0100-\uFFFF]/.test(text) ? toLatin1(fromLatin1(text)) : text;
   const digits = narrow.replace(/=.*/s, '').replaceAll(/[^\w+/-]/g, '');
@@ -56,7 +59,7 @@ function fromBase64(text: string): Uint8Array {
 
 const hexPairs = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
-/** Ends at the first pair that is not hexadecimal. */
+/** Decodes hex up to the first pair that is not hexadecimal. */
 function fromHex(text: string): Uint8Array {
   const bytes = new Uint8Array(text.search(/[^\da-f]|$/i) >> 1);
   for (let at = 0; at < bytes.length; at++) bytes[at] = parseInt(text.substr(2 * at, 2), 16);

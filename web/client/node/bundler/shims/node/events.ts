@@ -1,4 +1,4 @@
-// `node:events`: the package `events`, and what Node has added since.
+// Implements `node:events` with the package `events`, plus what Node has added since.
 import type { EventEmitter as Emitter } from 'node:events';
 import Base from 'events/events.js';
 import { abortError } from './errors.ts';
@@ -18,7 +18,7 @@ const [errorMonitor, captureRejectionSymbol] = [
 const captures = Symbol('captures');
 const { emit } = Base.prototype as { emit: (this: Emitter, ...args: unknown[]) => boolean };
 
-/** Not a class, because older packages call it on an object of their own. */
+/** `EventEmitter` is not a class, because older packages call it on an object of their own. */
 function EventEmitter(this: Emitter, options?: { captureRejections?: boolean }): void {
   Reflect.apply(Base, this, []);
   if (options?.captureRejections || statics.captureRejections) Reflect.set(this, captures, true);
@@ -43,7 +43,7 @@ EventEmitter.prototype = Object.assign(Base.prototype, {
   },
 });
 
-/** Gives the function that removes the listener. */
+/** Adds a listener, and returns the function that removes it. */
 function listen(source: Source, type: string, listener: Listener): () => void {
   if ('on' in source) source.on(type, listener);
   else source.addEventListener(type, listener);
@@ -53,7 +53,10 @@ function listen(source: Source, type: string, listener: Listener): () => void {
       : source.removeEventListener(type, listener);
 }
 
-/** Listens for an event, and for what ends the wait for it. Gives the function that stops. */
+/**
+ * Listens for an event, and for what ends the wait for it. Returns the function that stops
+ * listening.
+ */
 function watch(
   source: Source,
   type: string,

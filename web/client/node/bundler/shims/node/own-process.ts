@@ -1,18 +1,18 @@
-// `process` for the user's own files. With an empty environment, as packages get it, their code
-// would silently compute with its defaults. So it gets Node's answer, or an error.
+// Provides `process` to the user's own files. With an empty environment, as packages get it, their
+// code would silently compute with its defaults. So each read gets Node's answer, or an error.
 import process from './process.ts';
 import { cannotRead, isSetMark } from './refusals.ts';
 
 export interface Environment {
   /** The variables that the job may read. One that is not set has the value null. */
   readonly variables: readonly (readonly [name: string, value: string | null])[];
-  /** For computed names: no variable that is set has one of these in `^NAME$`. */
+  /** Fragments of computed names. No variable that is set has one of them in `^NAME$`. */
   readonly unsetFragments: readonly string[];
   /** The flags that the program was not given, or null if it has no arguments at all. */
   readonly absentFlags: readonly string[] | null;
 }
 
-/** These describe the sandbox, and are the same on every donor. */
+/** These properties describe the sandbox, and are the same on every donor. */
 const description = {
   arch: 'javascript',
   argv0: '',
@@ -33,7 +33,10 @@ function ownEnv({ variables, unsetFragments }: Environment): object {
     name in process.env ||
     submitted.has(name) ||
     unsetFragments.some((part) => `^${name}$`.includes(part));
-  /** An object that has the variable if it is set. The job's own assignment comes first. */
+  /**
+   * Returns an object that has the variable if it is set. The job's own assignment takes
+   * precedence.
+   */
   function holderOf(key: string | symbol): object {
     const name = String(key);
     if (!isKnown(name)) refuse(`env.${name}`);
@@ -48,7 +51,7 @@ function ownEnv({ variables, unsetFragments }: Environment): object {
     has: (_, name) => name in holderOf(name),
     getOwnPropertyDescriptor: (_, name) => Object.getOwnPropertyDescriptor(holderOf(name), name),
     set(assigned, name, value) {
-      // Node would change its time zone.
+      // In Node, this assignment would change the time zone.
       if (name === 'TZ' && !/^(?:Etc\/)?(?:UTC|GMT)0?$/.test(String(value)))
         throw new Error('Jobs cannot set process.env.TZ. Pass a timeZone to Intl.DateTimeFormat.');
       return Reflect.set(assigned, name, String(value));
@@ -61,7 +64,10 @@ function ownEnv({ variables, unsetFragments }: Environment): object {
   });
 }
 
-/** It names no script, so no module takes itself for the main one. The arguments are withheld. */
+/**
+ * Returns an `argv` that names no script, so no module takes itself for the main one. The arguments
+ * are withheld.
+ */
 function argvWithout(absentFlags: readonly string[]): object {
   const answer = (result: unknown) => (flag: string) =>
     absentFlags.includes(flag) ? result : refuse('argv');

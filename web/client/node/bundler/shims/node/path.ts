@@ -1,4 +1,4 @@
-// `node:path`, as on Linux.
+// Implements `node:path` as it behaves on Linux.
 import posix from 'path-unified/posix';
 
 export default Object.assign(posix, { posix });

@@ -1,4 +1,5 @@
-// What `fs.createReadStream` returns. Like Node's, it opens its file before anybody reads from it.
+// The stream that `fs.createReadStream` returns. Like Node's, it opens its file before anybody
+// reads from it.
 import { Readable, finished } from 'node:stream';
 import { defer } from './callbacks.ts';
 import { OpenFile } from './open-file.ts';

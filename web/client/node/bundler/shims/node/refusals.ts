@@ -1,5 +1,5 @@
-// The exports of Node's modules that jobs lack. Each exists, so that it can be imported, and fails
-// by its name when it is used.
+// The exports of Node's modules that jobs lack. Each exists, so that it can be imported, and throws
+// an error that names it when it is used.
 
 const withSync = (names: string) => names.replaceAll(/\w+/g, '$& $&Sync');
 const writing =
@@ -9,7 +9,7 @@ const useReadFile = 'Use readFile(), readdir(), stat() or createReadStream().';
 const usePackage = 'Use a package that works in browsers.';
 const noSystem = 'They run in a Web Worker, which has no access to the system.';
 
-/** By module and remedy. A dot ends the name of what is not a function. */
+/** The refused exports, by module and remedy. A name that ends in a dot is not a function. */
 const lists: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   assert: { [usePackage]: 'Assert CallTracker partialDeepStrictEqual' },
   buffer: { [usePackage]: 'isAscii isUtf8 resolveObjectURL transcode' },

@@ -1,4 +1,4 @@
-// `node:string_decoder`.
+// Implements `node:string_decoder`.
 import { bytesOf, type Data } from './bytes.ts';
 import { encodingNamed } from './encodings.ts';
 
@@ -23,7 +23,7 @@ function incomplete(bytes: Buffer, { encoding, pending }: Decoder): number {
   return 0;
 }
 
-/** Not a class, because older packages call it on an object of their own. */
+/** `StringDecoder` is not a class, because older packages call it on an object of their own. */
 function StringDecoder(this: Decoder, encoding?: string): void {
   this.encoding = encodingNamed(encoding || 'utf8').name;
   this.pending = Buffer.alloc(0);
