@@ -1,6 +1,6 @@
 /**
- * Works with `await using`. Unlike `AsyncDisposable`, this also compiles in a project whose
- * libraries lack that feature.
+ * An object that works with `await using`. Unlike `AsyncDisposable`, this also compiles in a
+ * project whose libraries lack that feature.
  */
 export type AutoClosing = {
   [

@@ -10,7 +10,7 @@ const isPlain = (value: unknown): value is Record<string, unknown> =>
 export const isDescribedError = (value: unknown): value is DescribedError =>
   isPlain(value) && ['name', 'message', 'stack'].every((key) => typeof value[key] === 'string');
 
-/** A copy in which every error, at any depth, is converted after those within it. */
+/** Returns a copy in which every error, at any depth, is converted after those within it. */
 export function mapErrors(value: unknown, convert: (error: DescribedError) => unknown): unknown {
   if (Array.isArray(value)) return value.map((inner) => mapErrors(inner, convert));
   if (!isPlain(value)) return value;

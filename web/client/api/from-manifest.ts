@@ -8,14 +8,17 @@ import type { JobSpec } from './types.ts';
 
 type Content = 'code' | 'reduce' | 'args' | 'inputs' | 'shared' | 'packages' | 'programs';
 
-/** Undefined stands for the default. The compiler asks for each new option. */
+/**
+ * The options of a stored job, in which undefined stands for the default. Every key is required, so
+ * that the compiler notices a new option.
+ */
 export type StoredOptions = {
   readonly [Name in keyof Required<Omit<JobSpec, Content | 'signal' | 'expiresAt'>>]: JobSpec[Name];
 } & { readonly lifeMs: number | undefined };
 
 const unless = <T>(value: T, usual: T) => (value === usual ? undefined : value);
 
-/** Priority and layers are as they were last set. */
+/** Returns a stored job's options, with its priority and layers as they were last set. */
 export async function fromManifest(
   { manifest, priority, layers }: Pick<JobSummary, 'manifest' | 'priority' | 'layers'>,
   code: string,

@@ -7,7 +7,7 @@ import type { Roster } from './roster-types.ts';
 
 export interface FoundPeer extends PeerInfo {
   readonly group: string;
-  /** `lull://<group>/<peer>`, with which the URIs of its services begin. */
+  /** The peer's URI, `lull://<group>/<peer>`, with which the URIs of its services begin. */
   readonly uri: string;
 }
 
@@ -21,20 +21,23 @@ export interface ServiceInfo {
 export interface RequestOptions {
   /** How long to wait for the reply once the request is sent. Default: 30 000. */
   readonly timeoutMs?: number;
-  /** Ends the wait. A handler that has started continues. */
+  /** Aborting this signal ends the wait for the reply. A handler that has started continues. */
   readonly signal?: AbortSignal;
 }
 
 /** What a handler knows of a request besides its value. */
 export interface ServiceRequest {
   readonly peer: PeerId;
-  /** The caller has proved that it is this identity. */
+  /** The identity that the caller has proved to have. */
   readonly identity: IdentityId;
-  /** What follows the resource in the URI. */
+  /** The path segments that follow the resource in the URI. */
   readonly path: readonly string[];
 }
 
-/** By resource and verb. Any peer of the network may send any value, so check it. */
+/**
+ * A service's handlers, by resource and verb. Any peer of the network may send any value, so check
+ * it.
+ */
 export type ServiceHandlers = Readonly<
   Record<
     string,
@@ -43,32 +46,35 @@ export type ServiceHandlers = Readonly<
 >;
 
 export interface ServeOptions {
-  /** Lower-case letters, digits and hyphens, starting with a letter. Default: a generated name. */
+  /**
+   * The service's name: lower-case letters, digits and hyphens, starting with a letter. Default: a
+   * generated name.
+   */
   readonly name?: string;
 }
 
-/** `await using` removes it. */
+/** A service that this program has registered. `await using` removes it. */
 export interface RegisteredService extends AutoClosing {
   readonly name: string;
-  /** Changes with this tab's peer id. */
+  /** The service's URI, which changes with this tab's peer id. */
   readonly uri: string;
-  /** Frees the name. Handlers that have started still reply. */
+  /** Removes the service and frees its name. Handlers that have started still reply. */
   remove(): Promise<void>;
 }
 
 export interface Services {
-  /** Like `peers`, for every group that responds. This tab comes first. */
+  /** Lists peers as `peers` does, but for every group that responds. This tab comes first. */
   findPeers(): Promise<FoundPeer[]>;
   /**
-   * The machines of all groups and their totals, as on the Network page. It wakes no dormant donor.
-   * A large network lists only this tab's group, and `group`.
+   * Returns the machines of all groups and their totals, as on the Network page. It wakes no
+   * dormant donor. A large network lists only this tab's group, and `group`.
    */
   roster(group?: string): Promise<Roster>;
-  /** The services of a peer, given by its id or URI. Default: this tab. */
+  /** Lists the services of a peer, given by its id or URI. Default: this tab. */
   services(peer?: string): Promise<ServiceInfo[]>;
   /**
-   * Sends a request to `lull://<group>/<peer>/<service>/<resource>`, at most once, and resolves with
-   * the reply. The default verb is 'get'.
+   * Sends a request to `lull://<group>/<peer>/<service>/<resource>`, at most once, and resolves
+   * with the reply. The default verb is 'get'.
    */
   request<Reply = unknown>(
     uri: string,

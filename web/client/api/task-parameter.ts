@@ -12,15 +12,15 @@ const hiddenParameters =
 export interface CalledFunction {
   /** The position of the argument that is the task. Default 1. */
   readonly taskAt?: number;
-  /** Default 'default'. */
+  /** The name under which the function is exported. Default 'default'. */
   readonly exportName?: string | undefined;
   /** The function's own text, if the module has been loaded. It settles which one is called. */
   readonly text?: string | undefined;
 }
 
 /**
- * Warnings for the function that a JavaScript module exports, each with its remedy. There are none
- * for source that cannot be parsed.
+ * Returns warnings for the function that a JavaScript module exports, each with its remedy. There
+ * are none for source that cannot be parsed.
  */
 export function taskParameterWarnings(
   source: string | ParsedModule,

@@ -28,7 +28,10 @@ export const keysOf = ({ properties }: ObjectPattern): string[] =>
     property.type === 'Property' && !property.computed ? (nameOf(property.key) ?? []) : [],
   );
 
-/** An unused parameter counts as meant, because the task does no harm there. */
+/**
+ * Whether the parameter is meant to receive the task. An unused one counts as meant, because the
+ * task does no harm there.
+ */
 export function isMeantForTask(module: ParsedModule, param: AnyNode): boolean {
   const pattern = param.type === 'AssignmentPattern' ? param.left : param;
   const evidence = new Set(evidenceOfPattern(module, param, new Set()));
@@ -39,7 +42,7 @@ export function isMeantForTask(module: ParsedModule, param: AnyNode): boolean {
     : evidence.has('task') && !evidence.has('other');
 }
 
-/** What the code does with a value that is bound or assigned to `pattern`. */
+/** Returns evidence of what the code does with a value that is bound or assigned to `pattern`. */
 function evidenceOfPattern(
   module: ParsedModule,
   pattern: AnyNode | undefined,
@@ -86,7 +89,10 @@ function evidenceOfUse(module: ParsedModule, use: AnyNode, seen: Set<AnyNode>): 
   return evidence.find((one) => one.includes('task') && !one.includes('other')) ?? evidence.flat();
 }
 
-/** A property cannot be followed, so anything of its name counts, and only in the task's favour. */
+/**
+ * Returns the evidence for a value that is stored in a property. That cannot be followed, so
+ * anything of the same name counts, and only in the task's favour.
+ */
 function evidenceOfMember(module: ParsedModule, name: string | undefined): Evidence[] {
   const readsTask = (node: AnyNode) => nameOf(node) === name && isTaskMember(module.memberOf(node));
   return name === 'task' || (name !== undefined && module.nodes.some(readsTask)) ? ['task'] : [];

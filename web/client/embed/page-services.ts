@@ -18,12 +18,15 @@ export class PageServices {
   constructor(
     private readonly backend: ServiceBackend,
     private readonly clock: Clock,
-    /** Without it, strangers could make the page exceed its limit of messages with its replies. */
+    /**
+     * Delays forwarded requests. Otherwise strangers could make the page exceed its limit of
+     * messages with its replies.
+     */
     private readonly throttle: () => Promise<void>,
     private readonly send: (message: ToPage) => void,
   ) {}
 
-  /** Returns the service's name. */
+  /** Registers a service of the page, and returns its name. */
   async add(key: number, service: Parameters<ServiceBackend['serve']>[0]): Promise<string> {
     if (this.#isClosed) throw new LullError('aborted', 'The connection has ended.');
     if (this.#services.has(key))

@@ -38,7 +38,7 @@ type InputsWithJob = ResultsInput & { readonly results: Exclude<ResultsInput['re
 export const hasJobHandle = (inputs: unknown): inputs is InputsWithJob =>
   isResultsInput(inputs) && 'ready' in Object(inputs.results);
 
-/** A job has its id once it is submitted. */
+/** Waits until the earlier job is submitted and has an id, and puts that in place of its handle. */
 export async function withJobId(inputs: InputsWithJob): Promise<Inputs> {
   await inputs.results.ready;
   return { ...inputs, results: inputs.results.id };

@@ -1,11 +1,14 @@
-// Finds the job whose results are an input, and waits for its end. Shared by local and remote
-// handles, which both wait before they take a slot that the earlier job may still need.
+// Finds the job whose results are an input, and waits for its end. Local and remote handles both
+// wait here before they take a slot that the earlier job may still need.
 import type { ResultsInput } from '../../api/data.ts';
 import type { Job, JobActivity } from '../../api/types.ts';
 import { badInput, unlessAborted } from '../errors.ts';
 import { refuseUnknown } from '../option-names.ts';
 
-/** @throws LullError 'bad-input' for invalid options; what `find` throws */
+/**
+ * Checks the options of a results input, and finds the job that it names.
+ * @throws LullError 'bad-input' for invalid options; what `find` throws
+ */
 export async function earlierJobOf<Found>(
   inputs: ResultsInput,
   find: (id: string) => Promise<Found>,
@@ -27,11 +30,11 @@ export interface Waiter {
   /** The id of the job that takes the results, if it has one yet. */
   readonly id?: string;
   readonly signal?: AbortSignal | undefined;
-  /** Gets the reason for the wait, and at last ''. */
+  /** Receives the reason for the wait, and '' when the wait is over. */
   readonly report?: (message: string) => void;
 }
 
-/** @throws LullError */
+/** Waits until the job whose results are the input has ended. @throws LullError */
 export async function waitForEarlierJob(
   inputs: ResultsInput,
   find: (id: string) => Promise<Job>,

@@ -22,14 +22,18 @@ const windowBytesMax = 256 * 2 ** 20;
 const unreadResultsMax = 16;
 const stalledLoopMs = 1_000;
 /**
- * A job takes a limited number of appends. After the prompt ones, each must add this share to the
- * job's items or to its age, which makes them last for the largest and the longest job.
+ * A job takes a limited number of appends. This many are sent without delay. Each later one must
+ * add `growthShare` to the job's items or to its age, so that the appends suffice for the largest
+ * and the longest job.
  */
 const promptAppendsMax = appendsPerJobMax / 4;
 const growthShare = 0.02;
 const noticeableDelayMs = 10_000;
 
-/** Collections such as sets are not streams: they would have to be copied at the call. */
+/**
+ * Whether the input is a stream of items. Collections such as sets are not, because they would have
+ * to be copied at the call.
+ */
 export const isItemStream = (inputs: unknown): inputs is ItemStream =>
   typeof inputs === 'object' &&
   inputs !== null &&
@@ -38,7 +42,7 @@ export const isItemStream = (inputs: unknown): inputs is ItemStream =>
 /** A loop over the job's results. */
 interface Reader {
   taken: number;
-  /** When the loop asked for its next result. Undefined while its body runs. */
+  /** When the loop asked for its next result. It is undefined while its body runs. */
   askedAt: number | undefined;
 }
 
@@ -72,7 +76,7 @@ export class InputFeed {
   ) {
     const unsubscribe = job.subscribe(() => this.#notify());
     this.finished = this.#run(source, staysOpen).finally(unsubscribe);
-    // Loops get the error too, so nobody need handle it here.
+    // Loops get the error too, so nobody need handle this rejection.
     this.finished.catch(() => undefined);
   }
 
@@ -100,7 +104,10 @@ export class InputFeed {
     }
   }
 
-  /** Whoever waits for the job's end must not depend on a loop that may never go on. */
+  /**
+   * Stops pacing the source by the loops, because whoever waits for the job's end must not depend
+   * on a loop that may never continue.
+   */
   ignoreReaders(): void {
     this.#isEndAwaited = true;
     this.#notify();
@@ -157,7 +164,7 @@ export class InputFeed {
     }
   }
 
-  /** Resolves when the next item is needed, or with false if none is. */
+  /** Queues an item. Resolves when the next one is needed, or with false if none is. */
   async #add(item: unknown): Promise<boolean> {
     if (!this.#isReading) return false;
     this.#unsent.push(snapshot(item));
@@ -168,7 +175,7 @@ export class InputFeed {
     return this.#isReading;
   }
 
-  /** Refilling half a window at once saves appends. */
+  /** Waits until half of the window is free, because refilling that much at once saves appends. */
   async #waitForRoom(): Promise<void> {
     const mayGoOn = () => !this.#isReading || (this.#fill <= 0.5 && !this.#isLoopBehind);
     while (!mayGoOn()) await this.#sleep(stalledLoopMs, mayGoOn);
@@ -204,7 +211,8 @@ export class InputFeed {
     } catch (error) {
       const culprit = items.findIndex((item) => unsendable(item) !== undefined);
       if (culprit < 0) throw error;
-      // The items before it still get their results, and its index is that in the whole job.
+      // The items before the unsendable one still get their results. The error gives its index in
+      // the whole job.
       if (culprit > 0) await this.#send(items.slice(0, culprit));
       throw badInput(unsendableItem([items[culprit]], this.#sent, error as Error));
     }
@@ -227,7 +235,10 @@ export class InputFeed {
     return committed + failed + withdrawn;
   }
 
-  /** A loop that waits for one slow item is not behind, and must not leave the donors idle. */
+  /**
+   * Whether every loop lags behind the results. One that waits for a slow item does not, and must
+   * not leave the donors idle.
+   */
   get #isLoopBehind(): boolean {
     if (this.#readers.size === 0 || this.#isEndAwaited) return false;
     const { committed, failed } = this.job.progress;
@@ -247,7 +258,7 @@ export class InputFeed {
     this.#change = undefined;
   }
 
-  /** Also resolves when the job is over. */
+  /** Waits until the condition holds or the job is over. */
   async #until(condition: () => boolean): Promise<void> {
     while (!condition() && !this.#isOver) await (this.#change ??= deferred()).promise;
     if (this.#isOver) this.#isReading = false;

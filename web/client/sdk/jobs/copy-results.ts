@@ -20,7 +20,8 @@ import {
 const remedy = 'To leave out what is missing, set failed: "skip" (--skip-failed).';
 
 /**
- * Call once the earlier job has ended. `report` gets what the copy is doing, and at last ''.
+ * Copies the results of an earlier job, which must have ended. `report` receives what the copy is
+ * doing, and finally ''.
  * @throws LullError
  */
 export async function copyResults(
@@ -70,7 +71,7 @@ export async function copyResults(
   }
 }
 
-/** The successful results, in input order. */
+/** Yields the successful results, in input order. */
 async function* storedValues(earlier: JobHandle, upload: InputUploadContext) {
   const bytesMax = itemBytesMaxOf(upload);
   const results = earlier.read({ decode: checkedBytes });
@@ -97,7 +98,10 @@ async function* storedValues(earlier: JobHandle, upload: InputUploadContext) {
   }
 }
 
-/** Donors wrote these bytes. @throws Error if they are not a value */
+/**
+ * Checks a result's bytes, which a donor wrote, and strips a Python call's effects from them.
+ * @throws Error if they are not a value
+ */
 function checkedBytes(bytes: Uint8Array): Uint8Array {
   const value = decodeForPython(bytes);
   const returned = withoutEffects(value);

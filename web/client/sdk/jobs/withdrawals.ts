@@ -1,5 +1,6 @@
-// Records a caller's withdrawals in the ledger (rule 6). Each item is written once, at once. A
-// count alone is written less and less often, so that a day of calls adds under 1 000 events.
+// Records a caller's withdrawals in the ledger (rule 6). A withdrawn item is recorded immediately,
+// and only once. A change of the counts alone is recorded less and less often, so that a day of
+// calls adds under 1 000 events.
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { waitAtMost } from '../../../kernel/lib/async/wait-at-most.ts';
 import { subtract, union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
@@ -11,9 +12,12 @@ import type { JobHost } from './job-host.ts';
 import type { JobLifecycle } from './job-lifecycle.ts';
 
 const promptWritesMax = 100;
-/** After those, the count may lag by this share of the time since the first. */
+/** After `promptWritesMax` writes, the counts may lag by this share of the time since the first. */
 const lagShare = 0.01;
-/** The ledger's writer may be waiting for members that have gone. */
+/**
+ * A caller waits only this long for a write, because the ledger may be waiting for members that
+ * have gone.
+ */
 const writeWaitMs = 500;
 
 /** What the caller says of the results that no donor of this job has computed. */
@@ -48,7 +52,7 @@ export class Withdrawals {
     return this.writeDue();
   }
 
-  /** Includes those of other handles, and those that are still to be written. */
+  /** Returns the withdrawn items, including those of other handles and those not yet written. */
   async ranges(): Promise<RangeList> {
     if (!this.job.summary!.manifest.open) return [];
     return union([...this.#unwritten, ...(await this.#written())]);
@@ -59,7 +63,9 @@ export class Withdrawals {
     return this.writeDue();
   }
 
-  /** Also called periodically, which retries after a failure. */
+  /**
+   * Writes the withdrawals that are due. It is also called periodically, to retry after a failure.
+   */
   async writeDue(): Promise<void> {
     if (!this.#isDue) return;
     this.#writing ??= this.#write().finally(() => (this.#writing = undefined));

@@ -1,6 +1,6 @@
 // Lets one signal abort many calls.
 
-/** What a signal aborts, by signal. */
+/** The callbacks that each signal calls when it aborts. */
 const groups = new WeakMap<AbortSignal, Set<() => void>>();
 
 function abortGroup(this: AbortSignal): void {

@@ -6,20 +6,22 @@ import { equalBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { isFile, isPicture } from '../../../kernel/lib/encoding/file-values.ts';
 import { unsendableKindOf } from '../../../kernel/lib/encoding/unsendable-values.ts';
 
-/** The codec refuses what is nested more deeply, such as a value that contains itself. */
+/** The codec refuses values with more levels than this, such as a value that contains itself. */
 const levelsMax = 110;
-/** The codec refuses longer lists too. */
+/** The codec refuses lists that are longer than this. */
 const listLengthMax = 2 ** 24;
-/** Remembering a smaller copy would cost more than making it again. */
+/**
+ * Only copies of at least this size are remembered, because smaller ones are cheaper to make again.
+ */
 const sharedBytesMin = 1024;
 
 /** The latest copy of each large value, for as long as a call still needs it. */
 const latestCopies = new WeakMap<object, WeakRef<object>>();
 
 /**
- * Returns a deep copy, which must not be changed: snapshots share the parts in which they are equal.
- * Copies keep their prototypes and repeated objects, so that Lull can still warn of losing them. What
- * cannot be sent is returned as it is, for the codec to refuse with its path.
+ * Returns a deep copy, which must not be changed: snapshots share the parts in which they are
+ * equal. Copies keep their prototypes and repeated objects, so that Lull can still warn of losing
+ * them. What cannot be sent is returned as it is, for the codec to refuse with its path.
  */
 export const snapshot = <T>(value: T): T => copyOf(value, 0);
 
@@ -46,7 +48,7 @@ class Copier {
 
   constructor(private readonly itemLevel: number) {}
 
-  /** Returns `earlier` if that is an equal copy. */
+  /** Returns a copy of `value`, which is `earlier` if that is still equal to it. */
   copy(value: unknown, earlier: unknown, level: number): unknown {
     this.#bytes += 8;
     if (!isObject(value)) return value;
@@ -69,7 +71,7 @@ class Copier {
     return copy;
   }
 
-  /** `earlier` has the same prototype as `value`. */
+  /** Copies an object's contents. `earlier` must have the same prototype as `value`. */
   #copyContents(value: object, earlier: object | undefined, level: number): object {
     const kind = Object.prototype.toString.call(value).slice(8, -1);
     if (kind === 'Date') {
@@ -134,7 +136,9 @@ const record: Container = {
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-/** `bytesIn` does not recognise the buffer of another realm. */
+/**
+ * Returns the bytes of a view or buffer, even a buffer of another realm, which `bytesIn` misses.
+ */
 const bytesOf = (value: object) => bytesIn(value) ?? new Uint8Array(value as ArrayBuffer);
 
 /** Finds the built-in class, because a subclass may have a constructor of its own. */

@@ -5,7 +5,7 @@ import type { Bus } from '../../../kernel/service.ts';
 import { findRetentionRecord, releaseJob } from './retention-records.ts';
 
 export class CallerHeartbeat {
-  /** Undefined unless this program is attached. */
+  /** When the next heartbeat is due. It is undefined unless this program is attached. */
   #dueAt: number | undefined;
 
   constructor(private readonly host: { bus(): Bus; now(): number }) {}
@@ -15,7 +15,10 @@ export class CallerHeartbeat {
     if (this.#dueAt === undefined) await this.#send(job);
   }
 
-  /** Call periodically until the job ends. The next heartbeat makes up for one that fails. */
+  /**
+   * Sends a heartbeat if one is due. Call it periodically until the job ends. The next heartbeat
+   * makes up for one that fails.
+   */
   sendIfDue(job: JobSummary): void {
     if (this.host.now() >= (this.#dueAt ?? Infinity)) this.#send(job).catch(() => undefined);
   }

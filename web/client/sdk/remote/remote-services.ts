@@ -7,7 +7,10 @@ export function remoteServices(call: <T>(...args: Parameters<PortCalls['call']>)
   readonly backend: ServiceBackend;
   readonly answer: PortListener['request'];
 } {
-  /** By the page's own number, because a request may arrive before the service's name does. */
+  /**
+   * The listeners are keyed by the page's own number, because a request may arrive before the
+   * service's name does.
+   */
   const listeners = new Map<number, RequestListener>();
   let nextKey = 1;
   return {
@@ -20,7 +23,7 @@ export function remoteServices(call: <T>(...args: Parameters<PortCalls['call']>)
         const key = nextKey++;
         listeners.set(key, listener);
         const remove = async () => {
-          // It fails only if the connection has ended, which removes the service too.
+          // The call fails only if the connection has ended, which removes the service too.
           await call('removeService', [key]).catch(() => undefined);
           listeners.delete(key);
         };

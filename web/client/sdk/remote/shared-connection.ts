@@ -1,5 +1,6 @@
 // A page's connections are shared, so that a notebook cell that runs again, or a second component,
-// does not start a second peer. `close()` ends one for all its users, and disposal only for the last.
+// does not start a second peer. `close()` ends one for all its users, and disposal only for the
+// last.
 import type { ConnectOptions, Net } from '../../api/connection-types.ts';
 import type { LullError } from '../errors.ts';
 import { asyncDispose } from '../lib/disposal.ts';
@@ -13,7 +14,7 @@ export interface OpenedConnection {
 
 interface SharedConnection extends OpenedConnection {
   users: number;
-  /** How many of the users have not received it yet. */
+  /** How many of the users have not received the connection yet. */
   waiting: number;
 }
 
@@ -39,7 +40,8 @@ export class SharedConnections {
     shared.waiting++;
     try {
       await establish({ up: connection.up, end: giveUp }, options, shared.describeTimeout);
-      // If an earlier caller closes it at once, as in React's StrictMode, this one is still waiting.
+      // If an earlier caller closes the connection at once, as in React's StrictMode, this caller
+      // is still waiting.
       await nextTask();
       return connection.net;
     } finally {
@@ -65,7 +67,7 @@ export class SharedConnections {
   }
 }
 
-/** Unlike a timer, a message is not delayed in a hidden tab. */
+/** Waits for the next task by a message, which unlike a timer is not delayed in a hidden tab. */
 function nextTask(): Promise<void> {
   const { port1, port2 } = new MessageChannel();
   return new Promise((resolve) => {

@@ -26,7 +26,10 @@ const bytesAhead = cachedBytesMax / 2;
 const segmentsInFlight = 2;
 
 export class ResultBlobFetcher {
-  /** A reader that waits for a missing result reads the later ones again, from this peer's store. */
+  /**
+   * The blobs that have been downloaded. A reader that waits for a missing result reads the later
+   * ones again, from this peer's store.
+   */
   readonly #downloaded = new Set<ObjectId>();
 
   constructor(
@@ -37,7 +40,7 @@ export class ResultBlobFetcher {
     private readonly track: TrackDownload = untracked,
   ) {}
 
-  /** Undefined if the object is not a result blob. @throws LullError */
+  /** Returns the blob, or undefined if the object is not a result blob. @throws LullError */
   get(id: ObjectId): Promise<ResultBlob | undefined> {
     const entry = this.#entryOf(id);
     entry.wasRead = true;
@@ -47,7 +50,7 @@ export class ResultBlobFetcher {
   /** Starts to fetch these blobs, as long as few others wait for a reader. Never rejects. */
   async prefetchIfIdle(ids: readonly ObjectId[]): Promise<void> {
     for (const id of ids) {
-      // Its reader may have come and gone.
+      // A blob that has been downloaded may already have been read and released.
       if (this.#downloaded.has(id)) continue;
       const unread = this.cache.unreadOf(this.job);
       const bytes = unread.reduce((sum, entry) => sum + entry.bytes, 0);
@@ -66,7 +69,9 @@ export class ResultBlobFetcher {
     }
   }
 
-  /** Call when a blob has been read to its end. Another reader gets it from a store. */
+  /**
+   * Drops a blob that has been read to its end from the cache. Another reader gets it from a store.
+   */
   release(id: ObjectId): void {
     this.cache.delete(this.job, id);
   }

@@ -1,4 +1,4 @@
-// Statements of jobs that are gone, read by peers that never had those jobs.
+// Tests statements of jobs that are gone, read by peers that never had those jobs.
 import { expect, test } from 'vitest';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { encodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
@@ -32,7 +32,7 @@ async function openSite({ groups = 1, size = 3, hasStore = false } = {}) {
     startStore,
     usage: ({ kernel }: Tab, by: 'donor' | 'job' = 'donor') =>
       net.settle(usageOf(kernel.bus, billing, { by, submitter: user.kernel.self.identity })),
-    /** Under another name, the user has an empty disk. */
+    /** Joins as the user again. Under another name, the tab has an empty disk. */
     async rejoin(name: string) {
       const tab = await net.join(name, false, { signer: testSigner('user') });
       await net.clock.advance(5_000);

@@ -1,4 +1,5 @@
-// The roster: every machine of every group, in its own words, and only while somebody looks.
+// Checks that the roster shows every machine of every group as it describes itself, and that tabs
+// report only while somebody looks.
 import { expect, test } from 'vitest';
 import { namesClient } from '../../../kernel/clients/names.ts';
 import { resourcesClient } from '../../../kernel/clients/resources.ts';
@@ -29,7 +30,7 @@ async function secondsUntil(
   return (net.clock.now() - start) / 1_000;
 }
 
-/** The tracker gets only the requests that pass. */
+/** Lets the tracker receive only the requests that `passes` accepts. */
 function filterRequests(
   { directory: { tracker } }: TestNetwork,
   passes: (...args: Parameters<typeof tracker.receive>) => boolean,
@@ -65,7 +66,7 @@ test('a machine that falls silent with its socket open is not responding within 
   const isSilent = (line: MachineInfo | undefined) => line?.state === 'not responding';
   expect(await secondsUntil(net, frozen, isSilent)).toBeLessThan(15);
   expect((await rosterOf(net)).totals).toMatchObject({ machines: 4, cores: 2 });
-  // A single call, when nobody else has been looking.
+  // A single call also finds the silent tab, although nobody else has been looking.
   await net.clock.advance(60_000);
   expect((await rosterOf(net, net.tabs[1])).machines.filter(isSilent)).toHaveLength(1);
 });

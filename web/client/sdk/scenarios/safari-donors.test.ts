@@ -1,4 +1,4 @@
-// Donors in Safari, whose stack is small, and who may run only JavaScript. Full kernels.
+// Tests donors in Safari, whose stack is small, and who may run only JavaScript, on full kernels.
 import { expect, test } from 'vitest';
 import { stackOverflow } from '../../../kernel/lib/jobs/interpreter-crash.ts';
 import type { WebKitSupport } from '../../../kernel/protocol/donors/offer.ts';

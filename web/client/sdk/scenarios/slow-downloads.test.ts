@@ -1,17 +1,17 @@
-// Donors that need minutes for a job's runtime or files. Full kernels.
+// Tests donors that need minutes for a job's runtime or files, on full kernels.
 import { expect, test } from 'vitest';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { SharedUplink } from '../../../kernel/testing/shared-uplink.ts';
 import { runReduceStep } from '../results/reduce-step.ts';
-// Loaded here, because a lazy import takes real time.
+// This module is loaded up front, because a lazy import takes real time.
 import '../runtimes/python-packages.ts';
 import { putSegments } from '../storage/put-get-objects.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 import { withSlowEngine } from '../testing/with-slow-engine.ts';
 
-/** Parts and leases then have deadlines of little more than a minute. */
+/** With these limits, parts and leases have deadlines of little more than a minute. */
 const limits = { itemMs: 1_000 };
 const lockInfo = { abi_version: '2026_0', python: '3.14.0' };
 const MiB = 2 ** 20;

@@ -19,20 +19,22 @@ import { findPeers } from './find-peers.ts';
 import { readRoster } from './read-roster.ts';
 import type { HandlerReply, RequestListener, ServiceBackend } from './service-backend.ts';
 
-/** Requests that one service of this page has yet to answer. */
+/** The most requests that one service of this page may have yet to answer. */
 export const pendingRequestsMax = 256;
 
 /** @param joined resolves once a kernel runs, and has met its group */
 export function kernelBackend(host: KernelHost, joined: () => Promise<void>): ServiceBackend {
   const registered = new Map<string, RequestOf<typeof kernelContract, 'services', 'create'>>();
-  /** Unlike `host.bus()`, it does not repeat a request after a restart. */
+  /**
+   * The current kernel's bus. Unlike `host.bus()`, it does not repeat a request after a restart.
+   */
   let bus: Bus;
   host.onKernel((next) => {
     bus = next;
     for (const service of registered.values()) void kernelClient.registerService(bus, service);
   });
 
-  /** A peer without a link may be a dormant donor. */
+  /** Wakes a peer to which there is no link, because it may be a dormant donor. */
   async function wake(peer = 'self'): Promise<void> {
     await host.started;
     const reply = await networkClient.listLinks(host.bus());
@@ -83,7 +85,10 @@ export function kernelBackend(host: KernelHost, joined: () => Promise<void>): Se
   };
 }
 
-/** A handler that hangs holds its request only for as long as the caller waits. */
+/**
+ * Limits a listener's pending requests. A handler that hangs holds its request only for as long as
+ * the caller waits.
+ */
 function boundedListener(listener: RequestListener, clock: Clock): UserListener {
   const pending = new Semaphore(pendingRequestsMax, 0);
   return (request) =>

@@ -5,7 +5,7 @@ import type { Answer } from '../../../kernel/protocol/transport/message.ts';
 import type { RequestVerb } from '../../../kernel/protocol/transport/request-verbs.ts';
 import type { RegisteredService, Services } from '../../api/service-types.ts';
 
-/** The codes with which a handler may fail. The others describe the way to it. */
+/** The codes with which a handler may fail. Other codes mean that the request failed on its way. */
 export const handlerCodes = [
   'refused',
   'not-found',
@@ -22,10 +22,10 @@ export type HandlerReply =
   | { readonly value: Uint8Array }
   | { readonly code: (typeof handlerCodes)[number] | 'unreachable'; readonly message: string };
 
-/** Never rejects, but may never resolve. */
+/** Answers a request. It never rejects, but may never resolve. */
 export type RequestListener = (request: UserRequest) => Promise<HandlerReply>;
 
-/** Its methods reject with a LullError. */
+/** The kernel's side of the services API. Its methods reject with a LullError. */
 export interface ServiceBackend extends Pick<Services, 'findPeers' | 'roster'> {
   services(peer: string): ReturnType<Services['services']>;
   request(
@@ -38,5 +38,8 @@ export interface ServiceBackend extends Pick<Services, 'findPeers' | 'roster'> {
   ): Promise<Pick<RegisteredService, 'name' | 'remove'>>;
 }
 
-/** Gives a port's host the backend of a page's API. It is not part of the public API. */
+/**
+ * The key under which a port's host finds the backend of a page's API. It is not part of the public
+ * API.
+ */
 export const serviceBackend = Symbol('serviceBackend');

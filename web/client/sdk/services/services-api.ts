@@ -32,7 +32,10 @@ import {
 } from './service-backend.ts';
 import { decodeUserValue, encodeUserValue } from './user-values.ts';
 
-/** For each operation of a peer. Further requests queue here, and leave the link to other work. */
+/**
+ * The most concurrent requests to one operation of a peer. Further requests queue here, and leave
+ * the link to other work.
+ */
 const concurrentRequestsMax = 16;
 
 export function createServices(backend: ServiceBackend, self: () => Lull['self']): Services {
@@ -138,7 +141,9 @@ function resourcesOf(handlers: ServiceHandlers): PublicResources {
   return Object.fromEntries(resources);
 }
 
-/** The caller is a stranger, and gets no stack. */
+/**
+ * Turns handlers into a listener. Their errors lose the stack, because the caller is a stranger.
+ */
 const listenerOf =
   (handlers: ServiceHandlers): RequestListener =>
   async ({ resource, verb, value, peer, identity, path }) => {

@@ -4,7 +4,7 @@ import { decodeUnconverted, encodeWithFiles } from '../../../kernel/lib/encoding
 import { userValueBytesMax } from '../../../kernel/limits.ts';
 import { cannotSend, LullError, messageOf } from '../errors.ts';
 
-/** @throws LullError 'too-large', 'bad-input' */
+/** Encodes a value, which errors call `subject`. @throws LullError 'too-large', 'bad-input' */
 export async function encodeUserValue(value: unknown, subject: string): Promise<Uint8Array> {
   try {
     const bytes = await encodeWithFiles(value, userValueBytesMax);
@@ -15,7 +15,7 @@ export async function encodeUserValue(value: unknown, subject: string): Promise<
   throw new LullError('too-large', `${subject} exceeds ${userValueBytesMax} bytes when encoded.`);
 }
 
-/** @throws LullError 'malformed' */
+/** Decodes a value, which errors call `subject`. @throws LullError 'malformed' */
 export function decodeUserValue(bytes: Uint8Array, subject: string): unknown {
   try {
     // Decoded arrays are views, and the bytes may be those that this tab stores.

@@ -3,11 +3,14 @@ import { rosterClient } from '../../../kernel/clients/roster.ts';
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { Bus, Self } from '../../../kernel/service.ts';
 
-/** Reading the roster makes other tabs report, so it is read only once for each identity. */
+/**
+ * The identities that have been looked up. Reading the roster makes other tabs report, so it is
+ * read only once for each identity.
+ */
 const lookedUp = new WeakMap<Self, Set<string>>();
 const lookedUpMax = 4_096;
 
-/** The chosen names that this peer knows, once it has looked up those of `identities`. */
+/** Returns the chosen names that this peer knows, once it has looked up those of `identities`. */
 export async function displayNamesOf(
   bus: Bus,
   identities: readonly string[],

@@ -12,7 +12,10 @@ import type { Amounts } from '../../api/usage-types.ts';
 
 const hourMs = 3_600_000;
 
-/** Those at the submission, or for the work of a later month, at its start. */
+/**
+ * Returns the rates at the job's submission, or for the work of a later month, at that month's
+ * start.
+ */
 export function ratesOf(
   history: RateHistory,
   { createdAt = 0 }: Statement,

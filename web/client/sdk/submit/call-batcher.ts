@@ -20,9 +20,15 @@ const appendsMax = appendsPerJobMax / 4;
 const callsMax = 100_000;
 /** Only this page reads the results, so the jobs expire sooner than the default. */
 const lifeMs = 24 * 3_600_000;
-/** The input of an append is freed only when all of its calls have returned. */
+/**
+ * The size at which a batch ends. It is small, because an append's input is freed only when all of
+ * its calls have returned.
+ */
 const batchBytesMax = 4 * 2 ** 20;
-/** Input that donors have no room for stays in this tab's store, so further calls wait. */
+/**
+ * Beyond this much input in flight, further calls wait, because input that donors have no room for
+ * stays in this tab's store.
+ */
 const bytesInFlightMax = 256 * 2 ** 20;
 
 /** Checks the argument lists of some calls, and gives the module that runs them. */
@@ -133,7 +139,7 @@ export class CallBatcher {
     this.#idle();
   }
 
-  /** Leaves out the calls that were aborted while they waited. */
+  /** Takes the next batch, without the calls that were aborted while they waited. */
   #takeBatch(): Call[] {
     let [count, bytes] = [0, 0];
     while (count < Math.min(this.#waiting.length, callsMax) && bytes < batchBytesMax) {
@@ -169,7 +175,7 @@ export class CallBatcher {
     const until = (this.clock.wall() + expiresAt.getTime()) / 2;
     await job.ready;
     const callJob = new CallJob(job, this.clock);
-    // Takes the lease.
+    // The first flush takes the lease.
     callJob.receipts.flush();
     this.#current = { callJob, until, appends: 0, taken: calls.length };
     callJob.expect(0, calls);

@@ -5,14 +5,14 @@ import type { Job, Result } from '../../api/types.ts';
 import { CallReceipts } from '../release/call-receipts.ts';
 import { hintAtLogs } from '../results/log-hint.ts';
 
-/** Exactly one of the first three methods is called, once. */
+/** A call that awaits its result. Exactly one of the first three methods is called, once. */
 export interface PendingCall {
   settle(result: Result): void;
   fail(error: unknown): void;
   /** The call was aborted, and its item is being withdrawn. */
   drop(): void;
   readonly isAborted: boolean;
-  /** Set here, and called by whoever aborts the call. */
+  /** `CallJob` sets this callback, and whoever aborts the call invokes it. */
   onAbort?: () => void;
 }
 
@@ -25,7 +25,9 @@ export class CallJob {
   readonly #unwanted: number[] = [];
   /** One past the last item whose append was acknowledged. */
   #end = 0;
-  /** An append may still be acknowledged after the results have ended. */
+  /**
+   * The job's failure. It is kept for appends that are acknowledged after the results have ended.
+   */
   #failure: { readonly error: unknown } | undefined;
 
   constructor(
@@ -35,7 +37,7 @@ export class CallJob {
     this.receipts = new CallReceipts(job, clock);
   }
 
-  /** Call when the job has acknowledged these calls, as its items from `first` on. */
+  /** Registers calls that the job has acknowledged as its items from `first` on. */
   expect(first: number, calls: readonly PendingCall[]): void {
     this.#end = first + calls.length;
     for (const [offset, call] of calls.entries()) {
@@ -68,7 +70,7 @@ export class CallJob {
     this.#take(result.index)?.settle(result);
   }
 
-  /** The calls that one signal aborts are withdrawn together. */
+  /** Withdraws an aborted call's item. The calls that one signal aborts are withdrawn together. */
   #withdraw(index: number): void {
     const call = this.#take(index);
     if (call === undefined) return;
@@ -78,7 +80,8 @@ export class CallJob {
       const indices = this.#unwanted.splice(0);
       this.job.withdraw({ ranges: union(indices.map((at) => [at, at + 1])) }).then(
         () => indices.forEach((at) => this.receipts.add(at)),
-        // The items are then computed in vain, as on an older site that cannot withdraw any.
+        // If that fails, the items are computed in vain, as on an older site that cannot withdraw
+        // any.
         () => undefined,
       );
     });

@@ -1,5 +1,5 @@
-// `map`, `run` and `submit` of the public API. They take the caller's values at once, in a page as
-// over a port, and hand a complete `JobSpec` to the implementation.
+// Implements `map`, `run` and `submit` of the public API. They take the caller's values at once, in
+// a page as over a port, and hand a complete `JobSpec` to the implementation.
 import { isResultsInput } from '../../api/data.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { Clock } from '../../../kernel/platform.ts';
@@ -11,13 +11,15 @@ import { mapSpec, runSpec, submitSpec } from '../spec/spec-from-arguments.ts';
 
 export interface JobBackend {
   readonly clock: Pick<Clock, 'wall' | 'after'>;
-  /** Returns the job's handle at once. `fn` is the function from which the code was made, if any. */
+  /**
+   * Returns the job's handle at once. `fn` is the function from which the code was made, if any.
+   */
   begin(spec: JobSpec, fn?: object): Job & JobResults;
   /** Takes the place of `begin` for `submit`. */
   submit(spec: JobSpec): Job & JobResults;
 }
 
-/** The types of items and values are the caller's claim. */
+/** Returns the methods that start jobs. They trust the caller's types for items and values. */
 export function jobStarters(backend: JobBackend): Pick<Lull, 'map' | 'run' | 'submit'> {
   function start(given: JobSpec, begin: JobBackend['submit']): Job & JobResults {
     const { code, inputs, ...options } = given;

@@ -1,4 +1,5 @@
-// One real kernel in a network of scripted donors, in virtual time, and what the server sends it.
+// Simulates one real kernel among scripted donors, in virtual time, and counts what the server
+// sends it.
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import { identityId, makePeerId, storeId } from '../../../kernel/lib/ids.ts';
 import { groupPeersMax } from '../../../kernel/limits.ts';
@@ -11,11 +12,14 @@ import { TestNetwork, type Tab } from './test-network.ts';
 export interface CrowdedNetwork {
   readonly net: TestNetwork;
   readonly viewer: Tab;
-  /** How many reports the donors have sent, and how many bytes of the tracker's frames the viewer got. */
+  /**
+   * How many reports the donors have sent, and how many bytes of the tracker's frames the viewer
+   * got.
+   */
   readonly counts: { reports: number; viewerBytes: number };
 }
 
-/** The donors fill whole groups, so that the viewer has one of its own. */
+/** Opens a network whose donors fill whole groups, so that the viewer has one of its own. */
 export async function openCrowdedNetwork(donorsMin: number): Promise<CrowdedNetwork> {
   const net = await TestNetwork.open('crowd', { groups: 0, size: groupPeersMax });
   const random = seededRandom('crowd');

@@ -4,7 +4,7 @@ import type { Clock, Sandbox } from '../../../kernel/platform.ts';
 
 const totalBytes = 20 * 2 ** 20;
 
-/** The download takes `seconds` from its first use. */
+/** Returns a sandbox whose engine takes `seconds` to download, counted from its first use. */
 export function withSlowEngine(sandbox: Sandbox, clock: Clock, seconds: number): Sandbox {
   const bytesPerSecond = totalBytes / seconds;
   let beganAt: number | undefined;
