@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import { bytes } from '../../data/text/format.ts';
 
-/** Laying out more at once would freeze the page. */
+/** The text is shown in steps of this length, because laying out more would freeze the page. */
 const charsPerStep = 100_000;
 
 export function CodeText({ label, text }: { label: string; text: string }) {

@@ -1,7 +1,7 @@
 import { doneCount, totalCount, type ItemCounts } from '../../kernel/lib/jobs/item-counts.ts';
 import { SegmentedBar } from './widgets.tsx';
 
-/** A job's progress, by earlier runs, donors and its submitter. */
+/** Shows a job's progress, split between earlier runs, donors and its submitter. */
 export function JobBar({
   label,
   counts,

@@ -1,4 +1,5 @@
-// All that a job runs, for its submitter and its donors. Rendered as text, so none of it runs here.
+// Shows all the code that a job runs to its submitter and its donors. It is rendered as text, so
+// none of it runs here.
 import { useCallback, useMemo, useState, type ReactNode } from 'react';
 import { descriptorOf, type Runtime } from '../../client/api/runtimes.ts';
 import type { ObjectId, JobId } from '../../kernel/lib/ids.ts';
@@ -69,7 +70,7 @@ function StoredCode({ object, view }: { object: ObjectId; view: (code: string) =
   return view(value);
 }
 
-/** A pool sends each further function with the calls that need it. */
+/** Shows the further functions that a pool has sent with the calls that need them. */
 function CodeOfCalls({ job, isReleased }: { job: JobId; isReleased: boolean }) {
   const { donor } = useDeps();
   const { value, error } = usePolled(

@@ -6,8 +6,9 @@ import { CodeText } from './code-text.tsx';
 import { Skeleton } from './widgets.tsx';
 
 /**
- * A JavaScript module as it runs, or as it was written in TypeScript. The latter needs the compiler,
- * which a stranger's text can keep busy, so it is only shown at once to the code's author.
+ * Shows a JavaScript module as it runs, or as it was written in TypeScript. The latter needs the
+ * compiler, which a stranger's text can keep busy, so it is only shown at once to the code's
+ * author.
  */
 export function ModuleCode({
   label,

@@ -13,12 +13,13 @@ import { usePolled, type Polled } from './use-polled.ts';
 
 const rosterEveryMs = 2_000;
 const totalsEveryMs = 10_000;
-/** An older roster is from an earlier visit to the page. */
+/** A roster that is older than this is from an earlier visit to the page. */
 const freshMs = 4 * rosterEveryMs;
 
 /**
- * The machines of the network, or of a large one those of this tab's group and of `opened`. Null
- * until they are known. Other tabs report only while a visible page uses this.
+ * Returns the network's machines, or null until they are known. In a large network, those are only
+ * the machines of this tab's group and of `opened`. Other tabs report only while a visible page
+ * uses this.
  */
 export function useRoster(opened: GroupId | null = null): Polled<Roster | null> {
   const deps = useDeps();
@@ -32,7 +33,10 @@ export function useRoster(opened: GroupId | null = null): Polled<Roster | null> 
   return usePolled(load, rosterEveryMs);
 }
 
-/** Null until they are known. Unlike the roster, they cost other tabs nothing. */
+/**
+ * Returns the network's totals, or null until they are known. Unlike the roster, they cost other
+ * tabs nothing.
+ */
 export function useTotals(): RosterTotals | null {
   const deps = useDeps();
   const isPlaced = useIsPlaced();

@@ -1,11 +1,15 @@
-// Whether Safari runs Python and compiled programs for others, and what the pages say if it does not.
+// Tells whether Safari runs Python and compiled programs for others, and what the pages say if it
+// does not.
 import { useCallback, useEffect, useSyncExternalStore } from 'react';
 import { useDeps } from './deps.ts';
 import { isMobile } from './is-mobile.ts';
 
 export type WasmSupport = 'off' | 'testing' | 'on' | 'failed';
 
-/** Undefined outside WebKit. It starts the self-test, unless WebAssembly is off anyway. */
+/**
+ * Returns the state of WebAssembly in WebKit, and undefined in other browsers. It starts the
+ * self-test, unless WebAssembly is off anyway.
+ */
 export function useWasmSupport(network?: string): WasmSupport | undefined {
   const { wasm } = useDeps();
   const subscribe = useCallback(
@@ -25,7 +29,10 @@ export function useWasmSupport(network?: string): WasmSupport | undefined {
   return support;
 }
 
-/** Every browser on an iPhone is WebKit, so another one would not help there. */
+/**
+ * Names the browsers that run all jobs. On a phone it recommends a computer, because every browser
+ * on an iPhone is WebKit.
+ */
 export const betterBrowsers = (): string =>
   isMobile()
     ? 'A computer with Chrome, Edge or Firefox runs all jobs.'

@@ -13,18 +13,21 @@ export interface Capacity {
 }
 
 export interface CapacityInterval extends Capacity {
-  /** Counted from 1970. */
+  /** The interval's number, counted from 1970. */
   readonly index: number;
   readonly samples: number;
 }
 
-/** The oldest interval comes first. */
+/** The intervals of each span, the oldest first. */
 export type CapacityHistory = Readonly<Record<CapacitySpan, readonly CapacityInterval[]>>;
 
 export const intervalIndexOf = (span: CapacitySpan, atMs: number): number =>
   Math.floor(atMs / capacitySpans[span].intervalMs);
 
-/** The intervals of the span that ends at `nowMs`. Those after it are from a clock that was set back. */
+/**
+ * Returns the intervals of the span that ends at `nowMs`. Later ones are left out, because they are
+ * from a clock that was set back.
+ */
 export function intervalsIn(
   history: CapacityHistory,
   span: CapacitySpan,

@@ -1,10 +1,10 @@
-// What this tab does with the parts that it holds, for its page and its title.
+// Describes what this tab does with the parts that it holds, for its page and its title.
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import { countBusyCores } from './busy-cores.ts';
 
 export type DonorWork = 'computing' | 'throttled' | 'loading' | 'preparing' | 'none';
 
-/** A shorter break between two parts counts as computing. */
+/** A break between two parts that is shorter than this counts as computing. */
 export const gapMsMax = 1_000;
 
 export function donorWorkOf(running: readonly Running[]): DonorWork {

@@ -1,5 +1,5 @@
-// What the pages conclude from one roster to the next: who was last seen when, and who has joined or
-// left in other groups. Pure.
+// Compares one roster with the next to find who was last seen when, and who has joined or left in
+// other groups. Pure.
 import type { GroupId, IdentityId } from '../../kernel/lib/ids.ts';
 import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
 import { listedTabsMax } from '../../kernel/protocol/contracts/roster-listing.ts';
@@ -7,17 +7,20 @@ import { withEvent, type NetworkHistory } from './network-history.ts';
 
 /** A machine that has left stays in the list for this long. */
 export const departedShownMs = 3_600_000;
-/** A tab that reloads, or goes dormant, is missing for a moment. */
+/**
+ * A machine that is back within this time does not count as having left, because a tab that reloads
+ * or goes dormant is missing for a moment.
+ */
 const absenceMsMax = 15_000;
-/** Between two rosters that are further apart, nobody was looking. */
+/** If two rosters are further apart than this, nobody was looking in between. */
 const unobservedMs = 30_000;
 
-/** `at` is in ms since 1970. */
+/** When and where a machine was last seen. `at` is in ms since 1970. */
 export interface Sighting extends Pick<RosterMachine, 'identity' | 'group' | 'browser' | 'items'> {
   readonly at: number;
 }
 
-/** The latest sighting of each machine, the most recent first. */
+/** Returns the latest sighting of each machine, the most recent first. */
 export function withSightings(
   sightings: readonly Sighting[],
   { machines }: Roster,
@@ -52,7 +55,10 @@ export interface DatedRoster {
   readonly at: number;
 }
 
-/** This tab's own group is left out, because `GroupObserver` sees its changes sooner and always. */
+/**
+ * Adds the joins and departures between two rosters to the history. This tab's own group is left
+ * out, because `GroupObserver` sees its changes sooner and always.
+ */
 export function withRosterChanges(
   history: NetworkHistory,
   before: DatedRoster,

@@ -1,5 +1,5 @@
-// Keeps the Network page's chart and its last sightings in localStorage, one entry for each network,
-// so that they survive a reload in any tab of the profile.
+// Keeps the Network page's chart and its last sightings in localStorage, one entry for each
+// network, so that they survive a reload in any tab of the profile.
 import * as v from 'valibot';
 import { localStorageIfAllowed } from '../../adapters/storage/site-data.ts';
 import { amount, groupIdSchema, identityIdSchema, natural } from '../../kernel/protocol/schemas.ts';
@@ -35,7 +35,7 @@ const storedSchema = v.pipe(
 
 const keyOf = (network: string) => `lull-roster ${network}`;
 
-/** Undefined if none is stored. */
+/** Returns what is stored for the network, or undefined if nothing is. */
 export function loadRosterMemory(network: string): RosterMemory | undefined {
   const parsed = v.safeParse(storedSchema, localStorageIfAllowed()?.getItem(keyOf(network)));
   return parsed.success ? parsed.output : undefined;

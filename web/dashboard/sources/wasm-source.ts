@@ -1,12 +1,12 @@
 // The dashboard's interface to WebAssembly in WebKit, which Python and compiled programs need.
 
 export interface WasmSource {
-  /** Whether the donor allows it in that network, by default the current one. */
+  /** Whether the donor allows WebAssembly in that network, by default the current one. */
   isAllowed(network?: string): boolean;
   allow(on: boolean): void;
-  /** Runs the self-test on the first call. */
+  /** Resolves with the outcome of the self-test, which the first call starts. */
   stopMethod(): Promise<unknown>;
-  /** Undefined until the self-test has ended. */
+  /** Returns the outcome of the self-test, or undefined until it has ended. */
   knownStopMethod(): 'native' | 'polls' | 'none' | undefined;
   subscribe(listener: () => void): () => void;
 }

@@ -9,7 +9,7 @@ type KeyIn<T> = T extends { field: { key: infer Key } }
     ? KeyIn<Fields[keyof Fields]>
     : never;
 type OptionKey = KeyIn<(typeof jobOptions)[keyof typeof jobOptions]>;
-/** As typed; '' for the default. */
+/** The text of each option as it was typed, or '' for the default. */
 export type OptionDraft = Readonly<Record<OptionKey, string>>;
 type Values = Record<string, unknown>;
 

@@ -9,7 +9,7 @@ import { textIn } from '../../../data/text/split-lines.ts';
 import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import type { InputDraft } from '../draft/input-draft.ts';
 
-/** The file is parsed as one string, on the page's thread. */
+/** The size of a download is limited, because it is parsed as one string on the page's thread. */
 const downloadMiBMax = 256;
 const headBytes = 256;
 
@@ -31,8 +31,8 @@ export const inputFromDownload = async (file: File): Promise<Partial<InputDraft>
   asInput(file.name, readDownload(await textOf(file), file.name))!;
 
 /**
- * Undefined unless the file is a JSON download. NDJSON is not recognised, because its lines are
- * items too.
+ * Reads the file as input if it is a JSON download, and otherwise returns undefined. NDJSON is not
+ * recognised, because its lines are items too.
  * @throws Error with a user-facing message
  */
 export async function inputIfDownload(file: File): Promise<Partial<InputDraft> | undefined> {
@@ -40,6 +40,9 @@ export async function inputIfDownload(file: File): Promise<Partial<InputDraft> |
   return mayBeDownload(head) ? asInput(file.name, readJsonDownload(await textOf(file))) : undefined;
 }
 
-/** Undefined unless the text is a JSON download. @throws Error with a user-facing message */
+/**
+ * Reads pasted text as input if it is a JSON download, and otherwise returns undefined.
+ * @throws Error with a user-facing message
+ */
 export const inputIfPasted = (text: string): Partial<InputDraft> | undefined =>
   mayBeDownload(text) ? asInput('the pasted text', readJsonDownload(text)) : undefined;

@@ -1,4 +1,4 @@
-// Reads what the form shows and tries of the job whose results are its input.
+// Reads the first results of the job that is the form's input, for its preview and its trial.
 import type { Job } from '../../../client/api/types.ts';
 import { withoutEffects } from '../../../data/text/json/without-effects.ts';
 import { describeSkipped } from '../../../data/text/describe-skipped.ts';
@@ -7,7 +7,8 @@ import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.t
 import { previewedMax, type PreviewedResult } from './results-preview.tsx';
 
 /**
- * Python values stay encoded, so that a trial gets their types.
+ * Returns an ended job's first results. Python values stay encoded, so that a trial gets their
+ * types.
  * @throws Error with a user-facing message
  */
 export async function firstResults(job: Job): Promise<PreviewedResult[]> {

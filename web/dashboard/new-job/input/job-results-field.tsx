@@ -6,7 +6,10 @@ import { useLoaded } from '../../shell/use-loaded.ts';
 import { firstResults, notesOnSkipped } from './earlier-results.ts';
 import { ResultsPreview } from './results-preview.tsx';
 
-/** The job whose results the new job takes: their number, the first ones, and what is skipped. */
+/**
+ * Shows the results that the new job takes as input: their number, the first ones, and what is
+ * skipped.
+ */
 export function JobResultsField({ id, job }: { id: string; job: string }) {
   const { lull } = useDeps();
   const state = useJobSummary(job)?.state;

@@ -1,4 +1,4 @@
-// The results of one job as the form's input for the next.
+// Tests the results of one job as the form's input for the next.
 import { expect, test } from 'vitest';
 import { evaluatingSandbox } from '../../../client/sdk/testing/evaluating-sandbox.ts';
 import { TestNetwork } from '../../../client/sdk/testing/test-network.ts';
@@ -40,7 +40,7 @@ test("a click on a job's page makes its results the input, and says what is skip
   await page.shows('2 results of first');
   await page.part('list', 'First results').shows('#2 { handle: "@ada", big: 2n, none: NaN }');
   await page.shows(skipped);
-  // As after a reload.
+  // The draft is saved and read back, as after a reload.
   draftStore.change(draftFromText(draftToText(draftStore.current().draft, true)));
   expect(await submit(page)).toEqual(values);
   await page.shows(skipped);

@@ -3,14 +3,16 @@ import { shownValue } from '../../../data/text/json/python-json.ts';
 import { Notice } from '../../shell/shell.tsx';
 
 export interface PreviewedResult {
-  /** In the earlier job. */
+  /** The item's index in the earlier job. */
   readonly index: number;
   readonly value: unknown;
 }
 
 export const previewedMax = 3;
 
-/** Notes on what is skipped or changed, and the first results as the code will receive them. */
+/**
+ * Shows notes on what is skipped or changed, and the first results as the code will receive them.
+ */
 export function ResultsPreview({
   results,
   notes,
