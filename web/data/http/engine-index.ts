@@ -1,6 +1,9 @@
 // The engines that a site serves, as its build lists them for the page.
 
-/** Compressed by the build if at all, so that sizes and ranges count the bytes on the wire. */
+/**
+ * A file of an engine. Only the build compresses it, so that sizes and ranges count the bytes on
+ * the wire.
+ */
 export interface EngineFile {
   readonly path: string;
   readonly bytes: number;
@@ -14,5 +17,5 @@ export interface SiteEngine {
   readonly assets: Readonly<Record<string, EngineFile>>;
 }
 
-/** By runtime. 'built-in': included in the sandbox page. */
+/** The engines by runtime. A 'built-in' one is included in the sandbox page. */
 export type EngineIndex = Readonly<Partial<Record<string, 'built-in' | SiteEngine>>>;

@@ -12,7 +12,7 @@ function downloadOver(...connections: Connection[]) {
   const server = new FakeFileServer(new TextEncoder().encode(text), connections);
   const download = new ResumableDownload(server.request);
   const progress: string[] = [];
-  /** The file's text, or the error's message. */
+  /** Finishes the download, and returns the file's text or the error's message. */
   const finish = async () => {
     const outcome = download
       .blob((done, total) => progress.push(`${done}/${total}`))

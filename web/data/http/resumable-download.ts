@@ -7,9 +7,12 @@ export interface RequestOptions {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** Longer than the site's long poll for a package. */
+/** A connection may be silent for this long, which exceeds the site's long poll for a package. */
 const defaultStallMs = 30_000;
-/** In a row without a new byte. The pauses between them add up to about `stallMs`. */
+/**
+ * The most attempts in a row that may bring no new byte. The pauses between them add up to about
+ * `stallMs`.
+ */
 const attemptsMax = 6;
 const errorTextCharsMax = 1_000;
 
@@ -48,7 +51,10 @@ export class ResumableDownload {
     return this;
   }
 
-  /** The whole file. After a rejection, another call continues. @throws as `chunks` does */
+  /**
+   * Returns the whole file. After a rejection, another call resumes the download.
+   * @throws as `chunks` does
+   */
   async blob(onProgress: (doneBytes: number, totalBytes: number) => void): Promise<Blob> {
     for await (const chunk of this.chunks()) {
       this.#parts.push(chunk);
@@ -58,8 +64,8 @@ export class ResumableDownload {
   }
 
   /**
-   * The bytes that no earlier call has yielded. A download that has not begun fails at once, because
-   * its server is probably absent.
+   * Yields the bytes that no earlier call has yielded. A download that has not begun fails at once,
+   * because its server is probably absent.
    * @throws StatusError, StallError, or the error of the request
    */
   async *chunks(signal?: AbortSignal): AsyncGenerator<Uint8Array<ArrayBuffer>> {
@@ -126,7 +132,7 @@ export class ResumableDownload {
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** An error's body may be endless. */
+/** Reads only the start of an error's body, which may be endless. */
 async function startOf({ body }: Response): Promise<string> {
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
   let text = '';

@@ -11,7 +11,7 @@ interface EarlierJob {
 
 const listedRangesMax = 100;
 
-/** "2, 5–7, 11", for ascending ranges. */
+/** Formats ascending ranges as in "2, 5–7, 11". */
 function listIndices(ranges: readonly Span[]): string {
   const listed = ranges
     .slice(0, listedRangesMax)

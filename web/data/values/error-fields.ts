@@ -13,7 +13,10 @@ export interface ErrorTexts {
 }
 type Fields = Record<string, unknown>;
 
-/** Undefined if there are none. `textsOf` describes the errors among them. */
+/**
+ * Encodes an error's further fields, or returns undefined if it has none. `textsOf` describes the
+ * errors among them.
+ */
 export function encodeErrorFields(
   thrown: unknown,
   textsOf: (error: unknown) => ErrorTexts,
@@ -29,7 +32,10 @@ export function encodeErrorFields(
   }
 }
 
-/** Bytes that a donor has forged give no fields, or harmless ones. */
+/**
+ * Decodes an error's further fields. Bytes that a donor has forged give no fields, or harmless
+ * ones.
+ */
 export function decodeErrorFields(bytes: Uint8Array | undefined): Fields {
   if (bytes === undefined || bytes.length > errorFieldsBytesMax) return {};
   try {
@@ -39,18 +45,24 @@ export function decodeErrorFields(bytes: Uint8Array | undefined): Fields {
   }
 }
 
-/** A failure has these of its own. */
+/** The keys that a failure has itself, and that no further field may replace. */
 const failureKeys = new Set(['name', 'message', 'stack', 'input']);
-/** Other keys would change how an object behaves, or mark it as one of Lull's own. */
+/**
+ * Whether a key is plain data. Other keys would change how an object behaves, or mark it as one of
+ * Lull's own.
+ */
 const isDataKey = (key: string) =>
   !(key in Object.prototype) && key !== 'then' && key !== 'toJSON' && !key.startsWith('lull:');
 
 const levelsMax = 40;
-/** Dropped values count too, so that a huge graph of objects is not walked to its end. */
+/**
+ * The most values that are visited. Dropped ones count too, so that a huge graph of objects is not
+ * walked to its end.
+ */
 const visitsMax = 100_000;
 /** A field may take this share of the remaining room, which leaves some for those after it. */
 const fieldShare = 7 / 8;
-/** No number, date or header of the encoding is longer. */
+/** No encoded number, date or header is longer than this. */
 const valueBytes = 15;
 
 const dropped = Symbol('dropped');
@@ -58,7 +70,7 @@ const utf8BytesMaxOf = (text: string) => text.length + 2 * text.replaceAll(/[\0-
 const isError = (value: object) =>
   value instanceof Error || Object.prototype.toString.call(value) === '[object Error]';
 
-/** Copies what is plain data and fits. */
+/** Copies those fields of an error that are plain data and fit within `bytesMax`. */
 class FieldSelector {
   readonly #ancestors = new Set<unknown>();
   #visits = 0;
@@ -76,7 +88,7 @@ class FieldSelector {
     return this.#fields(thrown, keys, this.bytesMax - valueBytes);
   }
 
-  /** `end` is the size up to which the copies may grow in all. */
+  /** Copies the fields that fit. `end` is the size up to which the copies may grow in all. */
   #fields(owner: object, keys: readonly string[], end: number): Fields {
     const fields: Fields = {};
     for (const key of keys.filter(isDataKey)) {
@@ -160,9 +172,12 @@ class FieldSelector {
   }
 }
 
-/** `cause` and `errors` are not enumerable, and a class may have a getter for `code`. */
+/**
+ * Lists an error's keys. `cause` and `errors` are not enumerable, and a class may have a getter for
+ * `code`.
+ */
 function keysOfError(error: object): string[] {
-  // That of a DOMException is an obsolete number for its name.
+  // The `code` of a DOMException is an obsolete number for its name.
   const hasCode =
     'code' in error && Object.prototype.toString.call(error) !== '[object DOMException]';
   const hidden = ['cause', 'errors'].filter((key) => Object.hasOwn(error, key));

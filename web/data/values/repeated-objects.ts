@@ -1,7 +1,11 @@
-// Finds an object that one value refers to twice. The codec has no references, so it arrives as two.
+// Finds an object that one value refers to twice. The codec has no references, so it arrives as
+// two.
 import { isFile } from '../../kernel/lib/encoding/file-values.ts';
 
-/** Dates and files do not count, because code hardly ever changes them or compares their identity. */
+/**
+ * Whether an object's identity matters. That of dates and files does not, because code hardly ever
+ * changes them or compares their identity.
+ */
 const hasIdentity = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !(value instanceof Date) && !isFile(value);
 

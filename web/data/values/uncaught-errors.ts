@@ -1,6 +1,9 @@
-// What a bundle and the sandbox agree on, so that uncaught errors have their effect in Node.
+// The names on which a bundle and the sandbox agree, so that uncaught errors act as in Node.
 
-/** Code that contains this asks for Node's rule. Other code gets a browser's, which only logs. */
+/**
+ * Code that contains this mark fails on an uncaught error, as in Node. Other code only logs it, as
+ * in a browser.
+ */
 export const failOnUncaughtMark = 'lull.failItem';
 
 /** The global, as a registered symbol, that holds the code's `UncaughtListeners`. */

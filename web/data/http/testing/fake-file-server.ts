@@ -2,11 +2,11 @@
 
 /** What becomes of a request. By default the rest of the file arrives at once. */
 export interface Connection {
-  /** Refused before any response, or answered with this status. */
+  /** Makes the request fail: it is refused before any response, or answered with this status. */
   readonly fails?: 'refused' | number;
   readonly ignoresRange?: boolean;
   readonly msPerByte?: number;
-  /** How it ends early, and after how many bytes. */
+  /** How the response ends early, and after how many bytes. */
   readonly ends?: readonly ['reset' | 'silent' | 'closed', number];
 }
 

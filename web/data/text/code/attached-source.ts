@@ -17,15 +17,15 @@ export function attachSource(javascript: string, source: string): string {
 }
 
 /**
- * A module without its inline source map. The map's characters can end no comment, string or
- * template, so in any module that runs at all, the line is a comment.
+ * Returns a module without its inline source map. The map's characters can end no comment, string
+ * or template, so in any module that runs at all, the line is a comment.
  */
 export function withoutSourceMap(code: string): string {
   const at = code.lastIndexOf(prefix);
   return at < 0 || /[^\w+/=]/.test(code.slice(at + prefix.length)) ? code : code.slice(0, at);
 }
 
-/** What the code claims as its source, if anything. */
+/** Returns the text that the code claims as its source, if there is any. */
 export function attachedSourceOf(code: string): string | undefined {
   const base64 = code.slice(withoutSourceMap(code).length + prefix.length);
   try {

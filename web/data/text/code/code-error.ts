@@ -1,4 +1,4 @@
-/** Both count from 1. */
+/** A place in source code. Lines and columns count from 1. */
 export interface Position {
   readonly line: number;
   readonly column: number;

@@ -6,7 +6,8 @@ import { ParsedModule } from './parsed-module.ts';
 import { stripTypes } from './typescript/strip-types.ts';
 
 /**
- * JavaScript with the lines and columns of the source. A source in JavaScript is returned unchanged.
+ * Returns JavaScript with the lines and columns of the source. A source in JavaScript is returned
+ * unchanged.
  * @throws CodeError
  */
 export function toJavaScript(source: string): string {
@@ -33,8 +34,9 @@ const typeName = /(?:any|bigint|boolean|number|object|string|symbol|unknown|[A-Z
 const typeArgument = new RegExp(String.raw`\w<${typeName.source}[\w\s|&,<>]{0,80}>\(`);
 
 /**
- * `new Set<number>(list)` is valid JavaScript too: it compares twice. That cannot be meant if the
- * right side of `<` is a type or a class.
+ * Whether code that parses as JavaScript has type arguments. `new Set<number>(list)` is valid
+ * JavaScript too: it compares twice. That cannot be meant if the right side of `<` is a type or a
+ * class.
  */
 function hasTypeArguments(javascript: string): boolean {
   if (!typeArgument.test(javascript)) return false;

@@ -1,6 +1,6 @@
 /**
- * A function's text as an expression. Method shorthand, `name(...) {}`, is none, so it is wrapped
- * in an object literal.
+ * Returns a function's text as an expression. Method shorthand, `name(...) {}`, is not one, so it
+ * is wrapped in an object literal.
  */
 export function expressionOfText(text: string): string {
   const method = /^(?:async\s+)?\*?\s*(?!function\b|class\b|async\b)([\w$]+)\s*\(/.exec(text);

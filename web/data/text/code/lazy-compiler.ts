@@ -11,7 +11,8 @@ const loadCompiler = () =>
   });
 
 /**
- * The code to submit: JavaScript unchanged, and TypeScript compiled, with its source attached.
+ * Returns the code to submit: JavaScript unchanged, and TypeScript compiled, with its source
+ * attached.
  * @throws CodeError if it cannot be parsed
  */
 export async function compileModule(source: string): Promise<string> {
@@ -22,7 +23,9 @@ export async function compileModule(source: string): Promise<string> {
   return javascript === source ? source : attachSource(javascript.replace(/^\uFEFF/, ' '), source);
 }
 
-/** The attached source if it compiles to exactly this code, and otherwise the code itself. */
+/**
+ * Returns the attached source if it compiles to exactly this code, and otherwise the code itself.
+ */
 export async function writtenSourceOf(code: string): Promise<string> {
   const source = attachedSourceOf(code);
   if (source === undefined) return code;

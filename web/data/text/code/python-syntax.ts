@@ -11,7 +11,7 @@ interface Fault {
 const opensBlock = /^(?:if|elif|else|while|for|try|except|finally|with|def|class|async)$/;
 const closers = new Map(['()', '[]', '{}'].map((pair) => [pair[0], pair[1]]));
 
-/** The first such error, if there is one. */
+/** Returns the first syntax error in the code's tokens or indentation, if there is one. */
 export function pythonSyntaxError(code: string): CodeError | undefined {
   const [fault] = faultsIn(code);
   return fault && new CodeError(fault.reason, positionAt(code, fault.at));

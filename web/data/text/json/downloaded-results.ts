@@ -1,4 +1,5 @@
-// Reads a job's results back from its JSON or NDJSON download, or from the terminal's --full output.
+// Reads a job's results back from its JSON or NDJSON download, or from the terminal's --full
+// output.
 import * as v from 'valibot';
 import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
 import { splitEffects } from '../../values/python/calls.ts';
@@ -7,9 +8,9 @@ import { plural } from '../format.ts';
 import { withTypes } from './value-types.ts';
 
 export interface DownloadedResults {
-  /** The successful ones, in input order. */
+  /** The successful results, in input order. */
   readonly results: readonly { readonly index: number; readonly value: unknown }[];
-  /** What is skipped, and what may differ from what the job returned. */
+  /** Notes on what is skipped, and what may differ from what the job returned. */
   readonly notes: readonly string[];
 }
 
@@ -26,7 +27,7 @@ const resultsSchema = v.array(
 const downloadSchema = v.object({
   job: v.object({ name: v.string(), state: v.string(), items: natural }),
   results: resultsSchema,
-  /** The keys are the items' indices. Downloads of earlier releases have no types. */
+  /** The types of the values, by item index. Downloads of earlier releases have no types. */
   types: v.optional(v.record(v.string(), v.unknown())),
   runtime: v.optional(v.string()),
 });
@@ -35,11 +36,11 @@ const useTheJob = 'For exact values, press “Use as input” on the job’s pag
 const untypedNote = `This file does not record types. Any NaN, infinity, big integer or date is text now, a Map, Set or typed array is a list, and bytes are base64. ${useTheJob}`;
 const pythonNote = `Python returned these values, and JSON has kept only their JavaScript types: 1.0 is 1, and tuples, arrays and data frames have changed. ${useTheJob}`;
 
-/** A cheap test of a text's beginning. */
+/** Tests cheaply whether a text begins like a JSON download. */
 export const mayBeDownload = (head: string): boolean => /^\s*\{\s*"job"\s*:\s*\{/.test(head);
 
 /**
- * Undefined unless the text is a JSON download.
+ * Reads a JSON download, or returns undefined if the text is not one.
  * @throws Error with a user-facing message if it is one, but cannot be used
  */
 export function readJsonDownload(text: string): DownloadedResults | undefined {
@@ -48,7 +49,8 @@ export function readJsonDownload(text: string): DownloadedResults | undefined {
 }
 
 /**
- * Also reads a bare list of results, or one per line. `name` stands in for the job's.
+ * Reads a JSON download, a bare list of results, or one result per line. `name` stands in for the
+ * job's.
  * @throws Error with a user-facing message
  */
 export function readDownload(text: string, name: string): DownloadedResults {

@@ -1,5 +1,5 @@
-// Any value as JSON that a user can edit. A part that JSON cannot express appears as a placeholder,
-// such as "<stored Infinity>", and comes back exactly as it was.
+// Converts any value to JSON that a user can edit. A part that JSON cannot express appears as a
+// placeholder, such as "<stored Infinity>", and comes back exactly as it was.
 import { bytesOfHex, hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import {
   encodedPythonValue,
@@ -15,12 +15,12 @@ import { jsonNode, node, partsOf, shownValue } from './python-json.ts';
 export type StoredValues = Readonly<Record<string, string>>;
 
 const mark = '"<stored ';
-/** As in web/python/lull/_values. */
+/** These tags must match those in web/python/lull/_values. */
 const [listTag, dictTag, float64] = [0, 2, 0xcb];
 
 export const hasPlaceholders = (json: string): boolean => json.includes(mark);
 
-/** Python values in `value` must still be encoded. */
+/** Converts a value to editable JSON. Python values in it must still be encoded. */
 export function toEditable(value: unknown): { json: string; stored: StoredValues } {
   const stored: Record<string, string> = {};
   const placeholder = (part: unknown) => {
@@ -47,7 +47,7 @@ export function toEditable(value: unknown): { json: string; stored: StoredValues
     return placeholder(encodedPythonValue(tree));
   };
   const fromJavaScript = (part: unknown): string => {
-    // Its digits would be read as a bigint.
+    // The digits of an unsafe integer would be read as a bigint.
     const isUnsafe = Number.isInteger(part) && !Number.isSafeInteger(part);
     if (isJsonScalar(part) && !isUnsafe) return JSON.stringify(part);
     if (Array.isArray(part)) return `[${part.map(fromJavaScript).join()}]`;
@@ -76,7 +76,7 @@ const objectText = (entries: readonly (readonly [key: string, json: string])[]) 
   `{${entries.map(([key, json]) => `${JSON.stringify(key)}:${json}`).join()}}`;
 
 /**
- * The value of valid JSON with placeholders.
+ * Returns the value of valid JSON with placeholders.
  * @throws Error if a placeholder is unknown
  */
 export function fromEditable(json: string, stored: StoredValues): unknown {

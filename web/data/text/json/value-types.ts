@@ -5,7 +5,7 @@ import { bytesIn, isNumericArray } from '../../../kernel/lib/bytes/buffer-views.
 import { isFile, isPicture, makeFile } from '../../../kernel/lib/encoding/file-values.ts';
 import { bytesOfBase64 } from './plain-json.ts';
 
-/** A type's name alone stands for `{ type }`. */
+/** The types that a value loses in JSON. A type's name alone stands for `{ type }`. */
 export type ValueTypes = string | TypeRecord;
 
 interface TypeRecord {
@@ -16,7 +16,7 @@ interface TypeRecord {
   readonly colorSpace?: string | undefined;
 }
 
-/** Undefined if plain JSON holds the value exactly. */
+/** Returns the types that the value would lose, or undefined if plain JSON holds it exactly. */
 export function typesOf(value: unknown): ValueTypes | undefined {
   if (value === undefined || typeof value === 'bigint') return typeof value;
   if (typeof value === 'number')
@@ -37,7 +37,7 @@ export function typesOf(value: unknown): ValueTypes | undefined {
   return members && { members };
 }
 
-/** Not every browser writes the sign of zero. */
+/** Negative zero gets a type of its own, because not every browser writes its sign. */
 const numberType = (value: number) => (value === 0 ? '-0' : 'number');
 
 function membersOf(parent: object): TypeRecord['members'] {
@@ -62,7 +62,7 @@ interface Globals {
 }
 const globals = globalThis as unknown as Globals;
 
-/** Where a user has edited the JSON, the edit counts. */
+/** The functions that restore each type. Where a user has edited the JSON, the edit wins. */
 const restorers: Readonly<Record<string, (plain: unknown, record: TypeRecord) => unknown>> = {
   undefined: (plain) => plain ?? undefined,
   number: (plain) => (/^(?:NaN|-?Infinity)$/.test(String(plain)) ? Number(plain) : plain),
@@ -110,7 +110,8 @@ const recordSchema = v.object({
 });
 
 /**
- * The value that `plain` was written from. Both arguments come from a file, and `plain` is used up.
+ * Restores the value that `plain` was written from. Both arguments come from a file, and `plain` is
+ * used up.
  * @throws Error if they do not fit each other
  */
 export function withTypes(plain: unknown, types: unknown): unknown {

@@ -8,10 +8,13 @@ import {
 } from '../../../kernel/lib/encoding/encoded-python-value.ts';
 import { decodeUnconverted } from '../../../kernel/lib/encoding/value-codec.ts';
 
-/** The key is within this many bytes of the start, so other results need not be parsed. */
+/**
+ * The key that marks effects is within this many bytes of the start, so other results need not be
+ * parsed.
+ */
 const headBytes = 32;
 
-/** Returns any other result as it is. */
+/** Returns the function's own value from a result with effects, and any other result as it is. */
 export function withoutEffects(result: unknown): unknown {
   const tree = pythonBytesOf(result);
   if (!tree || !String.fromCharCode(...tree.subarray(0, headBytes)).includes(effectsKey))

@@ -1,4 +1,4 @@
-// How large a table may be. Every reader asks before it loads one.
+// Limits the size of tables. Every reader checks it before loading one.
 import { trimWorkbook } from './xlsx/trim-workbook.ts';
 
 /** A larger table would exhaust a page's memory and take minutes. */
@@ -13,13 +13,16 @@ const zipSignature = [0x50, 0x4b, 3, 4];
 export const isWorkbook = (source: Uint8Array | string): source is Uint8Array =>
   typeof source !== 'string' && zipSignature.every((byte, i) => source[i] === byte);
 
-/** Undefined if a table of this size may be read. `head` is its first four bytes or more. */
+/**
+ * Returns why a table of this size is refused, or undefined if it may be read. `head` is its first
+ * four bytes or more.
+ */
 export function tableSizeError(size: number, head: Uint8Array | string): string | undefined {
   if (isWorkbook(head)) return size > workbookBytesMax ? workbookTooLarge : undefined;
   return size > tableBytesMax ? tableTooLarge : undefined;
 }
 
-/** What has to be read of a table's file, or why that is too much. */
+/** Returns the part of a table's file that has to be read, or why that is too much. */
 export async function tablePartOf(file: Blob): Promise<Blob | { readonly message: string }> {
   if (file.size <= tableBytesMax) return file;
   const head = new Uint8Array(await file.slice(0, 4).arrayBuffer());

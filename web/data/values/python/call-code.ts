@@ -6,10 +6,10 @@ import { equalBytes } from '../../../kernel/lib/bytes/bytes.ts';
 
 /** The start of `["with-code", bytes, call]`, up to the 32-bit length of those bytes. */
 const prefix = Uint8Array.of(0x93, 0xa9, ...new TextEncoder().encode('with-code'), 0xc6);
-/** Each is a declaration and sources, followed by pickles. Null is the job's own code. */
+/** Each increment is a declaration and sources, followed by pickles. Null is the job's own code. */
 const incrementsSchema = v.array(v.nullable(v.looseTuple([v.string(), v.array(v.string())])));
 
-/** The Python texts in an encoded item, in the order in which they load. @throws Error */
+/** Returns the Python texts in an encoded item, in the order in which they load. @throws Error */
 export function codeOfCall(item: Uint8Array): string[] {
   const value = pythonBytesOf(decodeUnconverted(item));
   if (value === undefined || !equalBytes(value.subarray(0, prefix.length), prefix)) return [];
@@ -17,7 +17,7 @@ export function codeOfCall(item: Uint8Array): string[] {
   const start = prefix.length + 4;
   const length = new DataView(value.buffer, value.byteOffset).getUint32(prefix.length);
   const context = decodeUnconverted(value.subarray(start, start + length)) as unknown[];
-  // Before revision 10, the increments were all of it.
+  // Before revision 10, the context held nothing but the increments.
   const increments = context[0] instanceof Uint8Array ? decodeUnconverted(context[0]) : context;
   return v
     .parse(incrementsSchema, increments)

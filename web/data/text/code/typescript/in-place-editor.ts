@@ -4,7 +4,7 @@ const lineBreak = /[\n\r\u2028\u2029]/;
 export const hasLineBreak = (text: string): boolean => lineBreak.test(text);
 
 export class InPlaceEditor {
-  /** What stands at each offset of the source. */
+  /** The text that now stands at each offset of the source. */
   readonly #cells: string[];
   readonly #isErased: Uint8Array;
 
@@ -36,7 +36,10 @@ export class InPlaceEditor {
     this.replace(at, text + this.#cells[at]!);
   }
 
-  /** Makes room by closing the gaps that erasing has left on the line, back to the offset `from`. */
+  /**
+   * Inserts text after a character. It makes room by closing the gaps that erasing has left on the
+   * line, back to the offset `from`.
+   */
   insertAfter(at: number, text: string, from = at): void {
     this.replace(at, this.#cells[at]! + text);
     let lacking = text.length;

@@ -1,13 +1,14 @@
-// Turns TypeScript into JavaScript by overwriting its types with spaces, as Node does. The code keeps
-// its lines and columns, so stack traces and the editor's analyses need no source map. Compilers
-// that can do this are megabytes of code, and Sucrase moves columns and silently drops namespaces.
+// Turns TypeScript into JavaScript by overwriting its types with spaces, as Node does. The code
+// keeps its lines and columns, so stack traces and the editor's analyses need no source map.
+// Compilers that can do this are megabytes of code, and Sucrase moves columns and silently drops
+// namespaces.
 import { parse, type ParseError } from '@babel/parser';
 import type * as ast from '@babel/types';
 import { CodeError, positionAt } from '../code-error.ts';
 import { hasLineBreak, InPlaceEditor } from './in-place-editor.ts';
 import { isNode, isTypeOnly, isTypeSpecifier, typeFields, typeNamesIn } from './type-syntax.ts';
 
-/** @throws CodeError */
+/** Returns the source as JavaScript, with the same lines and columns. @throws CodeError */
 export function stripTypes(source: string): string {
   return new TypeStripper(source, parseTypeScript(source)).strip();
 }
@@ -31,7 +32,7 @@ function parseTypeScript(source: string): ast.File {
 }
 
 const modifiers = /\b(?:public|protected|private|readonly|override|abstract)\b */g;
-/** These may end without a semicolon. */
+/** Matches the types of the nodes that may end without a semicolon. */
 const endsLikeAStatement =
   /^(?:(?:Expression|Return|Throw)Statement|(?:Variable|ExportDefault)Declaration|Class\w*Property)$/;
 
@@ -157,7 +158,10 @@ class TypeStripper {
     }
   }
 
-  /** No line may break before the parameters or before the arrow, so the parentheses move. */
+  /**
+   * Moves an arrow function's parentheses across its erased types, because no line may break before
+   * the parameters or before the arrow.
+   */
   #arrow({ typeParameters, returnType }: ast.ArrowFunctionExpression): void {
     const move = (from: number, to: number) => {
       if (!this.#spansLines(Math.min(from, to), Math.max(from, to))) return;
@@ -231,7 +235,10 @@ class TypeStripper {
     this.#terminate(node);
   }
 
-  /** Where the end of a statement was erased, the next line must not continue what remains. */
+  /**
+   * Adds a semicolon where a statement's end was erased, so that the next line does not continue
+   * it.
+   */
   #terminate({ end }: ast.Node): void {
     const isOpen = () => !['', ';', '{'].includes(this.#editor.characterBefore(end!));
     if (this.#editor.isErased(end! - 1) && isOpen()) this.#editor.replace(end! - 1, ';');

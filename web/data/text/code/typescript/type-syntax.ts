@@ -62,7 +62,7 @@ export function typeNamesIn(statements: readonly Statement[]): Set<string> {
   ]);
 }
 
-/** `type T` between the braces of an import or export. */
+/** Whether the node is a `type T` between the braces of an import or export. */
 export const isTypeSpecifier = (node: Node): boolean =>
   (node.type === 'ImportSpecifier' && node.importKind === 'type') ||
   (node.type === 'ExportSpecifier' && node.exportKind === 'type');

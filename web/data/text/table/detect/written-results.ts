@@ -18,7 +18,10 @@ const escaping: Loss = {
   effect: 'keeps an apostrophe that may only guard against formulas in spreadsheets',
 };
 
-/** Such cells are common in other tables too, which mean nothing else by them. */
+/**
+ * These losses are reported only for a table of results, because such cells are also common in
+ * other tables, where they mean just what they say.
+ */
 const conversions: readonly Loss[] = [
   { isIn: (cell, { type }) => cell === 'NaN' && type !== 'text', effect: 'is read as null' },
   {

@@ -6,7 +6,7 @@ const endBytes = 22;
 const entryBytes = 46;
 const commentBytesMax = 0xff_ff;
 const zip64Marker = 0xff_ff_ff_ff;
-/** Positions within the two records, from the ZIP specification. */
+/** The offsets of fields in the end record and in a directory entry, from the ZIP specification. */
 const endField = { entries: 10, size: 12, start: 16 };
 const entryField = {
   packedBytes: 20,
@@ -18,9 +18,9 @@ const entryField = {
 };
 
 interface Entry {
-  /** Its position in the directory. */
+  /** The entry's position in the directory. */
   readonly at: number;
-  /** Its position in the file. */
+  /** The position of the entry's local header in the file. */
   readonly offset: number;
   readonly isNeeded: boolean;
 }
@@ -28,8 +28,8 @@ interface Entry {
 const viewOf = async (blob: Blob) => new DataView(await blob.arrayBuffer());
 
 /**
- * Parts other than XML, and those of over `partBytesMax`, stay listed but lose their data.
- * Undefined if the directory is damaged, or has 64-bit fields.
+ * Returns a workbook in which parts other than XML, and those of over `partBytesMax`, stay listed
+ * but have no data. Returns undefined if the directory is damaged, or has 64-bit fields.
  */
 export async function trimWorkbook(file: Blob, partBytesMax: number): Promise<Blob | undefined> {
   const tail = await viewOf(file.slice(Math.max(0, file.size - endBytes - commentBytesMax)));
