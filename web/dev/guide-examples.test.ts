@@ -16,9 +16,9 @@ const pages = [
 interface Runner {
   /** The test, or the module that collects its examples. It names each of the pages. */
   readonly file: string;
-  /** Default: all. */
+  /** The pages whose blocks it runs. By default, those are all pages. */
   readonly pages?: readonly string[];
-  /** Matches a block from its language on. */
+  /** Matches the blocks that the test runs, starting at the name of their language. */
   readonly runs: RegExp;
 }
 
@@ -40,9 +40,9 @@ const runners: readonly Runner[] = [
     runs: /^bash\n/,
   },
   { file: 'e2e/specs/apps/apps.spec.ts', pages: ['apps'], runs: /^javascript\n/ },
-  // Only in the soak, because it downloads a model.
+  // This test runs only in the soak, because it downloads a model.
   { file: 'e2e/specs/jobs/libraries.spec.ts', pages: ['packages'], runs: /^ts file=\S+\n/ },
-  // For python-package.spec.ts and npm-package.full.test.ts.
+  // This module supplies python-package.spec.ts and npm-package.full.test.ts.
   {
     file: 'e2e/harness/python-guide.ts',
     pages: ['install'],
@@ -50,13 +50,16 @@ const runners: readonly Runner[] = [
   },
 ];
 
-/** By page and first line, with the reason. */
+/** The blocks that no test runs, by page and first line, with the reason. */
 const notRun = {
   'README.md: git clone <address of this repository> lull && cd lull':
     'The address is a placeholder, and npm test cannot run itself. store.full.test.ts runs npm start.',
 };
 
-/** Without the `text` blocks that are the output of the block before them. */
+/**
+ * Returns a page's code blocks, without the `text` blocks that are the output of the block before
+ * them.
+ */
 const blocksOf = (page: string) =>
   [...read(page).matchAll(/^ *```([^]*?)^ *```\n(?:\n```text\n[^]*?^```\n)?/gm)].map(
     ([, block]) => block!,

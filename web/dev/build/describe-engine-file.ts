@@ -5,7 +5,9 @@ import { engineSegmentBytes } from '../../kernel/limits.ts';
 
 const hashOf = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex');
 
-/** The entry in the page's index for a file of an engine. Its path is `name` with a hash. */
+/**
+ * Returns the entry in the page's index for a file of an engine. Its path is `name` with a hash.
+ */
 export function describeEngineFile(name: string, bytes: Uint8Array): EngineFile {
   const sha256 = hashOf(bytes);
   const segments = Array.from({ length: Math.ceil(bytes.length / engineSegmentBytes) }, (_, at) =>

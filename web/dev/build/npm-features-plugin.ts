@@ -25,7 +25,10 @@ const npmFeatures = featuresAt({
   'client/node/chromium/browser-channel.ts': 'Connecting through a browser',
 });
 
-/** A wheel that `canHost` keeps the server and the store. */
+/**
+ * Returns the plugin that leaves out the npm package's features. A wheel that `canHost` keeps the
+ * server and the store.
+ */
 export function withoutNpmFeatures(canHost: boolean): Plugin {
   const largePackages = ['playwright-core', 'rolldown', ...(canHost ? [] : ['lmdb'])];
   return {

@@ -1,5 +1,6 @@
-// Builds the Python wheel into the site: the client, and the command line with all its dependencies.
-// In the mode `hosting`, which web/dev/wheels uses, that includes the server and the store.
+// Builds the Python wheel into the site: the client, and the command line with all its
+// dependencies. In the mode `hosting`, which web/dev/wheels uses, that includes the server and the
+// store.
 import { defineConfig } from 'vite';
 import { recordPackages } from './bundled-packages.ts';
 import { withoutNpmFeatures } from './npm-features-plugin.ts';

@@ -1,5 +1,5 @@
-// `npm run wheels`: builds each platform's wheels into dist/wheels. The client's wheel is the site's
-// own with that platform's WebRTC module. The hosting wheel can also run `lull share` and
+// `npm run wheels`: builds each platform's wheels into dist/wheels. The client's wheel is the
+// site's own with that platform's WebRTC module. The hosting wheel can also run `lull share` and
 // `lull start`.
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -56,7 +56,7 @@ for (const platform of platforms) {
     await write(platform, `${version}.site`, hosting, { ...webRtc, ...lmdbModule(platform) });
 }
 
-// Where no binary loads, this one shares through the relay, and without a store.
+// Where no binary loads, this wheel shares through the relay, and without a store.
 if (hosting) await write(undefined, `${version}.site`, hosting, {});
 
 function portablePartOf(wheel: Uint8Array): Files {
@@ -92,7 +92,7 @@ async function write(
   );
   const tag = platform === undefined ? 'any' : platformTag(platform, binaries);
   const { fileName, source } = packWheel({ ...portable, ...native }, wheelVersion, tag);
-  // A running site may be asked for it.
+  // The wheel is written atomically, because a running site may be asked for it.
   await writeFileAtomically(join(folder, fileName), source);
   console.log(`${(source.length / 1e6).toFixed(1).padStart(5)} MB  dist/wheels/${fileName}`);
 }

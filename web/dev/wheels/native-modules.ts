@@ -27,7 +27,10 @@ export function lmdbModule({ os, cpu, abi }: Platform): Files {
 const into = (folder: string, files: Files): Files =>
   Object.fromEntries(Object.entries(files).map(([name, bytes]) => [`${folder}/${name}`, bytes]));
 
-/** `npm pack` uses the user's registry and cache, and takes packages of any platform. */
+/**
+ * Downloads a package with `npm pack`, which uses the user's registry and cache, and takes packages
+ * of any platform.
+ */
 function download(name: string, wanted: readonly string[]): Files {
   const { packages } = JSON.parse(readFileSync(lockFile, 'utf8')) as {
     packages: Record<string, { version: string; integrity: string }>;

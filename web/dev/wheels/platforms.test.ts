@@ -8,7 +8,7 @@ const tagOf = (name: string, ...binaries: Buffer[]) =>
   );
 const elf = (...symbols: string[]) => Buffer.from(`\0${symbols.join('\0')}\0`);
 
-/** A header, a command of another kind, and LC_BUILD_VERSION. */
+/** Builds a Mach-O file of a header, a command of another kind, and LC_BUILD_VERSION. */
 function machO(major: number, minor: number): Buffer {
   const words = [
     0xfeedfacf,

@@ -40,14 +40,14 @@ export function platformTag({ os, cpu, abi }: Platform, binaries: readonly Buffe
   return `manylinux_${newest(binaries.flatMap(glibcVersions)).join('_')}_${machine}`;
 }
 
-/** An ELF file names the version of each glibc symbol that it uses. */
+/** Returns the versions of the glibc symbols that an ELF file uses. */
 const glibcVersions = (binary: Buffer): Version[] =>
   [...binary.toString('latin1').matchAll(/\0GLIBC_(\d+)\.(\d+)/g)].map(([, major, minor]) => [
     Number(major),
     Number(minor),
   ]);
 
-// From <mach-o/loader.h>.
+// These offsets are from <mach-o/loader.h>.
 const [commandCountAt, firstCommandAt] = [16, 32];
 /** Where the minimum version is in LC_BUILD_VERSION and in LC_VERSION_MIN_MACOSX. */
 const versionOffsets = new Map([
