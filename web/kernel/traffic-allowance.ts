@@ -1,5 +1,5 @@
-// Whether a donor's limits on traffic leave room for users' requests. The meter of `resources` reads
-// the links only now and then, so this adds what those requests have moved since.
+// Tells whether a donor's limits on traffic leave room for users' requests. The meter of
+// `resources` reads the links only now and then, so this adds what those requests have moved since.
 import type { ResourceState } from './protocol/contracts/resources.ts';
 
 type TrafficState = Pick<ResourceState, 'consent' | 'limits' | 'signals' | 'today'>;
@@ -22,7 +22,10 @@ export class TrafficAllowance {
     this.#sinceReading.downloadMiB += downloadBytes / MiB;
   }
 
-  /** Why there is no room; undefined if there is. Somebody who never donated has set no limits. */
+  /**
+   * Returns why there is no room, or undefined if there is. Somebody who never donated has set no
+   * limits.
+   */
   refusal(): string | undefined {
     if (this.#state === undefined || this.#state.consent === null) return undefined;
     const { limits, signals, today } = this.#state;

@@ -1,4 +1,5 @@
-// Charges a kernel processor time for each message, so that a busy tab falls behind as a real one does.
+// Charges a kernel processor time for each message, so that a busy tab falls behind as a real one
+// does.
 import { success, type Outcome } from '../lib/outcome.ts';
 import type { Channel, Clock, Link, Transport } from '../platform.ts';
 

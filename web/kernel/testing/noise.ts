@@ -1,7 +1,7 @@
 // Noise for the logarithms of measurements, such as the times of items.
 import { seededRandom } from './seeded-random.ts';
 
-/** Normal noise in which one value in a hundred is an outlier of up to twenty times. */
+/** Returns normal noise in which one value in a hundred is an outlier of up to twenty times. */
 export function noise(seed: string, samples: number, spread: number): number[] {
   const { fraction } = seededRandom(`${seed} noise`);
   const normal = () =>

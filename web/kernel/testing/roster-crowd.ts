@@ -1,4 +1,5 @@
-// Scripted donors that speak only to the tracker, for rosters of more machines than kernels could be run.
+// Scripted donors that speak only to the tracker, for rosters of more machines than kernels could
+// be run.
 import type { PeerId } from '../lib/ids.ts';
 import type { StatusReport } from '../protocol/contracts/roster.ts';
 import type { Announcement } from '../protocol/signaling/tracker.ts';
@@ -13,7 +14,10 @@ const random = seededRandom('crowd');
 /** What the elected members of a crowd's group announce. */
 export const crowdStats: Announcement = { stats: { donors: 24, cores: 96, busy: 84, jobs: 0 } };
 
-/** Donor `n` computes on four cores, so its figures always change. Every eighth is paused, and every fiftieth slow. */
+/**
+ * Returns the report of donor `n`, which computes on four cores, so its figures always change.
+ * Every eighth is paused, and every fiftieth slow.
+ */
 export function crowdReport(
   peer: PeerId,
   n: number,

@@ -13,7 +13,7 @@ interface Entry<Value, Progress> {
 export class SharedTransfers<Key, Value, Progress> {
   readonly #entries = new Map<Key, Entry<Value, Progress>>();
 
-  /** `sizeMax`: how many results are remembered. A rejection is not. */
+  /** `sizeMax` is the number of results that are remembered. A rejection is never remembered. */
   constructor(private readonly sizeMax: number) {}
 
   /** Starts `transfer`, unless one for `key` is under way or has succeeded. */

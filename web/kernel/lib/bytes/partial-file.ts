@@ -2,7 +2,7 @@
 
 export class PartialFile {
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** By segment: how many of its first bytes are here. */
+  /** For each segment, the number of its first bytes that have arrived. */
   readonly #filled: number[];
   readonly #waiters = new Set<(isAbandoned?: boolean) => void>();
 
@@ -18,7 +18,9 @@ export class PartialFile {
     return this.#filled.reduce((sum, bytes) => sum + bytes, 0);
   }
 
-  /** Where a stream has to continue. It is the file's size once nothing is missing. */
+  /**
+   * The offset at which a stream has to continue. It is the file's size once nothing is missing.
+   */
   get firstGap(): number {
     const [index] = this.missingSegments();
     return index === undefined
@@ -30,7 +32,10 @@ export class PartialFile {
     return [...this.#filled.keys()].filter((index) => !this.#has(index));
   }
 
-  /** `offset` must begin a segment, or leave no gap in one. Bytes beyond the end are dropped. */
+  /**
+   * Stores a chunk. `offset` must begin a segment, or leave no gap in one. Bytes beyond the end are
+   * dropped.
+   */
   write(offset: number, chunk: Uint8Array): void {
     const end = Math.min(offset + chunk.length, this.bytes.length);
     if (end <= offset) return;
@@ -43,7 +48,7 @@ export class PartialFile {
     for (const wake of this.#waiters) wake();
   }
 
-  /** Waits for the segment. Undefined if `abandonReads` comes first. */
+  /** Waits for the segment and returns it, or undefined if `abandonReads` comes first. */
   async read(index: number): Promise<Uint8Array | undefined> {
     if (!this.#has(index))
       await new Promise<void>((resolve) => {

@@ -1,4 +1,4 @@
-/** Binary search: how many values pass `isBefore`, given that those that do come first. */
+/** Returns by binary search how many values pass `isBefore`. Those that do must come first. */
 export function partitionPoint<T>(values: readonly T[], isBefore: (value: T) => boolean): number {
   let [low, high] = [0, values.length];
   while (low < high) {

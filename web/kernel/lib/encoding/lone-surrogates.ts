@@ -1,12 +1,15 @@
 // Half of a surrogate pair, as `slice` can leave, is encoded like any other code point (WTF-8).
-// MessagePack's library does that only for short texts, and these correct its long ones.
+// MessagePack's library does that only for short texts, and these functions correct its long ones.
 
 const loneSurrogate = /\p{Surrogate}/u;
 
 const sizeOf = (character: string): number =>
   character.length === 2 ? 4 : character < '\u0080' ? 1 : character < '\u0800' ? 2 : 3;
 
-/** The encoder has written U+FFFD for each, which has three bytes too. The text's bytes stop at `end`. */
+/**
+ * Writes the lone surrogates of an encoded text whose bytes stop at `end`. The encoder has written
+ * U+FFFD for each, which has three bytes too.
+ */
 export function writeLoneSurrogates(text: string, bytes: Uint8Array, end: number): void {
   if (!loneSurrogate.test(text)) return;
   let at = end;
@@ -19,7 +22,10 @@ export function writeLoneSurrogates(text: string, bytes: Uint8Array, end: number
   }
 }
 
-/** The decoder has given three U+FFFD for each, unless the text was short. */
+/**
+ * Restores the lone surrogates of a decoded text. The decoder has given three U+FFFD for each,
+ * unless the text was short.
+ */
 export function withLoneSurrogates(
   text: string,
   bytes: Uint8Array,

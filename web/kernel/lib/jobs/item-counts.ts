@@ -8,7 +8,7 @@ export interface ItemCounts {
   readonly reused?: number | undefined;
 }
 
-/** The items that are left for donors. */
+/** The number of items that are left for donors. */
 export const undecidedCount = ({ items, committed, failed, withdrawn = 0 }: ItemCounts): number =>
   items - committed - failed - withdrawn;
 
@@ -16,11 +16,14 @@ export const undecidedCount = ({ items, committed, failed, withdrawn = 0 }: Item
 export const hasLocalWork = ({ withdrawn = 0, computedLocally = 0 }: ItemCounts): boolean =>
   withdrawn + computedLocally > 0;
 
-/** The items with a result, on either side or from an earlier run. */
+/** The number of items with a result from donors, from the submitter or from an earlier run. */
 export const doneCount = ({ committed, computedLocally = 0, reused = 0 }: ItemCounts): number =>
   committed + computedLocally + reused;
 
-/** The items of both sides and all runs. Those that were never sent are known only once done. */
+/**
+ * The number of items of donors, the submitter and earlier runs. Items that were never sent count
+ * only once they are done.
+ */
 export const totalCount = ({
   items,
   withdrawn = 0,

@@ -1,19 +1,30 @@
-// The rules for a chain: a full state followed by increments. A restore reads all of it, and a merge
-// costs an upload, so they trade one against the other. Pure.
+// The rules for a chain: a full state followed by increments. A restore reads all of it, and a
+// merge costs an upload, so they trade one against the other. Pure.
 import { totalLength } from '../../lib/bytes/buffer-list.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import { checkpointChainMax } from '../../limits.ts';
 
 type Chunks = readonly Uint8Array[];
 
-/** A merge is due when the increments are this many, or this share of the full state. */
+/**
+ * A merge is due when there are this many increments, or they reach this share of the full state.
+ */
 const mergeAtIncrements = 16;
 const mergeAtShare = 1 / 3;
-/** A larger merged increment would soon have to be merged and uploaded again. */
+/**
+ * A merged increment above this share of the full state would soon have to be merged and uploaded
+ * again.
+ */
 const mergedIncrementShareMax = 1 / 4;
-/** Beyond this, an increment saves its sender little, and doubles what the next donor reads. */
+/**
+ * Beyond this share of the full state, an increment saves its sender little, and doubles what the
+ * next donor reads.
+ */
 const urgentIncrementShareMax = 0.9;
-/** A periodic save, a move, a handover and the final save may be requested together. */
+/**
+ * The chain keeps room for this many saves, because a periodic save, a move, a handover and the
+ * final save may be requested together.
+ */
 const savesInFlightMax = 4;
 
 export const isMergeDue = ([full, ...increments]: Chunks): boolean =>
@@ -35,7 +46,10 @@ export function incrementBytesMax([full, ...increments]: Chunks, isPeriodic: boo
 
 export interface Chain {
   readonly chunks: Chunks;
-  /** The number of its first chunk among the run's, so that a reader can tell which are new. */
+  /**
+   * The number of the chain's first chunk among all of the run's, so that a reader can tell which
+   * are new.
+   */
   readonly before: number;
   /** The objects that the first chunks were read from. They need not be stored again. */
   readonly inherited: readonly ObjectId[];
@@ -49,7 +63,10 @@ export interface Merge {
   readonly chunk: Uint8Array;
 }
 
-/** Later increments keep their numbers. Any other chain is returned as it is. */
+/**
+ * Applies a merge, after which later increments keep their numbers. A chain that the merge was not
+ * made from is returned as it is.
+ */
 export function withMerge<C extends Chain>(chain: C, { before, from, end, chunk }: Merge): C {
   if (chain.before !== before || chain.chunks.length < end) return chain;
   const chunks = chain.chunks.toSpliced(from, end - from, chunk);

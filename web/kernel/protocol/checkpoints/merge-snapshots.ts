@@ -13,7 +13,7 @@ import {
   type SnapshotHead,
 } from './snapshot-format.ts';
 
-/** A header is decoded in one turn. */
+/** The size of a header is limited, because it is decoded in one turn of the event loop. */
 const headBytesMax = 2 * 2 ** 20;
 const pagesPerTurn = 2_048;
 
@@ -26,14 +26,17 @@ const headSchema = v.looseObject({
 
 interface Space {
   readonly size: number;
-  /** `bytes` is followed by zeros. `changedIn`: the index of the last snapshot that changed it. */
+  /**
+   * The pages by number. In each, zeros follow `bytes`, and `changedIn` is the index of the last
+   * snapshot that changed it.
+   */
   readonly pages: Map<number, { readonly bytes: Uint8Array; readonly changedIn: number }>;
 }
 type Spaces = ReadonlyMap<number, Space>;
 
 /**
- * One snapshot that replaces those from index `from` on: a full state if that is 0, otherwise an
- * increment. Undefined if the chain is malformed, or the result too large.
+ * Returns one snapshot that replaces those from index `from` on: a full state if that is 0,
+ * otherwise an increment. Returns undefined if the chain is malformed, or the result too large.
  */
 export async function mergeSnapshots(
   chain: readonly Uint8Array[],

@@ -3,12 +3,15 @@
 //   snapshot = header length, header (all plain data, and the list of pages), pages
 import { encodeValue } from '../../lib/encoding/value-codec.ts';
 
-/** Covers this format, and everything that determines what a machine does next. */
+/** The version covers this format, and everything that determines what a machine does next. */
 export const snapshotVersion = 1;
 export const pageBytes = 4_096;
 const lengthBytes = 4;
 
-/** A program's memory or a file's content. Its other pages are unchanged, or zero if they are new. */
+/**
+ * The changed pages of a program's memory or of a file. The other pages are as before, or zero if
+ * they are new.
+ */
 export interface SpaceChange {
   readonly id: number;
   readonly size: number;
@@ -17,12 +20,12 @@ export interface SpaceChange {
 
 export interface SnapshotHead {
   readonly version: number;
-  /** True for an increment on the previous snapshot. */
+  /** Whether this is an increment on the previous snapshot. */
   readonly follows: boolean;
   readonly spaces: readonly SpaceChange[];
 }
 
-/** The last page of a space may be short. */
+/** Returns the length of a page. The last one of a space may be short. */
 export const pageLength = (page: number, size: number): number =>
   Math.min(pageBytes, size - page * pageBytes);
 
@@ -32,7 +35,7 @@ export const changedBytesOf = (spaces: readonly SpaceChange[]): number =>
     0,
   );
 
-/** What precedes the pages. */
+/** Encodes what precedes the pages: the header's length, and the header. */
 export function encodeHead(head: SnapshotHead): Uint8Array<ArrayBuffer> {
   const encoded = encodeValue(head);
   const bytes = new Uint8Array(lengthBytes + encoded.length);

@@ -2,13 +2,15 @@
 import { contract, operation, unmetered } from '../contract.ts';
 import { amount, empty } from '../schemas.ts';
 
-/** A fine clock would let strangers time what the machine does. */
+/**
+ * The clock advances in steps, because a fine one would let strangers time what the machine does.
+ */
 export const clockStepMs = 100;
 
 export const clockContract = contract({
   name: 'clock',
   resources: {
-    /** In ms since 1970, rounded down to `clockStepMs`. */
+    /** The time in ms since 1970, rounded down to `clockStepMs`. */
     time: { get: unmetered(operation('public', empty, amount)) },
   },
   publishes: {},

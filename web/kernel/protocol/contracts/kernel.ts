@@ -38,7 +38,7 @@ export interface UserRequest {
   readonly timeoutMs: number;
 }
 
-/** Refuses by throwing a FaultError. */
+/** Answers a user's request, or refuses it by throwing a FaultError. */
 export type UserListener = (request: UserRequest) => Promise<Uint8Array>;
 
 export const kernelContract = contract({
@@ -46,7 +46,10 @@ export const kernelContract = contract({
   resources: {
     services: {
       query: unmetered(operation('public', empty, listOf(listedServiceSchema, servicesMax))),
-      /** Without a name, one is generated. Faults: 'refused', 'conflict', 'overloaded'. */
+      /**
+       * Registers a service. Without a name, one is generated. Faults: 'refused', 'conflict',
+       * 'overloaded'.
+       */
       create: operation(
         'local',
         v.strictObject({
@@ -56,7 +59,7 @@ export const kernelContract = contract({
         }),
         v.strictObject({ name: v.string() }),
       ),
-      /** Only a user's service. Its pending requests are still answered. */
+      /** Removes a service, which must be a user's. Its pending requests are still answered. */
       delete: operation('local', v.strictObject({ name: v.string() }), empty),
     },
     requests: {
@@ -70,7 +73,7 @@ export const kernelContract = contract({
   },
   publishes: {
     userServices: v.strictObject({ count: natural }),
-    /** From the dispatcher: the request of another peer's user has been approved. */
+    /** The dispatcher publishes this when it has approved a request of another peer's user. */
     userRequest: empty,
   },
 });

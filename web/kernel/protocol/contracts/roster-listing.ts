@@ -29,9 +29,9 @@ export const sealedReportSchema = v.pipe(text(768), v.regex(/^[A-Za-z0-9+/=]*$/)
 
 export const rosterTotalsSchema = v.object({
   machines: natural,
-  /** Machines whose users have agreed to compute, whether or not they may now. */
+  /** The number of machines whose users have agreed to compute, whether or not they may now. */
   donors: natural,
-  /** The cores that may compute now, and those of them that do. */
+  /** `cores` counts the cores that may compute now, and `busy` those of them that do. */
   cores: natural,
   busy: natural,
   groups: natural,
@@ -47,7 +47,10 @@ export const listingRequestSchema = v.object({
 });
 export type ListingRequest = v.InferOutput<typeof listingRequestSchema>;
 
-/** The server vouches for the first three, which the tab proved when it joined. */
+/**
+ * One tab in a listing. The server vouches for its peer, identity and store, which the tab proved
+ * when it joined.
+ */
 const listingEntrySchema = v.object({
   peer: peerIdSchema,
   identity: identityIdSchema,
@@ -61,12 +64,12 @@ export const listingSchema = v.object({
   groups: listOf(
     v.object({
       group: groupIdSchema,
-      /** Set for a group of dormant donors, which have no links with each other. */
+      /** This is set for a group of dormant donors, which have no links with each other. */
       isDormant: v.optional(v.literal(true)),
       tabs: natural,
-      /** What a member has reported; null until one has. */
+      /** The figures that a member has reported for the group, or null until one has. */
       stats: v.nullable(groupStatsSchema),
-      /** Only for a group that is listed. */
+      /** The group's tabs, which are given only if the group is listed. */
       peers: v.optional(listOf(peerIdSchema, groupMembersMax)),
     }),
     censusGroupsMax,

@@ -18,19 +18,19 @@ import { openedGroupsMax, rosterTotalsSchema } from './roster-listing.ts';
 import { groupStatsSchema } from './census.ts';
 import { itemTimeSchema } from './executor.ts';
 
-/** So many hex digits of a job's id tell the jobs of a network apart. */
+/** This many hex digits of a job's id tell the jobs of a network apart. */
 export const jobPrefixChars = 12;
 
 /** All that a tab tells the viewers of the roster. */
 export const statusReportSchema = v.object({
-  /** The display name; '' if its user has chosen none. */
+  /** The display name, or '' if the tab's user has chosen none. */
   name: text(200),
-  /** '' outside a browser. */
+  /** The kind of browser, or '' outside a browser. */
   browser: text(20),
   offer: v.nullable(v.pick(offerSchema, ['state', 'reason', 'sandbox'])),
-  /** Committed since the tab was opened. */
+  /** The number of items that the tab has committed since it was opened. */
   items: natural,
-  /** The mean time of the latest `items` of the job that it computed last. */
+  /** The mean time of the latest `items` of the job that the tab computed last. */
   itemTime: v.nullable(
     v.object({
       ...itemTimeSchema.entries,
@@ -77,7 +77,10 @@ const rosterSchema = v.strictObject({
   ),
   /** Only the machines of listed groups appear, and the viewer's own comes first. */
   machines: v.array(rosterMachineSchema),
-  /** 'groups': only some groups are listed. 'offline': only this tab's group is known. */
+  /**
+   * How much of the network is listed. 'groups': only some groups are listed. 'offline': only this
+   * tab's group is known.
+   */
   extent: v.picklist(['whole', 'groups', 'offline']),
 });
 export type Roster = v.InferOutput<typeof rosterSchema>;
@@ -86,8 +89,9 @@ export const rosterContract = contract({
   name: 'roster',
   resources: {
     /**
-     * Has the listed tabs report for a while, and wakes none of them. A caller that asks only once
-     * sets `awaitsSilence`, to wait until each tab has either answered or counts as silent.
+     * Returns the roster. It makes the listed tabs report for a while, but wakes none of them. A
+     * caller that asks only once sets `awaitsSilence`, to wait until each tab has either answered
+     * or counts as silent.
      */
     machines: {
       query: operation(
@@ -99,7 +103,7 @@ export const rosterContract = contract({
         rosterSchema,
       ),
     },
-    /** From what the server knows anyway, so no other tab is asked. */
+    /** Returns the totals from what the server knows anyway, so no other tab is asked. */
     totals: { get: operation('local', empty, rosterTotalsSchema) },
   },
   publishes: {},

@@ -11,11 +11,14 @@ export const storageContract = contract({
   resources: {
     values: {
       get: operation('public', empty, empty),
-      /** The caller's entries, sorted by key: all, or those below the URI's path. */
+      /** Lists the caller's entries, sorted by key: all, or those below the URI's path. */
       query: operation('public', empty, v.array(v.strictObject(entry))),
-      /** `durable` is false if the value ends with this peer, which accepts only its own then. */
+      /**
+       * Stores a value. `durable` is false if the value ends with this peer, which then accepts
+       * only its own values.
+       */
       replace: operation('public', empty, v.strictObject({ ...entry, durable: v.boolean() })),
-      /** Replies whether there was a value. */
+      /** Deletes a value, and replies whether there was one. */
       delete: unmetered(operation('public', empty, v.boolean())),
     },
   },

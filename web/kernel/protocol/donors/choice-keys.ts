@@ -1,4 +1,4 @@
-// Where a store has what its donor has chosen, in the table `meta`.
+// The keys in the table `meta` under which a store keeps its donor's choices.
 
 export const consentKey = 'resources/consent';
 export const limitsKey = 'resources/limits';

@@ -6,7 +6,7 @@ export interface MachineTab {
   readonly peer: PeerId;
   readonly identity: IdentityId;
   readonly store: StoreId | null;
-  /** A dormant donor names no store, although it has one. */
+  /** Whether the tab is a dormant donor, which names no store, although it has one. */
   readonly isDormant?: boolean;
 }
 
@@ -16,7 +16,10 @@ export interface Machine<Tab extends MachineTab> {
   readonly peers: readonly PeerId[];
 }
 
-/** In the order of their first tabs. Two stores of one identity are two browsers. */
+/**
+ * Groups tabs into machines, in the order of their first tabs. Two stores of one identity are two
+ * browsers.
+ */
 export function machinesOf<Tab extends MachineTab>(tabs: readonly Tab[]): Machine<Tab>[] {
   const isLeader = ({ store, isDormant }: Tab) => store !== null || isDormant === true;
   const firstLeaders = new Map(

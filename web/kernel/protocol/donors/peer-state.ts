@@ -45,7 +45,10 @@ const workMessages = {
   preparing: 'That tab is preparing to compute.',
 };
 
-/** An offer is a sample, which may fall between two parts. Its rate covers the last seconds. */
+/**
+ * Returns the work that an offer shows. An offer is a sample, which may fall between two parts, but
+ * its rate covers the last seconds.
+ */
 function workOf({ reason, sandbox }: Workload): keyof typeof workMessages | undefined {
   const { workersAllowed, workersRunning, claimed, itemsPerSecond } = sandbox;
   if (workersRunning > 0) return 'computing';

@@ -1,5 +1,5 @@
-// A fault frame has no field for a subcode, so these messages stand for theirs on the wire. They are
-// read here and nowhere else. Rewording one needs a new `wireVersion`.
+// A fault frame has no field for a subcode, so these messages stand for theirs on the wire. They
+// are read here and nowhere else. Rewording one needs a new `wireVersion`.
 import type { FaultSubcode } from '../../lib/outcome.ts';
 import {
   ledgerFullMessage,

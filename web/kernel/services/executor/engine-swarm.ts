@@ -16,10 +16,16 @@ import { storesForOthers, type Member } from '../../protocol/contracts/membershi
 import type { Bus } from '../../service.ts';
 
 const sourcesMax = 3;
-/** Two, so that a source's uplink does not idle for a round trip after each segment. */
+/**
+ * Each source gets two requests at a time, so that its uplink does not idle for a round trip after
+ * each segment.
+ */
 const requestsPerSource = 2;
 const surveyMsMax = 3_000;
-/** Later members wait longer, so that only the first behind a stalled one turns to the site. */
+/**
+ * How long a member waits for a segment. Later members wait longer, so that only the first behind a
+ * stalled one turns to the site.
+ */
 const segmentMsMax = (position: number) => 20_000 + 2_000 * position;
 
 interface EngineName {
@@ -29,16 +35,19 @@ interface EngineName {
 
 interface Place {
   readonly peer: PeerId;
-  /** 0 for a member that has the whole engine. */
+  /** The member's place in the line, or 0 if it has the whole engine. */
   readonly ticket: number;
 }
 
 const byTicket = (a: Place, b: Place) => a.ticket - b.ticket || (a.peer < b.peer ? -1 : 1);
 
 export class EngineSwarm {
-  /** This tab comes first. */
+  /** The group's members, of which this tab comes first. */
   members: readonly Member[] = [];
-  /** Of the engines that this tab is loading. `value` is absent until it has been `chosen`. */
+  /**
+   * The tickets for the engines that this tab is loading. `value` is absent until it has been
+   * `chosen`.
+   */
   readonly #tickets = new Map<string, { readonly chosen: Promise<number>; value?: number }>();
 
   constructor(
@@ -46,7 +55,7 @@ export class EngineSwarm {
     private readonly bus: Bus,
   ) {}
 
-  /** Like `Sandbox.fetchEngine`. */
+  /** Fetches an engine as `Sandbox.fetchEngine` does, but from other members where possible. */
   async fetch(
     runtime: Runtime,
     onProgress: (progress: Transfer) => void,
@@ -74,21 +83,26 @@ export class EngineSwarm {
     return (await engine.isComplete()) ? 0 : null;
   }
 
-  /** @throws FaultError 'not-found' */
+  /** Returns a segment of an engine for another member. @throws FaultError 'not-found' */
   async serve(name: EngineName, index: number): Promise<Uint8Array> {
     const bytes = await this.#offered(name)?.read(index);
     if (bytes === undefined) throw new FaultError('not-found', 'This tab lacks that segment.');
     return bytes;
   }
 
-  /** Only with the donor's consent to hold data for others, and within their limits on traffic. */
+  /**
+   * Returns the engine if this tab may pass it on: only with the donor's consent to hold data for
+   * others, and within their limits on traffic.
+   */
   #offered({ runtime, id }: EngineName): SharedEngine | undefined {
     const [own] = this.members;
     const engine = this.platform.sandbox.sharedEngine?.(runtime);
     return own !== undefined && storesForOthers(own) && engine?.id === id ? engine : undefined;
   }
 
-  /** Ends when the engine is whole, or no member is left to ask. The site sends the rest. */
+  /**
+   * Reads segments until the engine is whole, or no member is left to ask. The site sends the rest.
+   */
   async #readFromMembers(name: EngineName, engine: SharedEngine): Promise<void> {
     const entry: { chosen: Promise<number>; value?: number } = {
       chosen: this.#survey(name, false).then(
@@ -126,7 +140,7 @@ export class EngineSwarm {
       await Promise.all(Array.from({ length: sourcesMax }, readFromNearest));
   }
 
-  /** The members that have the engine or are loading it. */
+  /** Lists the members that have the engine or are loading it. */
   async #survey(name: EngineName, waitsForChoice: boolean): Promise<Place[]> {
     const { bus } = this;
     // What passes through the server takes as much of its uplink as a download.

@@ -4,13 +4,14 @@ import type { JobId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
 import type { ItemTime } from '../../protocol/contracts/executor.ts';
 
-// The mean covers at least this much, so it follows a change within seconds, but not a single item.
+// The mean covers at least this time and this many items, so it follows a change within seconds,
+// but not a single item.
 const windowMsMin = 10_000;
 const windowItemsMin = 16;
-/** Shorter batches are merged, which bounds their number. */
+/** Batches that are shorter than this are merged, which bounds their number. */
 const batchMsMin = 250;
 const jobsMax = 8;
-/** A result is expected within this time, and that of two items. */
+/** An item time stays current for this long after the last result, plus the time of two items. */
 const currentMs = 60_000;
 
 interface Batch {
@@ -19,7 +20,7 @@ interface Batch {
 }
 
 export class ItemTimeMeter {
-  /** The jobs that take turns on this tab's cores, the latest last. */
+  /** The batches of each job that takes turns on this tab's cores, with the latest job last. */
   readonly #batchesByJob = new Map<JobId, Batch[]>();
   #recordedAt = -Infinity;
 

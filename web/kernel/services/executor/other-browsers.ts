@@ -1,5 +1,5 @@
-// Decides what a donor in WebKit does with an item that exceeds its limits, such as its small stack.
-// Pure.
+// Decides what a donor in WebKit does with an item that exceeds its limits, such as its small
+// stack. Pure.
 import type { Member } from '../../protocol/contracts/membership.ts';
 import { isChecked, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
 
@@ -7,8 +7,9 @@ const donatesInOtherBrowser = ({ status, offer }: Member) =>
   status === 'alive' && offer !== null && offer.state !== 'off' && !offer.sandbox.webKit;
 
 /**
- * In a checked job the failure would be a vote, which either this donor or an honest one would lose.
- * Otherwise the item fails if no other browser is there to try, because it may recurse without end.
+ * Whether to leave the item to another browser. In a checked job its failure would be a vote, which
+ * either this donor or an honest one would lose. Otherwise the item fails if no other browser is
+ * there to try, because it may recurse without end.
  */
 export const needsOtherBrowser = (manifest: JobManifest, members: readonly Member[]): boolean =>
   isChecked(manifest) || members.some(donatesInOtherBrowser);

@@ -6,7 +6,10 @@ import type { Clock } from '../../platform.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { JobLog } from './storage/job-log.ts';
 
-/** Counting checks, rather than time, keeps this machine's own sleep from pausing a job. */
+/**
+ * A job pauses after this many checks without a heartbeat. Counting checks, rather than time, keeps
+ * this machine's own sleep from pausing a job.
+ */
 const missesMax = 5;
 
 export interface CallerMonitorDeps {
@@ -17,7 +20,7 @@ export interface CallerMonitorDeps {
 }
 
 export class CallerMonitor {
-  /** `sentAt` is by the caller's clock. */
+  /** Each attached job's latest heartbeat. `sentAt` is by the caller's clock. */
   readonly #latest = new Map<JobLog, { readonly sentAt: number; misses: number }>();
   readonly #timer: Timer;
 
@@ -25,7 +28,7 @@ export class CallerMonitor {
     this.#timer = new Timer(deps.clock, () => this.#check());
   }
 
-  /** Call after each change of a job, before it is published. */
+  /** Notes a job's heartbeat. Call it after each change of a job, before it is published. */
   observe(log: JobLog): void {
     const { release } = log;
     const latest = this.#latest.get(log);
@@ -33,8 +36,8 @@ export class CallerMonitor {
       this.#latest.delete(log);
       log.isCallerAway = false;
     } else if (release.at !== latest?.sentAt) {
-      // A tab that has just been opened must not compute for a caller that left long ago. If a clock
-      // is merely wrong, the next heartbeat corrects this.
+      // A tab that has just been opened must not compute for a caller that left long ago. If a
+      // clock is merely wrong, the next heartbeat corrects this.
       log.isCallerAway = latest === undefined && this.#isOld(release.at);
       if (log.isCallerAway) this.deps.follow(log.id);
       this.#latest.set(log, { sentAt: release.at, misses: 0 });

@@ -2,12 +2,12 @@
 // each late ack causes indirect pings, which would overload a slow line or machine further.
 import { probeEveryMs, suspectAfterMs } from '../../limits.ts';
 
-/** The least that the paper allows. */
+/** A period lasts three round trips, which is the least that the SWIM paper allows. */
 const roundTripsPerPeriod = 3;
 const samplesMax = 7;
 
 export class ProtocolPeriod {
-  /** Of the latest acks, from any member and by any route. */
+  /** The round-trip times of the latest acks, from any member and by any route. */
   readonly #roundTrips: number[] = Array<number>(samplesMax).fill(0);
   #ms = probeEveryMs;
 
@@ -18,7 +18,7 @@ export class ProtocolPeriod {
   onAck(rttMs: number): void {
     this.#roundTrips.shift();
     this.#roundTrips.push(rttMs);
-    // The median, so that one slow member does not delay the detection of others.
+    // The median is used, so that one slow member does not delay the detection of others.
     const median = this.#roundTrips.toSorted((a, b) => a - b)[samplesMax >> 1]!;
     const ms = Math.round(roundTripsPerPeriod * median);
     this.#ms = Math.min(suspectAfterMs, Math.max(probeEveryMs, ms));

@@ -13,12 +13,12 @@ const saveAfterMs = 1_000;
 
 interface Named {
   readonly identity: IdentityId;
-  /** '' if the user has none. */
+  /** The display name, or '' if the user has none. */
   readonly name: string;
 }
 
 export class NameBook {
-  /** The name that changed last comes last. */
+  /** The names by identity, in the order of their last changes. */
   readonly #names = new Map<IdentityId, string>();
   readonly #saveTimer: Timer;
 
@@ -60,7 +60,7 @@ export class NameBook {
     this.context.publish('names', { names: this.list() });
   }
 
-  /** A failed write only loses names that their users may tell again. */
+  /** Saves the others' names. A failed write only loses names that their users may tell again. */
   #save(): void {
     const value = this.list().filter(({ identity }) => identity !== this.context.self.identity);
     void this.context.platform.storage.write([{ table: 'meta', key: metaKey, value }]);

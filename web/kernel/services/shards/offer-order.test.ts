@@ -8,7 +8,10 @@ const stepMs = 10_000;
 const placesPerGroup = 4;
 const usual = { priority: 0, createdAt: 0, undecidedItems: 1 };
 
-/** Each group serves the first offers. Returns the longest time that an honest one went unserved. */
+/**
+ * Lets each group serve its first offers. Returns the longest time that an honest submitter went
+ * unserved.
+ */
 function longestWaitMs({ submitters = 20, groups = 1, liars = 0 }): number {
   const turns = Array.from({ length: groups }, () => new SubmitterTurns());
   const servedAt = new Map<IdentityId, number>();

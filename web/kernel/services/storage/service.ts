@@ -16,7 +16,7 @@ import { chargeOf, ValueStore, type Address, type Entry } from './value-store.ts
 
 const sweepEveryMs = 60_000;
 const waitingMax = 256;
-/** Of the room for values, so that one identity leaves some for others. */
+/** One identity may take this share of the room for values, so that it leaves some for others. */
 const shareOfOne = 1 / 4;
 const MiB = 1024 * 1024;
 const hourMs = 3_600_000;
@@ -28,7 +28,7 @@ export const storageService: ServiceFactory<typeof storageContract> = (context) 
   const turns = new Semaphore(1, waitingMax);
   let denied = nothingDenied;
 
-  /** One request at a time, so that concurrent writes cannot exceed a quota together. */
+  /** Runs one request at a time, so that concurrent writes cannot exceed a quota together. */
   const inTurn = <T>(task: () => T | Promise<T>) => turns.run(() => store.load().then(task));
 
   /** Counts the values against the donor's storage limit. Returns whether `moreBytes` fit too. */
@@ -59,7 +59,7 @@ export const storageService: ServiceFactory<typeof storageContract> = (context) 
     if (local) return;
     if (!durable) throw new FaultError('refused', 'The peer has no persistent storage.');
     const isLending = donating || platform.profileRole === 'store';
-    // One message for both, because the block list is private.
+    // Both cases get the same message, because the block list is private.
     if (identity !== self.identity && (!isLending || limits.never.includes(identity)))
       throw new FaultError('refused', 'The peer has not agreed to store your data.');
   }
@@ -78,7 +78,7 @@ export const storageService: ServiceFactory<typeof storageContract> = (context) 
   async function replace(call: Call) {
     const [value] = call.buffers;
     if (value === undefined) throw new FaultError('malformed', 'There is no value to store.');
-    // A whole hour, because a finer date would reveal the clock.
+    // The expiry is rounded up to a whole hour, because a finer date would reveal the clock.
     const expiresAt = Math.ceil((platform.clock.wall() + jobLifeMsDefault) / hourMs) * hourMs;
     const entry = { ...addressOf(call), bytes: value.length, expiresAt };
     const resources = unwrap(await resourcesClient.getState(context)).body;

@@ -7,7 +7,10 @@ import { amount, identityIdSchema, natural } from '../../protocol/schemas.ts';
 
 const entryPrefix = 'storage/entries/';
 const valuePrefix = 'storage/values/';
-/** Covers an entry's keys, and bounds the number of tiny values. */
+/**
+ * Each entry is charged this much extra, which covers its keys and bounds the number of tiny
+ * values.
+ */
 const entryOverheadBytes = 4 * 1024;
 
 const entrySchema = v.object({
@@ -21,18 +24,18 @@ export type Address = Pick<Entry, 'owner' | 'key'>;
 
 const idOf = ({ owner, key }: Address) => `${owner}/${key}`;
 
-/** What the entries count against quotas. */
+/** Returns the bytes that the entries count against quotas. */
 export const chargeOf = (entries: readonly (Entry | undefined)[]): number =>
   entries.reduce((sum, entry) => sum + (entry ? entry.bytes + entryOverheadBytes : 0), 0);
 
-/** Its methods throw a FaultError if the storage fails. */
+/** Stores users' values. Its methods throw a FaultError if the storage fails. */
 export class ValueStore {
   readonly #index = new Map<string, Entry>();
   #isLoaded = false;
 
   constructor(private readonly storage: Storage) {}
 
-  /** Idempotent. */
+  /** Reads the index from disk. Later calls do nothing. */
   async load(): Promise<void> {
     if (this.#isLoaded) return;
     for (const [, entry] of unwrap(await this.storage.entries('meta', entryPrefix)))

@@ -42,7 +42,10 @@ export class SignedStatements {
     evictOldest(this.#removed.set(job.id, job), removedJobsMax);
   }
 
-  /** Signs the saved statement of an own job. Undefined if there is nothing new to sign. */
+  /**
+   * Signs the saved statement of one of this identity's jobs. Returns undefined if there is nothing
+   * new to sign.
+   */
   async sign(job: JobId): Promise<SignedStatement | undefined> {
     const store = await this.openStore();
     const entry = store.get(job);
@@ -84,7 +87,7 @@ export class SignedStatements {
         (isWitnessed &&
           job?.state !== 'cancelled' &&
           callsIn(statement) < callsIn(saved.statement)));
-    // The date decides the rates, so the manifest's stands.
+    // The date decides the rates, so the manifest's date takes precedence.
     const dated = {
       ...statement,
       createdAt: (job?.manifest ?? saved?.statement)?.createdAt ?? createdAt,

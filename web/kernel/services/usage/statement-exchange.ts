@@ -35,7 +35,7 @@ import { isSigned, type SignedStatements } from './signed-statements.ts';
 import type { StatementReports } from './statement-reports.ts';
 import { type StatementStore, type StoredStatement } from './statement-store.ts';
 
-/** Few, or each holder would send the same statements. */
+/** Only a few holders are asked at a time, or each would send the same statements. */
 const concurrentPullsMax = 3;
 const cursorsMax = 1_024;
 const submittersAnnouncedMax = 64;
@@ -43,9 +43,12 @@ const replyBytesTarget = 256 * 1024;
 const replyTimeoutMs = 30_000;
 
 interface PullOptions {
-  /** Without it, reports are ignored. */
+  /** The identities of the site's own stores. Without this list, unsigned reports are ignored. */
   readonly siteStores?: readonly IdentityId[];
-  /** Ask only a few members of this group, because all of a job's donors may be asking. */
+  /**
+   * If this is set, only a few members of that group are asked, because all of a job's donors may
+   * be asking.
+   */
   readonly home?: GroupId;
 }
 
@@ -130,8 +133,8 @@ export class StatementExchange {
   }
 
   /**
-   * Fetches from the store nodes, the members, and the groups that the tracker names. False if it
-   * is still doing so after `waitMs`.
+   * Fetches statements from the store nodes, the members, and the groups that the tracker names.
+   * Returns false if it is still doing so after `waitMs`.
    */
   async pull(
     selection: StatementSelection,
@@ -153,7 +156,7 @@ export class StatementExchange {
     return isDone;
   }
 
-  /** @throws FaultError */
+  /** Fetches the statements that this tab lacks from one holder. @throws FaultError */
   async #pullFrom(
     peer: PeerId,
     selection: StatementSelection,
@@ -184,7 +187,7 @@ export class StatementExchange {
     }
   }
 
-  /** @throws FaultError */
+  /** Parses a holder's record of a statement, and accepts what it contains. @throws FaultError */
   async #accept(
     bytes: Uint8Array,
     from: PeerId,

@@ -6,13 +6,16 @@ import { callsIn, withEarlierAmounts } from './compute-statement.ts';
 const workIn = ({ lines }: Statement): string =>
   lines.map(({ month, giver, used }) => [month, giver, used.calls, used.cpuMs].join()).join();
 
-/** Whether both credit the same items and time, whatever else they have measured. */
+/** Whether both statements credit the same items and time, whatever else they have measured. */
 export const isSameWork = (a: Statement, b: Statement): boolean => workIn(a) === workIn(b);
 
 const timeIn = ({ lines }: Statement): number =>
   lines.reduce((sum, { used }) => sum + (used.cpuMs ?? 0), 0);
 
-/** Equal for statements that say the same, whatever events they were made from. */
+/**
+ * Returns a text that is equal for statements that say the same, whatever events they were made
+ * from.
+ */
 export const contentOf = ({ lines, pending, unread, ended, final }: Statement): string =>
   JSON.stringify([lines, pending, unread, ended, final]);
 

@@ -36,7 +36,9 @@ export class StatementReports {
       evictOldest(this.#unconfirmed.set(report.id, report), unconfirmedMax);
   }
 
-  /** For a job that is not in the ledger. */
+  /**
+   * Returns the statement of a job that is not in the ledger, continued by a report if one fits.
+   */
   continued(saved: Statement, self: string): Statement & { unconfirmed?: true; outdated?: true } {
     const report = this.#unconfirmed.get(saved.id);
     if (report !== undefined && continues(report, saved))

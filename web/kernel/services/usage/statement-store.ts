@@ -14,17 +14,17 @@ import {
 import { amount, natural } from '../../protocol/schemas.ts';
 import type { ExpiryClock } from '../../runtime/expiry-clock.ts';
 
-/** Eviction ranks all statements, so it makes room for more than one. */
+/** Eviction empties the store to this share. It ranks all statements, so it makes room for many. */
 const fillAfterEviction = 0.95;
 
 const entrySchema = v.object({
   statement: statementSchema,
-  /** How many the job had here when the statement was last compared with them. */
+  /** How many events the job had here when the statement was last compared with them. */
   events: natural,
   at: amount,
-  /** The submitter's latest statement. `statement` may be ahead of it. */
+  /** The submitter's latest signed statement. `statement` may be ahead of it. */
   signed: v.optional(signedStatementSchema),
-  /** This tab never saw the job, so only the signer says that the id is its own. */
+  /** This is set if this tab never saw the job, so only the signer says that the id is its own. */
   unwitnessed: v.optional(v.literal(true)),
 });
 export type StoredStatement = v.InferOutput<typeof entrySchema>;
@@ -41,13 +41,19 @@ interface StoreContext {
   readonly expiryClock: Pick<ExpiryClock, 'time'>;
 }
 
-/** Includes the signer, so that nobody can occupy the id of another's job. */
+/**
+ * The key of an unwitnessed statement includes its signer, so that nobody can occupy the id of
+ * another's job.
+ */
 const unwitnessedKey = ({ id, submitter }: Pick<Statement, 'id' | 'submitter'>) =>
   `${id}-${submitter}`;
 const keyOf = ({ statement, unwitnessed }: StoredStatement): string =>
   unwitnessed ? unwitnessedKey(statement) : statement.id;
 
-/** Before format 19, a job's statement did not name its submitter, nor a signature its network. */
+/**
+ * Upgrades an old entry. Before format 19, a job's statement did not name its submitter, nor a
+ * signature its network.
+ */
 function upgraded(entry: StoredStatement): StoredStatement {
   const { statement, events, at } = entry;
   if (statement.submitter !== undefined || events === 0) return entry;
@@ -55,7 +61,7 @@ function upgraded(entry: StoredStatement): StoredStatement {
 }
 
 export class StatementStore {
-  /** In the order of their last changes. */
+  /** The statements, in the order of their last changes. */
   readonly #slots = new Map<string, Slot>();
   #bytes = 0;
   #sequence = 0;
@@ -78,12 +84,12 @@ export class StatementStore {
     return store;
   }
 
-  /** With `submitter`, it may be an unwitnessed one. */
+  /** Returns a job's statement. If `submitter` is given, that may be an unwitnessed one. */
   get(id: string, submitter?: IdentityId): StoredStatement | undefined {
     return (this.#slots.get(id) ?? this.#slots.get(unwitnessedKey({ id, submitter })))?.entry;
   }
 
-  /** Those that have changed since the sequence number `after`, the oldest first. */
+  /** Lists the statements that have changed since the sequence number `after`, the oldest first. */
   list(after = 0): Slot[] {
     return [...this.#slots.values()].filter(
       ({ entry, sequence }) =>
@@ -91,7 +97,7 @@ export class StatementStore {
     );
   }
 
-  /** Takes effect at once, and resolves when it is on disk. */
+  /** Stores a statement, which is visible at once. Resolves when it is on disk. */
   async put(fields: Omit<StoredStatement, 'at'>): Promise<void> {
     const { clock, storage, report } = this.context.platform;
     const entry = { ...fields, at: clock.wall() };
@@ -134,8 +140,9 @@ export class StatementStore {
   }
 
   /**
-   * Anybody can sign statements, so unwitnessed ones go first, and this identity's last. Within
-   * each class, the submitter that takes the most room loses its oldest.
+   * Evicts statements from a full store. Anybody can sign statements, so unwitnessed ones go first,
+   * and this identity's last. Within each class, the submitter that takes the most room loses its
+   * oldest.
    */
   *#evict(): Generator<WriteOp> {
     const fill = () => Math.max(this.#slots.size / statementsMax, this.#bytes / statementsBytesMax);

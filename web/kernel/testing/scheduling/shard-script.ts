@@ -18,18 +18,18 @@ export class ShardScript extends Script {
   #itemMs: number | null = null;
   #newFrom = 0;
 
-  /** `groups home=1 b=4`: their workers. */
+  /** Declares the groups and their numbers of workers, as in `groups home=1 b=4`. */
   groups(_: string[], workers: Options): void {
     for (const [name, count] of Object.entries(workers))
       this.#groups.set(name, { workers: Number(count), leases: [], deliveredItems: 1e6 });
   }
 
-  /** How long an item takes. */
+  /** Sets how long an item takes. */
   item([time]: string[]): void {
     this.#itemMs = msOf(time!);
   }
 
-  /** Each range is a batch. */
+  /** Appends each range of items as a batch. */
   append(ranges: string[]): void {
     for (const items of ranges)
       this.#batches.push({
@@ -39,7 +39,7 @@ export class ShardScript extends Script {
       });
   }
 
-  /** A census of the home has had time to see runs of all items, and found none. */
+  /** Simulates a census of the home that has had time to see runs of all items, and found none. */
   census(): void {
     this.#newFrom = this.#batches.at(-1)!.range[1];
   }
@@ -52,7 +52,7 @@ export class ShardScript extends Script {
         .filter(({ pending }) => pending.length > 0);
   }
 
-  /** No group reports any progress for that long. */
+  /** Lets time pass in which no group reports any progress. */
   wait([time]: string[]): void {
     for (const group of this.#groups.values())
       group.leases = group.leases.map((lease) => ({

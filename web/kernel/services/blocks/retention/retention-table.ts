@@ -24,14 +24,14 @@ export interface RetentionEntry {
 }
 
 export interface TableLimits {
-  /** Of one identity. */
+  /** The most records of state 'kept' that one identity may have. */
   readonly keptMax: number;
   readonly finalMax: number;
   readonly allMax: number;
 }
 
 const defaultLimits: TableLimits = {
-  // The jobs of older ones have made room for later jobs anyway.
+  // The jobs of older records have made room for later jobs anyway.
   keptMax: 2 * jobsPerIdentityMax,
   finalMax: deletionsPerIdentityMax,
   allMax: retentionRecordsMax,
@@ -44,7 +44,10 @@ export const keyOf = ({
 }: Pick<RetentionRecord, 'owner' | 'subject' | 'usedBy'>): string =>
   retentionKey(owner, subject + usedBy);
 
-/** Each kind has its own limit, so that a flow of small jobs displaces nothing that keeps data. */
+/**
+ * Classifies a record. Each kind has its own limit, so that a flow of small jobs displaces nothing
+ * that keeps data.
+ */
 function kindOf({
   state,
   extendedTo,
@@ -60,7 +63,7 @@ const versionOf = ({ record, signed }: RetentionEntry): number[] => [
   ...retentionVersion(record),
   ...signed.signature,
 ];
-/** A signature is as good as a hash of what it signs. */
+/** Chooses an entry's bucket by its signature, which is as good as a hash of what it signs. */
 export const bucketOf = ({ signed }: RetentionEntry): number => signed.signature[0] ?? 0;
 
 const isOlder = (a: RetentionRecord, b: RetentionRecord): boolean =>
@@ -71,11 +74,11 @@ const oldestOf = (share: ReadonlySet<RetentionEntry>): RetentionEntry =>
 export class RetentionTable {
   /** For each bucket, the XOR of its entries' hashes. */
   readonly digests = new Uint8Array(retentionBuckets * retentionDigestBytes);
-  /** The same for all entries. */
+  /** The XOR of the hashes of all entries. */
   readonly digest = new Uint8Array(retentionDigestBytes);
   readonly #entries = new Map<string, RetentionEntry>();
   readonly #shares = new Map<string, Set<RetentionEntry>>();
-  /** By their file. */
+  /** The holds on each file. */
   readonly #holds = new Map<string, Set<RetentionRecord>>();
 
   /** Whether this tab stores data of the retention record's subject. */
@@ -95,7 +98,7 @@ export class RetentionTable {
     return [...this.#entries.values()];
   }
 
-  /** Those that name this job or file, by any owner. For an identity: its extensions. */
+  /** Returns any owner's entries that name this job or file, or for an identity its extensions. */
   about(id: string): RetentionEntry[] {
     const matches = ({ job, subject, owner, extendedTo }: RetentionRecord) =>
       job === id || subject === id || (owner === id && extendedTo !== undefined);

@@ -11,7 +11,10 @@ import { expiryOf, retentionOf } from '../../../protocol/objects/retention.ts';
 import { isNewer } from '../../../gossip/gossip.ts';
 
 export class RetentionIndex {
-  /** With extensions. Apart from the others, which must not crowd them out. */
+  /**
+   * The final records and the extensions. They are stored apart, so that other records cannot crowd
+   * them out.
+   */
   readonly #final = new Map<string, RetentionRecord>();
   readonly #kept = new Map<string, RetentionRecord>();
 
@@ -20,7 +23,7 @@ export class RetentionIndex {
     return this.#final.get(key) ?? this.#kept.get(key);
   }
 
-  /** Returns whether the retention record is news. */
+  /** Adds a retention record, and returns whether it is news. */
   add(record: RetentionRecord): boolean {
     if (record.usedBy !== undefined) return false;
     const known = this.of({ submitter: record.owner, nonce: record.subject });

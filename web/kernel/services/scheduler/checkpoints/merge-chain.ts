@@ -3,8 +3,8 @@ import type { Sandbox } from '../../../platform.ts';
 import { sparesFullState, type Chain, type Merge } from '../../../protocol/checkpoints/chain.ts';
 
 /**
- * Most programs change the same pages again and again. Their increments collapse into a small one,
- * and the full state need not be uploaded again.
+ * Merges only the increments if possible. Most programs change the same pages again and again.
+ * Their increments collapse into a small one, and the full state need not be uploaded again.
  */
 export async function mergeChain(
   sandbox: Pick<Sandbox, 'mergeChunks'>,

@@ -24,7 +24,9 @@ export async function isCutOff(bus: Bus, owner: IdentityId): Promise<boolean> {
   return view.ok && areAllSuspected(bus, view.value.body, owner);
 }
 
-/** Resolves once one of those members is alive, or all are gone. */
+/**
+ * Resolves once a member that would store objects for `owner` is alive, or all of them are gone.
+ */
 export const waitWhileCutOff = (bus: Bus, owner: IdentityId): Promise<void> =>
   new Promise((resolve) => {
     const cancel = bus.watch(membershipContract, 'view', (view) => {

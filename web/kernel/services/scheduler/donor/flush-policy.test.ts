@@ -5,7 +5,10 @@ import { isFlushDue } from './flush-policy.ts';
 
 const [donor, other] = [member(1, 0).peer, member(2, 0).peer];
 
-/** When a run of items of `itemMs` first commits, if others take 300 ms and its donor took `ownMs`. */
+/**
+ * Returns the time at which a run of items of `itemMs` first commits, if others take 300 ms and its
+ * donor took `ownMs`.
+ */
 function firstFlushMs(itemMs: number, ownMs: number): number {
   const times = new ItemTimes();
   times.onResult(donor, { items: 1, tookMs: ownMs });

@@ -3,9 +3,12 @@
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import { patienceMs } from '../timing.ts';
 
-/** A turn lasts this many times as long as its start, so a fifth of the time is lost at most. */
+/**
+ * A turn lasts this many times as long as its interpreter's start, so a fifth of the time is lost
+ * at most.
+ */
 const turnPerStart = 5;
-/** Whatever the start costs, or pretends to. */
+/** No turn lasts longer than this, whatever its start costs or pretends to cost. */
 export const turnMsMax = 90_000;
 /** A core's next part may begin this long before the end of its last one is reported. */
 const handoverMs = 500;
@@ -14,7 +17,7 @@ const handoverMs = 500;
 export interface TimedRun {
   readonly record: RecordId;
   readonly job: JobId;
-  /** How many items it has finished; 0 if it was cut short. */
+  /** How many items the part has finished, or 0 if it was cut short. */
   readonly items: number;
   readonly ranMs: number;
 }
@@ -34,7 +37,7 @@ interface Turn {
 export class CoreTurns {
   #turns: Turn[] = [];
 
-  /** With a turn on each of the `cores`, it replaces the oldest. */
+  /** Begins a turn. If each of the `cores` already has one, it replaces the oldest. */
   begin(job: JobId, record: RecordId, cores: number, now: number): void {
     const lasting = this.#turns.filter((turn) => lasts(turn, now));
     this.#turns = [...lasting, { job, record, claimedAt: now }].slice(-cores);
@@ -50,8 +53,9 @@ export class CoreTurns {
   }
 
   /**
-   * A running item takes at least as long as it has so far, unless its part begins a turn. That can
-   * end a turn before its third part starts, which has been claimed ahead by then.
+   * Revokes a turn once a run's progress shows that its start was quick. A running item takes at
+   * least as long as it has so far, unless its part begins a turn. That can end a turn before its
+   * third part starts, which has been claimed ahead by then.
    */
   onProgress(run: TimedRun, now: number): void {
     if (this.#turns.some(({ record }) => record === run.record)) return;
