@@ -1,5 +1,5 @@
-// Donors and scripts on full kernels in virtual time. The scripts start after the donors, so they
-// join the last group, or open a new one.
+// Runs donors and scripts on full kernels in virtual time. The scripts start after the donors, so
+// they join the last group, or open a new one.
 import type { Lull } from '../../client/api/types.ts';
 import { lullOf } from '../../client/sdk/testing/lull-of.ts';
 import type { Clock } from '../../kernel/platform.ts';
@@ -29,16 +29,16 @@ export interface Classroom {
   readonly cluster: Cluster;
   readonly donors: readonly Tab[];
   readonly clients: readonly (Tab & { readonly lull: Lull })[];
-  /** Sandboxes that use a core now. */
+  /** Returns the number of sandboxes that use a core now. */
   busyCores(): number;
-  /** Items that have started, copies included. */
+  /** Returns the number of items that have started, copies included. */
   runs(): number;
 }
 
 const joinEveryMs = 200;
 const settleMs = 8_000;
 
-/** Each item returns its index. */
+/** Opens a classroom on whose donors each item returns its index. */
 export async function openClassroom(
   { cores, itemMs, loadMs = 20, slowdown = () => 1, ...shape }: ClassroomShape,
   submitters = 1,

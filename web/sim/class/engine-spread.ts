@@ -1,4 +1,5 @@
-// New donors who all need Python from a laptop. Every uplink has 10 Mbit/s, the laptop's too.
+// Simulates new donors who all need Python from a laptop. Every uplink has 10 Mbit/s, the laptop's
+// too.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { PartialFile } from '../../kernel/lib/bytes/partial-file.ts';
 import { success } from '../../kernel/lib/outcome.ts';
@@ -92,11 +93,17 @@ export class EngineSpread {
 interface Arrivals {
   readonly donors: number;
   readonly segments: number;
-  /** Between two donors, who come while the job runs. Absent: all are there before the job. */
+  /**
+   * The time between two donors, who arrive while the job runs. If it is absent, all are there
+   * before the job.
+   */
   readonly arrivalMs?: number;
 }
 
-/** `seconds` count from the job's submission until the last donor has the engine. */
+/**
+ * Simulates the donors' arrival. The result's `seconds` count from the job's submission until the
+ * last donor has the engine.
+ */
 export async function spreadEngine({ donors, segments, arrivalMs }: Arrivals) {
   const spread = await EngineSpread.of(segments);
   const { clock } = spread.net;

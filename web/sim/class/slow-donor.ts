@@ -1,4 +1,5 @@
-// How soon a job's findings name a donor that has become slow, and how often a healthy one.
+// Measures how soon a job's findings name a donor that has become slow, and how often a healthy
+// one.
 import { deepStrictEqual } from 'node:assert';
 import { putSegments } from '../../client/sdk/storage/put-get-objects.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
@@ -11,7 +12,7 @@ import {
   type ClassroomShape,
 } from './classroom.ts';
 
-/** As the job's page does. */
+/** The findings are polled as often as the job's page polls them. */
 const pollEveryMs = 2_000;
 const waitMsMax = 180_000;
 
@@ -34,7 +35,9 @@ async function watchJob({ cluster: { clock, bugs }, clients }: Classroom) {
   };
 }
 
-/** The first donor becomes six times slower after `healthyMs`. Returns the time until it is named. */
+/**
+ * The first donor becomes six times slower after `healthyMs`. Returns the time until it is named.
+ */
 export async function timeToName(shape: ClassroomShape, healthyMs: number): Promise<number> {
   let factor = 1;
   const room = await openClassroom({ ...shape, slowdown: (_, donor) => (donor ? 1 : factor) });

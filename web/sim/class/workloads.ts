@@ -11,7 +11,10 @@ import {
 const limits = { itemMs: 86_400_000 };
 const sampleEveryMs = 1_000;
 
-/** A wrapped function is an open job, as a pool is. Its calls are numbered as its items are. */
+/**
+ * Returns a function that makes and checks one call. A wrapped function is an open job, as a pool
+ * is. Its calls are numbered as its items are.
+ */
 function callerOf({ clients }: Classroom): () => Promise<void> {
   const compute = clients[0]!.lull.wrap((n: number) => n, { limits });
   let calls = 0;
@@ -21,7 +24,10 @@ function callerOf({ clients }: Classroom): () => Promise<void> {
   };
 }
 
-/** As an optimiser does: each round has `calls` calls, and begins when the last has ended. */
+/**
+ * Works in rounds, as an optimiser does. Each has `calls` calls, and begins when the previous one
+ * has ended.
+ */
 export async function iterate(shape: ClassroomShape, calls: number, rounds: number) {
   const room = await openClassroom(shape);
   const { clock, bugs } = room.cluster;
@@ -40,8 +46,8 @@ export async function iterate(shape: ClassroomShape, calls: number, rounds: numb
 }
 
 /**
- * Has one call in flight for each core, and replaces each as it returns. The first calls are spread
- * over one item's time. Returns the mean number of busy cores in the last `measureMs`.
+ * Keeps one call in flight for each core, and replaces each as it returns. The first calls are
+ * spread over one item's time. Returns the mean number of busy cores in the last `measureMs`.
  */
 export async function submitSingly(shape: ClassroomShape, warmUpMs: number, measureMs: number) {
   const room = await openClassroom(shape);
@@ -62,9 +68,9 @@ export async function submitSingly(shape: ClassroomShape, warmUpMs: number, meas
 
 interface Students {
   readonly submitters: number;
-  /** How long the first submits before the others. */
+  /** How long the first student submits before the others. */
   readonly aheadMs?: number;
-  /** Whether their jobs are open, as those of pools are. */
+  /** Whether the students' jobs are open, as those of pools are. */
   readonly open?: boolean;
 }
 
