@@ -24,7 +24,10 @@ const codeBlock = (lines: readonly string[]) => ['```', ...lines, '```'].join('\
 const flagsOf = ({ flags }: Definition): FlagHelp =>
   Object.fromEntries(Object.values(flags).flatMap((group) => Object.entries(group)));
 
-/** By its help too, because a flag such as --json means something else in other commands. */
+/**
+ * Whether a command takes all flags of a group. Their help texts must match too, because a flag
+ * such as --json means something else in other commands.
+ */
 const takes = (definition: Definition, group: FlagHelp) =>
   Object.entries(group).every(([flag, help]) => flagsOf(definition)[flag] === help);
 

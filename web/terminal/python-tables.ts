@@ -1,4 +1,5 @@
-// What the Python client must know of the tables of options. generated-docs.test.ts writes it.
+// Generates what the Python client must know of the tables of options. generated-docs.test.ts
+// writes it.
 import { jobOptions, schedulingOptions } from '../client/api/job-spec.ts';
 import { tableOptionsEntries } from '../data/text/table/options-schema.ts';
 import * as sizes from '../data/text/table/size-limit.ts';

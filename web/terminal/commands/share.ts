@@ -7,14 +7,19 @@ export interface ShareCommand extends StoreSettings {
   readonly kind: 'share';
   readonly port: number;
   readonly lan: boolean;
-  /** A program's name or a command, as words. Undefined for whichever program is installed. */
+  /**
+   * The tunnel program's name or command, as words. If undefined, any installed program is used.
+   */
   readonly tunnel: readonly string[] | undefined;
   /** The tunnel's origin, if its command does not print it. */
   readonly publicUrl: string | undefined;
   readonly invitation: Invitation;
 }
 
-/** Not that of `lull start`, so that a program which names that site never reaches this one. */
+/**
+ * The default port differs from that of `lull start`, so that a program which names that site never
+ * reaches this one.
+ */
 const portDefault = 18_787;
 
 export const share: CommandDefinition<ShareCommand> = {
@@ -71,8 +76,8 @@ const quotedText = /"([^"]*)"|'([^']*)'/g;
 const word = /(?:"[^"]*"|'[^']*'|[^\s"'])+/g;
 
 /**
- * No shell runs the command, because stopping a shell would leave its tunnel running. A backslash
- * is an ordinary character, as in a path on Windows.
+ * Splits a command into words. No shell runs it, because stopping a shell would leave its tunnel
+ * running. A backslash is an ordinary character, as in a path on Windows.
  * @throws UsageError
  */
 function wordsOf(command: string): string[] {

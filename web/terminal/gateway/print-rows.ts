@@ -12,7 +12,7 @@ import { parseBody } from './parse-job-request.ts';
 
 const pageBytes = 1024 * 1024;
 
-/** Pyodide drops the sign of a zero. */
+/** A JSON replacer that drops the sign of a zero, as Pyodide does on donors. */
 function asOnDonors(this: unknown, key: string, value: unknown): unknown {
   return value === 0 ? 0 : typedJsonReplacer.call(this, key, value);
 }

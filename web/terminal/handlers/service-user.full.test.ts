@@ -8,7 +8,7 @@ const lab = builtProgram();
 const { lull, run, startSite } = lab;
 const service = 61_234;
 
-/** As systemd lays it out for a dynamic user. */
+/** The folder is laid out as systemd does it for a dynamic user. */
 beforeEach(async () => {
   await mkdir(join(lab.home, 'hidden'));
   await chown(join(lab.home, 'hidden'), service, service);

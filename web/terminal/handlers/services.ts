@@ -14,7 +14,7 @@ import {
 import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { formatColumns } from '../output/text-table.ts';
 
-/** Returns the exit code. @throws LullError, OutputError */
+/** Runs the command, and returns its exit code. @throws LullError, OutputError */
 export function runPeerCommand(
   command: PeersCommand | ServicesCommand | RequestCommand,
   context: CommandContext,
@@ -36,7 +36,7 @@ const jsonLines = (rows: readonly object[]) =>
 const table = (head: readonly string[], rows: readonly (readonly string[])[]) =>
   `${formatColumns([head, ...rows], head.length).replaceAll(/ +$/gm, '')}\n`;
 
-/** The command's own peer is left out, because it ends before anybody could use it. */
+/** Lists the peers except for the command's own, which ends before anybody could use it. */
 async function listPeers(net: Services, { json }: PeersCommand): Promise<string> {
   const peers = (await net.findPeers()).filter(({ self }) => !self);
   if (json) return jsonLines(peers);
@@ -70,7 +70,7 @@ async function request(net: Services, command: RequestCommand): Promise<string> 
     // The SDK checks the verb.
     return await toJsonLine(await net.request(uri, verb as RequestVerb, value, { timeoutMs }));
   } catch (error) {
-    // Most codes share one exit code.
+    // The message names the error's code, because most codes share one exit code.
     throw error instanceof LullError
       ? new LullError(error.code, `${error.code}: ${error.message}`)
       : error;

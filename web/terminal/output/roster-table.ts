@@ -25,7 +25,7 @@ export function machineCells(machine: MachineInfo): string[] {
   ];
 }
 
-/** The command's own peer does not count, unless its machine has another. */
+/** Formats the totals. The command's own peer does not count, unless its machine has another. */
 export function formatTotals({ totals, machines, extent }: Roster): string {
   const others = totals.machines - machines.filter(isOnlyThisCommand).length;
   const note = {

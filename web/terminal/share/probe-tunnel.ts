@@ -11,8 +11,8 @@ const responseMsMax = 10_000;
 const offlineCodes = new Set(['EAI_AGAIN', 'ENETUNREACH', 'ENETDOWN']);
 
 /**
- * `keyFingerprint` is public, and identifies the site. The request has no secret, because `origin`
- * may be anybody's. Never rejects.
+ * Checks whether `origin` leads to the site that the public `keyFingerprint` identifies. The
+ * request has no secret, because `origin` may be anybody's. Never rejects.
  */
 export async function probeTunnel(
   origin: string,

@@ -3,10 +3,16 @@ import type { Visitor } from '../../../signaling/directory/directory.ts';
 import { browserNameOf } from '../../kernel/lib/identity/browser-name.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 
-/** A reload or a short loss of the connection is not worth two lines. */
+/**
+ * A visitor counts as gone only after this long, so that a reload or a short loss of the connection
+ * prints nothing.
+ */
 const leftAfterMs = 20_000;
 
-/** The first match counts, because Android also claims to be Linux. */
+/**
+ * Each system's token in a user agent. The first match counts, because Android also claims to be
+ * Linux.
+ */
 const systems = {
   iOS: /iPhone|iPad/,
   Android: /Android/,
@@ -22,7 +28,7 @@ interface Presence {
 }
 
 export class Roster {
-  /** By identity. */
+  /** The visitors who are present, by identity. */
   readonly #present = new Map<string, Presence>();
 
   constructor(private readonly print: (line: string) => void) {}
@@ -31,7 +37,7 @@ export class Roster {
     return [...this.#present.values()].some(({ sockets }) => sockets > 0);
   }
 
-  /** Returns what to call when the visitor's socket closes. */
+  /** Records a visit, and returns the function to call when the visitor's socket closes. */
   onVisit({ identity, headers }: Visitor): () => void {
     if (isLocal(headers)) return () => undefined;
     const presence = this.#present.get(identity) ?? { sockets: 0 };
@@ -56,14 +62,17 @@ export class Roster {
   }
 }
 
-/** A tunnel also connects over loopback, but passes on its own name or the visitor's address. */
+/**
+ * Whether the visitor is on this machine. A tunnel also connects over loopback, but passes on its
+ * own name or the visitor's address.
+ */
 const isLocal = (headers: Visitor['headers']): boolean =>
   headers['x-forwarded-for'] === undefined &&
   [headers.host, headers.origin].every((address = 'localhost') =>
     /^(?:https?:\/\/)?(?:localhost|127\.0\.0\.1|\[::1\])(?::|$)/.test(address),
   );
 
-/** In fixed words, because the visitor chooses the headers. */
+/** Describes the visitor's browser in fixed words, because the visitor chooses the headers. */
 function describe({ origin, 'user-agent': agent = '' }: Visitor['headers']): string {
   if (origin === undefined) return 'with a script or a command';
   const system = Object.entries(systems).find(([, token]) => token.test(agent))?.[0];

@@ -1,4 +1,4 @@
-// The built command, with a tunnel on loopback. e2e/share has the whole story, in the soak.
+// Tests the built command, with a tunnel on loopback. e2e/share has the whole story, in the soak.
 import { stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

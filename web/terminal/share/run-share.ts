@@ -33,7 +33,7 @@ const nextSteps = [
   '"lull open" shows your jobs. Press Ctrl-C to stop sharing.',
 ].join('\n');
 
-/** @throws LullError, UsageError */
+/** Runs the site and its tunnel until it is stopped. @throws LullError, UsageError */
 export async function runShare(command: ShareCommand, context: CommandContext): Promise<void> {
   const { env } = context;
   const report = stderrReporter(context);

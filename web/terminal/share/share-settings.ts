@@ -4,7 +4,7 @@ import { officialPackagesUrl } from '../../data/values/python/pyodide-lock-file.
 import type { Environment } from '../../client/node/folders.ts';
 import type { ShareCommand } from '../commands/share.ts';
 
-/** A tunnel carries no UDP, so the site cannot answer STUN requests itself. */
+/** A public STUN server is needed, because a tunnel carries no UDP to the site's own. */
 const publicStun = 'stun.cloudflare.com';
 
 export function shareEnvironment({ lan, port }: ShareCommand, env: Environment): Environment {
@@ -30,7 +30,7 @@ export function shareEnvironment({ lan, port }: ShareCommand, env: Environment):
   };
 }
 
-/** One sentence for each service other than the tunnel's. */
+/** Returns one sentence for each outside service other than the tunnel's. */
 export function outsideServices({
   ICE_SERVERS,
   TURN_SERVERS,

@@ -15,9 +15,9 @@ type Failure = Exclude<ProbeResult, { kind: 'reached' }> & { readonly origin: st
 
 export interface TunnelOptions {
   readonly program: TunnelProgram;
-  /** Used instead of the addresses in the output. */
+  /** An origin to use instead of the addresses in the program's output. */
   readonly fixedOrigin?: string | undefined;
-  /** Resolves when the program has ended. */
+  /** Runs the program, and resolves when it has ended. */
   run(onLine: (line: string) => void, signal: AbortSignal): Promise<void>;
   probe(origin: string): Promise<ProbeResult>;
   /** Whether anybody is connected through the tunnel. */
@@ -29,14 +29,23 @@ export interface TunnelOptions {
 
 const probeEveryMs = { working: 10_000, failing: 1_000 };
 const restartDelayMs = { first: 500, max: 30_000 };
-/** The program may be waiting for the user, for example to log in. */
+/**
+ * Without an address, the program's output is shown after this long, because it may be waiting for
+ * the user, for example to log in.
+ */
 const showOutputAfterMs = 15_000;
-/** Some machines cannot reach their own tunnel, although others can. */
+/**
+ * After this long, an address that does not answer is given out unchecked, because some machines
+ * cannot reach their own tunnel, although others can.
+ */
 const giveUncheckedAfterMs = 60_000;
 const linesKept = 8;
 const originsKept = 8;
 
-/** Resolves when the program has ended after `signal`. Rejects if `run` does. */
+/**
+ * Keeps the tunnel running until `signal` aborts, and resolves when its program has ended. Rejects
+ * if `run` does.
+ */
 export async function keepTunnel(options: TunnelOptions, signal: AbortSignal): Promise<void> {
   let lastMessage = '';
   for (let failures = 1; !signal.aborted; failures++) {
@@ -58,10 +67,10 @@ export async function keepTunnel(options: TunnelOptions, signal: AbortSignal): P
 class TunnelRun {
   readonly #ended = new AbortController();
   readonly #signal: AbortSignal;
-  /** Ends the wait for the next probe. */
+  /** Aborting this ends the wait for the next probe. */
   #woken = new AbortController();
   #lines: string[] = [];
-  /** In the order in which they were printed. */
+  /** The addresses that may be the tunnel's, in the order in which they were printed. */
   #candidates: string[];
   #readyAt: number;
   #loss: string | undefined;
@@ -109,7 +118,7 @@ class TunnelRun {
     this.#woken.abort();
   }
 
-  /** Undefined if the run ends first. */
+  /** Resolves with the tunnel's address, or with undefined if the run ends first. */
   async #findAddress(): Promise<string | undefined> {
     const { options } = this;
     const startedAt = performance.now();
@@ -184,7 +193,7 @@ class TunnelRun {
   }
 }
 
-/** Also resolves when `signal` is aborted. */
+/** Waits for `ms`, or until `signal` is aborted. */
 function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = () => {

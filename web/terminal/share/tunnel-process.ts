@@ -6,11 +6,11 @@ import type { Environment } from '../../client/node/folders.ts';
 import { UsageError } from '../commands/definition.ts';
 
 const stopMsMax = 3_000;
-/** A program that it has started in turn may keep its output open. */
+/** How long to wait for the last output, which a child of the tunnel's program may keep open. */
 const lastOutputMsMax = 500;
 
 /**
- * Resolves when the program has ended, by itself or because of `signal`.
+ * Runs the tunnel's program, and resolves when it has ended, by itself or because of `signal`.
  * @throws UsageError if it cannot be started
  */
 export function runTunnelProcess(
@@ -19,8 +19,8 @@ export function runTunnelProcess(
   onLine: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  // It stays in this terminal, where ssh asks for passwords. Its input stays open, because ssh
-  // ends its session at the end of that.
+  // The program stays in this terminal, where ssh asks for passwords. Its input stays open, because
+  // ssh exits when that ends.
   const child = spawn(program!, args, { env, stdio: 'pipe' });
   for (const input of [child.stdout, child.stderr])
     createInterface({ input }).on('line', (line) => onLine(stripVTControlCharacters(line)));

@@ -1,4 +1,5 @@
-// The two known programs as shell scripts that print their arguments and their documented output.
+// Tests the two known programs with shell scripts that print their arguments and their documented
+// output.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

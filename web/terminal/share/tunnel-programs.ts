@@ -6,13 +6,13 @@ import { UsageError } from '../commands/definition.ts';
 
 export interface TunnelProgram {
   readonly name: string;
-  /** `{port}` stands for the site's port. */
+  /** The command's words, in which `{port}` stands for the site's port. */
   readonly words: readonly string[];
   /** Tells the user what the tunnel's service sees, and how long its address lasts. */
   readonly disclosure: string;
   /** The form of the tunnel's origin, if that is known. */
   readonly origin?: RegExp;
-  /** The address is first tried this long after that line. */
+  /** The address is first tried `afterMs` after the program has printed a matching `line`. */
   readonly ready?: { readonly line: RegExp; readonly afterMs: number };
   /** The program is restarted when its address has failed for this long. */
   readonly lostAfterMs: number;
@@ -29,7 +29,7 @@ export const tailscale: TunnelProgram = {
 
 export const cloudflared: TunnelProgram = {
   name: 'cloudflared',
-  // Many networks block its default protocol, QUIC.
+  // Many networks block cloudflared's default protocol, QUIC.
   words: 'cloudflared tunnel --no-autoupdate --protocol http2 --url http://127.0.0.1:{port}'.split(
     ' ',
   ),
@@ -38,14 +38,14 @@ export const cloudflared: TunnelProgram = {
   origin: /^https:\/\/(?!api\.)[\w-]+\.trycloudflare\.com$/,
   // A resolver that is asked too early remembers the name as missing.
   ready: { line: /Registered tunnel connection/, afterMs: 10_000 },
-  // It reconnects by itself, whereas a restart loses the address.
+  // cloudflared reconnects by itself, whereas a restart loses the address.
   lostAfterMs: 60_000,
 };
 
-/** The one whose address lasts comes first. */
+/** The program whose address lasts comes first. */
 const knownPrograms = [tailscale, cloudflared];
 
-/** The Mac app has its command here, and not on the PATH. */
+/** Tailscale's Mac app has its command here, and not on the PATH. */
 const macTailscale = '/Applications/Tailscale.app/Contents/MacOS/Tailscale';
 
 const installCommands: Partial<Record<NodeJS.Platform, string>> = {
@@ -100,7 +100,9 @@ function locate(name: string, env: Environment, platform: NodeJS.Platform): stri
   return paths.find((path) => existsSync(path));
 }
 
-/** The https addresses in a line that have no path. Terms of service and the like have one. */
+/**
+ * Returns the https addresses in a line that have no path. Terms of service and the like have one.
+ */
 export const originsIn = (line: string): string[] =>
   (line.match(/https:\/\/[\w.:/#?=&%-]*[\w/]/g) ?? [])
     .filter((text) => URL.canParse(text))

@@ -11,7 +11,7 @@ export const root = fileURLToPath(new URL('../../..', import.meta.url));
 export const program = join(root, 'dist/terminal/main.js');
 
 interface RunOptions {
-  /** Default: the home folder. */
+  /** The working directory, which is the home folder by default. */
   readonly cwd?: string;
   readonly env?: Readonly<Record<string, string>>;
 }
