@@ -6,7 +6,7 @@ import type { MachineProgram } from '../machine/thread-scheduler.ts';
 
 export class PreloadedState {
   readonly loader = new SnapshotLoader();
-  /** By process. */
+  /** The spare instances, by process id. */
   spares = new Map<number, SpareInstance>();
 
   /** @throws Error if the state could not be restored either */

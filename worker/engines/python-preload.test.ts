@@ -102,7 +102,7 @@ test('a module that cannot be imported fails only the item that imports it', asy
   await expect(python.run(true)).rejects.toThrow('broken');
 });
 
-// Last, because the memory never shrinks.
+// This test comes last, because the memory never shrinks.
 test('the memory that a preloaded module takes is no leftover', async () => {
   expect(await valueOf('large.stamp', 'large')).toBe(await valueOf('large.stamp', 'large'));
 });

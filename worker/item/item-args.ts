@@ -78,6 +78,6 @@ function listCopierOf(list: readonly unknown[]): () => unknown[] {
 const isPlain = (value: object): value is Record<string, unknown> =>
   Object.getPrototypeOf(value) === Object.prototype;
 
-/** Such as a table's row. */
+/** Whether the value is a plain object that holds no objects, such as a table's row. */
 const isFlatRecord = (value: unknown): value is object =>
   isObject(value) && isPlain(value) && !Object.values(value).some(isObject);

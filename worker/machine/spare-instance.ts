@@ -22,7 +22,7 @@ export class SpareInstance {
     this.#memory = this.#exports['memory'] as WebAssembly.Memory;
   }
 
-  /** Whether a memory of this size can be restored into it. Memories cannot shrink. */
+  /** Whether a memory of this size can be restored into this instance. Memories cannot shrink. */
   fits(module: WebAssembly.Module, visibleBytes: number): boolean {
     return module === this.module && this.#touchedBytes <= visibleBytes;
   }

@@ -11,7 +11,10 @@ export function callStart(exports: WebAssembly.Exports): void {
   if (typeof start === 'function') start();
 }
 
-/** `program` must be valid. Undefined if the rewriter cannot decode it. */
+/**
+ * Exports the start function of a valid `program`. Returns undefined if the rewriter cannot decode
+ * it.
+ */
 export function withExportedStart(
   program: Uint8Array<ArrayBuffer>,
 ): Uint8Array<ArrayBuffer> | undefined {

@@ -42,7 +42,9 @@ export class InstructionDecoder extends WasmReader {
     else this.refuse();
   }
 
-  /** Skips a flag or a lane. A larger byte would begin a longer number for an engine that reads one. */
+  /**
+   * Skips a flag or a lane. A larger byte would begin a longer number for an engine that reads one.
+   */
   skipSmallByte(): void {
     if (this.byte() > 127) this.refuse();
   }
@@ -136,7 +138,10 @@ export class InstructionDecoder extends WasmReader {
     }
   }
 
-  /** Structs (0 to 5), casts (20 to 23), conversions and 31-bit integers (26 to 30). */
+  /**
+   * Decodes the GC instructions: structs (0 to 5), casts (20 to 23), conversions and 31-bit
+   * integers (26 to 30).
+   */
   #collected(more: number): void {
     if (more <= 5) {
       this.skipLeb();
@@ -188,7 +193,7 @@ export class InstructionDecoder extends WasmReader {
     else this.#typeIndex();
   }
 
-  /** It is a signed number, because the negative ones stand for built-in types. */
+  /** Skips a type index. It is a signed number, because negative ones stand for built-in types. */
   #typeIndex(): void {
     this.skipLeb();
     if ((this.bytes[this.at - 1] ?? 0) >= 64) this.refuse();

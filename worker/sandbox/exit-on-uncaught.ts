@@ -5,7 +5,7 @@ import { spentByUncaught } from '../../web/kernel/lib/jobs/interpreter-crash.ts'
 import { describeThrown } from '../item/describe-error.ts';
 
 export class ExitOnUncaught {
-  /** Those of `process.on`. */
+  /** The listeners that the code has added with `process.on`. */
   readonly listeners: UncaughtListeners = {
     uncaughtException: new Set(),
     unhandledRejection: new Set(),
@@ -36,7 +36,10 @@ export class ExitOnUncaught {
     if (this.#fatal !== undefined) throw this.#reason;
   }
 
-  /** Follows `work`, which may wait for the callback that throws. */
+  /**
+   * Settles as `work` does, but rejects on an uncaught error, because `work` may be waiting for the
+   * callback that threw.
+   */
   unlessExited<T>(work: PromiseLike<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#interrupt = reject;
@@ -50,7 +53,10 @@ export class ExitOnUncaught {
     this.#interrupt?.(this.#reason);
   }
 
-  /** The callback may be an earlier item's, so only the first item of a sandbox is blamed. */
+  /**
+   * The error for the running item. The callback that threw may be an earlier item's, so only the
+   * first item of a sandbox is blamed.
+   */
   get #reason(): unknown {
     if (this.#items <= 1) return this.#fatal?.error;
     const { name, message } = describeThrown(this.#fatal?.error, 0, '');

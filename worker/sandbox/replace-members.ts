@@ -5,7 +5,7 @@ export function replaceMember(owner: object, name: string, value: unknown): void
   defineProperty(owner, name, { value, configurable: true, writable: true });
 }
 
-/** The new constructor takes over the old one's prototype. */
+/** Replaces a constructor with one that takes over the old one's prototype. */
 export function replaceConstructor(
   wasm: object,
   name: string,

@@ -1,5 +1,5 @@
-// Takes the machine's sleep out of what a Worker has measured. The Worker cannot tell a sleep from a
-// long synchronous item, but the relay can, because only a sleep interrupts the page's pings.
+// Takes the machine's sleep out of what a Worker has measured. The Worker cannot tell a sleep from
+// a long synchronous item, but the relay can, because only a sleep interrupts the page's pings.
 import { withoutSleep } from '../../web/kernel/lib/async/without-sleep.ts';
 import type { SandboxResults } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 
@@ -16,7 +16,9 @@ export class SleepMeter {
     this.#awakeNow = withoutSleep(() => (this.#readAt = now()));
   }
 
-  /** The time without sleep. While an item runs, it must be read at least once a second. */
+  /**
+   * Returns the time without sleep. While an item runs, this must be called at least once a second.
+   */
   now(): number {
     const awakeAt = this.#awakeNow();
     const ms = Math.round(this.#readAt - awakeAt - this.#sleptMs);

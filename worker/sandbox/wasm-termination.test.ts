@@ -27,7 +27,10 @@ const counting = assembleAny(`(module (import "host" "limit" (global $limit i32)
     (loop $l (br_if $l (i32.lt_u (local.tee $n (i32.add (local.get $n) (i32.const 1))) (global.get $limit))))
     (local.get $n)))`);
 
-/** `polls()` is the number of times that polls have called JavaScript. */
+/**
+ * Runs code in a new realm, where `polls()` is the number of times that polls have called
+ * JavaScript.
+ */
 function inRealm(code: string): unknown {
   const setUp = `let calls = 0;
     JSON.parse = () => calls++;

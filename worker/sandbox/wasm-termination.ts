@@ -19,15 +19,16 @@ function viewGettersOf(prototype: object) {
 const typedArrayPrototype = Reflect.getPrototypeOf(Uint8Array.prototype)!;
 const typedArrayGetters = viewGettersOf(typedArrayPrototype);
 const dataViewGetters = viewGettersOf(DataView.prototype);
-/** It returns undefined for anything but a typed array. */
+/** The getter of a typed array's class name. It returns undefined for any other value. */
 const typedArrayName = Reflect.getOwnPropertyDescriptor(
   typedArrayPrototype,
   Symbol.toStringTag,
 )!.get!;
 
 /**
- * The memory limit has checked `source`, so this must read exactly its bytes: no array, which that
- * limit passes on for the browser to reject, and nothing that a replaced getter returns.
+ * Returns the bytes of a module's source. The memory limit has checked `source`, so this must read
+ * exactly its bytes: no array, which that limit passes on for the browser to reject, and nothing
+ * that a replaced getter returns.
  */
 function bytesOf(source: unknown): Uint8Array {
   const view = isView(source) ? source : new NativeDataView(source as ArrayBuffer);
@@ -41,7 +42,7 @@ function bytesOf(source: unknown): Uint8Array {
   );
 }
 
-/** Any other member is removed, because it might compile code. */
+/** The members of `WebAssembly` that stay. Any other is removed, because it might compile code. */
 const knownMembers: ReadonlySet<string> = new Set([
   ...['Module', 'Instance', 'compile', 'instantiate', 'validate'],
   ...['Memory', 'Table', 'Global', 'Tag', 'JSTag', 'Exception', 'Suspending', 'promising'],
@@ -54,7 +55,10 @@ function refill(): number {
   return pollBudget;
 }
 
-/** Call it once, before an engine or untrusted code can retain the originals. */
+/**
+ * Installs the wrappers that add polls. Call it once, before an engine or untrusted code can retain
+ * the originals.
+ */
 export function pollWebAssembly(wasm: typeof WebAssembly): void {
   const { Module, Instance, CompileError, compile, instantiate, validate } = wasm;
   const { imports: importsOf, exports: exportsOf, customSections } = Module;

@@ -7,7 +7,9 @@
  */
 const known = {
   sha256: 'e14d49ceca9b4a0e274ea918f3a898de2d3880b6e5573a6cfe1a2267ecc70329',
-  /** The file offsets of `_Py_CheckEmscriptenSignals`, where it is inlined in the check for signals. */
+  /**
+   * The file offsets of `_Py_CheckEmscriptenSignals`, where it is inlined in the check for signals.
+   */
   poll: { start: 0x381c5a, end: 0x381c90 },
   /** The function index of `_Py_CheckEmscriptenSignalsPeriodically`. */
   periodicPoll: 5209,
@@ -17,7 +19,7 @@ const known = {
 };
 const nop = 0x01;
 
-/** Padded to four bytes, which reads the same signed and unsigned. */
+/** Encodes a number as LEB128, padded to four bytes, which read the same signed and unsigned. */
 const leb128 = (n: number) => [0, 7, 14].map((shift) => ((n >> shift) & 127) | 128).concat(n >> 21);
 const constant = (n: number) => [0x41, ...leb128(n)];
 const load = (address: number) => [...constant(address), 0x28, 2, 0];
@@ -30,7 +32,10 @@ const countdown = [
   [0x05, 0x10, ...leb128(known.periodicPoll), 0x0b], // else periodicPoll()
 ].flat();
 
-/** Nothing moves, so a snapshot of the original interpreter fits the result. */
+/**
+ * Patches the interpreter in place. Nothing moves, so a snapshot of the original interpreter fits
+ * the result.
+ */
 export function countDownPolls(wasm: Uint8Array, sha256: string): Uint8Array {
   if (sha256 !== known.sha256)
     throw new Error('Pyodide has changed. Update the positions in count-down-polls.ts.');

@@ -3,8 +3,9 @@ import type { PyodideAPI } from 'pyodide';
 const systemFolder = '/usr/share/zoneinfo';
 
 /**
- * A job's tzdata may also hold the submitter's system database (lull/_shipping/time_zones.py).
- * dateutil 2 looks for that only in its usual place, and else takes older rules of its own.
+ * Links /usr/share/zoneinfo to the submitter's system database, if the job's tzdata holds it
+ * (lull/_shipping/time_zones.py). dateutil 2 looks for that only there, and otherwise uses older
+ * rules of its own.
  */
 export function linkSystemZones(python: PyodideAPI, sitePackages: string): void {
   const { FS } = python;

@@ -3,9 +3,10 @@
 import type { EngineContext } from '../engine.ts';
 
 /**
- * What these do at import depends on nothing else of a job, as python-rewind.full.test.ts checks.
- * Any other wheel might be an optional dependency of theirs, or prepare their import. The pure ones may
- * be the submitter's versions: only jobs with identical wheels share an interpreter (`reuseKeyOf`).
+ * What these wheels do at import depends on nothing else of a job, as python-rewind.full.test.ts
+ * checks. Any other wheel might be an optional dependency of theirs, or prepare their import. The
+ * pure ones may be the submitter's versions: only jobs with identical wheels share an interpreter
+ * (`reuseKeyOf`).
  */
 const knownWheels = new Set([
   ...['numpy', 'pandas', 'python_dateutil', 'pytz', 'six', 'tzdata'],
@@ -14,7 +15,10 @@ const knownWheels = new Set([
   'pyparsing',
 ]);
 
-/** With it, `open` and `os.path` are replaced, and modules keep those that they find at import. */
+/**
+ * If a job has this file, `open` and `os.path` are replaced, and modules keep those that they find
+ * at import.
+ */
 const platformFile = '.lull/platform.json';
 
 export function preloadsOf({ isRewindable, code, shared, packed }: EngineContext): string[] {

@@ -3,7 +3,7 @@
 interface FileNode {
   readonly mode: number;
   readonly parent: FileNode;
-  /** A folder's nodes by name. Those of /proc have none. */
+  /** A folder's nodes by name. The folders of /proc lack this table. */
   readonly contents?: Readonly<Record<string, FileNode>>;
   readonly link?: string;
 }
@@ -31,7 +31,10 @@ export function mapPaths(fs: FileTree, map: (path: string) => string, more: stri
   }
 }
 
-/** An absolute path with its links resolved, and with the stored spelling of the names that exist. */
+/**
+ * Returns an absolute path with its links resolved, and with the stored spelling of the names that
+ * exist.
+ */
 export function storedPath(
   fs: FileTree,
   path: string,

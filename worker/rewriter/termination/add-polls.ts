@@ -2,9 +2,10 @@
 // JavaScript. The polls decide nothing: they call JavaScript now and then, and the browser's own
 // termination, which no handler can catch, takes effect in that call.
 //
-// The module is hostile. It cannot name the added imports, because all later indexes move past them,
-// and whatever is not understood is refused. Its author's JavaScript shares this realm, so the code
-// in this folder calls no built-in: it uses no array methods, iterators or inherited properties.
+// The module is hostile. It cannot name the added imports, because all later indexes move past
+// them, and whatever is not understood is refused. Its author's JavaScript shares this realm, so
+// the code in this folder calls no built-in: it uses no array methods, iterators or inherited
+// properties.
 import { op, section } from '../opcodes.ts';
 import { Undecodable } from '../wasm-bytes.ts';
 import { ModuleEditor } from './module-editor.ts';
@@ -20,7 +21,10 @@ const kind = { function: 0, table: 1, memory: 2, global: 3, tag: 4 } as const;
 const form = { function: 0x60, struct: 0x5f, group: 0x4e, final: 0x4f, open: 0x50 } as const;
 const i32 = 0x7f;
 const packedTypes = { i8: 0x78, i16: 0x77 } as const;
-/** A branch counts as one instruction, however many results it moves. */
+/**
+ * The number of results is limited, because a branch counts as one instruction, however many
+ * results it moves.
+ */
 const resultsMax = 16;
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
@@ -31,7 +35,8 @@ const namesSection = bytesOf('name');
 const hintsSection = bytesOf('metadata.code.');
 
 /**
- * The result imports `r`, a function that returns `pollBudget`, and `c`, a mutable i32 global.
+ * Adds polls to a module. The result imports `r`, a function that returns `pollBudget`, and `c`, a
+ * mutable i32 global.
  * @throws Undecodable
  */
 export const withTerminationPolls = (module: Uint8Array): Uint8Array<ArrayBuffer> =>

@@ -7,18 +7,18 @@
 import { emptyBlockType, op } from '../opcodes.ts';
 import type { WasmWriter } from '../wasm-bytes.ts';
 
-/** What `refill` returns. */
+/** The value to which `refill` resets the counter. */
 export const pollBudget = 8_192;
 
 export interface PollIndexes {
-  /** The added imports, which follow the module's own. */
+  /** The indexes of the added imports, which follow the module's own. */
   readonly refill: number;
   readonly counter: number;
-  /** An added i32 local. */
+  /** The index of an added i32 local. */
   readonly local: number;
 }
 
-/** `value` must be less than 2^20. */
+/** Writes an `i32.const`, whose `value` must be less than 2^20. */
 function writeConstant(write: WasmWriter, value: number): void {
   if (value < 64) write.put(op.i32Const, value);
   else write.put(op.i32Const, (value & 127) | 128, ((value >> 7) & 127) | 128, (value >> 14) & 63);
@@ -41,7 +41,10 @@ export function writePoll(write: WasmWriter, { refill, counter }: PollIndexes, c
   writeIndexed(write, op.globalSet, counter);
 }
 
-/** Precedes an instruction whose last operand is a number of bytes, and also charges each KiB. */
+/**
+ * Writes the poll before an instruction whose last operand is a number of bytes. It also charges
+ * each KiB.
+ */
 export function writeBulkPoll(write: WasmWriter, indexes: PollIndexes): void {
   writePoll(write, indexes, 1);
   writeIndexed(write, op.localTee, indexes.local);

@@ -1,6 +1,6 @@
 // Places the polls in one function, so that no path runs more than `pathMax` instructions without
-// one. Code can repeat only by a branch to a loop, or by a call. So each loop polls at its start, and
-// each function before its first call.
+// one. Code can repeat only by a branch to a loop, or by a call. So each loop polls at its start,
+// and each function before its first call.
 import { InstructionDecoder } from '../instruction-decoder.ts';
 import { emptyBlockType, op } from '../opcodes.ts';
 import { Undecodable } from '../wasm-bytes.ts';
@@ -16,9 +16,14 @@ import {
 const Lengths = Int32Array;
 
 export const pathMax = 512;
-/** What a function may run before its first poll. A call weighs more, and so pays for that. */
+/**
+ * The weight of the code that a function may run before its first poll. A call weighs more, and so
+ * pays for that.
+ */
 const freeWeight = 48;
-/** For this many polls, a leaf loop may run as many times `pathMax` instructions. */
+/**
+ * A leaf loop is charged this many polls, and may then run as many times `pathMax` instructions.
+ */
 const leafCost = 8;
 
 const isCall = (code: number) => code >= op.call && code <= op.returnCallRef;
@@ -50,8 +55,8 @@ const weightOf = (code: number) =>
   isCall(code) ? freeWeight + 1 : closesBlock(code) || startsArm(code) ? 0 : 1;
 
 /**
- * The number of instructions of the loop that has just been read, or 0 if it is not a leaf. A leaf is
- * short, and has no parameters, results, inner loops, handlers or instructions that need a poll.
+ * The number of instructions of the loop that has just been read, or 0 if it is not a leaf. A leaf
+ * is short, and has no parameters, results, inner loops, handlers or instructions that need a poll.
  */
 function leafLength({ bytes, from, at }: InstructionDecoder): number {
   if (bytes[from + 1] !== emptyBlockType) return 0;
@@ -66,7 +71,9 @@ function leafLength({ bytes, from, at }: InstructionDecoder): number {
   return 0;
 }
 
-/** Renumbers the function or global that the last instruction names, to make room for the imports. */
+/**
+ * Renumbers the function or global that the last instruction names, to make room for the imports.
+ */
 export function shiftIndex(edit: ModuleEditor, added: Omit<PollIndexes, 'local'>): void {
   const { code, from } = edit.read;
   const isGlobal = code === op.globalGet || code === op.globalSet;

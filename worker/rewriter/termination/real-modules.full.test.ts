@@ -1,5 +1,5 @@
-// Termination polls in Python's interpreter and wheels, and in the random modules of Binaryen's fuzzer,
-// which use every kind of instruction.
+// Tests termination polls in Python's interpreter and wheels, and in the random modules of
+// Binaryen's fuzzer, which use every kind of instruction.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

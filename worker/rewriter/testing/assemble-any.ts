@@ -1,7 +1,7 @@
 import binaryen from 'binaryen';
 
 const { Features } = binaryen;
-/** What browsers support. */
+/** The features of WebAssembly that browsers support. */
 const browserFeatures =
   Features.Atomics |
   Features.BulkMemory |
@@ -18,7 +18,7 @@ const browserFeatures =
   Features.SIMD128 |
   Features.TailCall;
 
-/** Assembles WebAssembly text that may use any of these features. */
+/** Assembles WebAssembly text that may use any feature that browsers support. */
 export function assembleAny(text: string): Uint8Array<ArrayBuffer> {
   const module = binaryen.parseText(text);
   module.setFeatures(browserFeatures);

@@ -1,13 +1,13 @@
-// Products of complex matrices as real ones, with SIMD: a·b = re(a)·b + im(a)·(i·b). Terms are
-// rounded and added just as in NumPy's own loop, so jobs that began with that keep their answers.
-// `T` is the type of a real part. Strides are in bytes, and negative ones wrap around.
+// Computes products of complex matrices as real ones, with SIMD: a·b = re(a)·b + im(a)·(i·b). Terms
+// are rounded and added just as in NumPy's own loop, so jobs that began with that keep their
+// answers. `T` is the type of a real part. Strides are in bytes, and negative ones wrap around.
 import { word, workspace } from './memory';
 
 /** A tile of the result is four vectors of one row. */
 const tileBytes: usize = 64;
 /** A panel has this many rows of b, each followed by i·b. It fits in the first-level cache. */
 const panelDepth: usize = 128;
-/** With fewer rows or columns, copying panels does not pay. */
+/** With fewer rows or columns than this, copying panels does not pay. */
 const tiledSizeMin: usize = 4;
 
 /** NumPy's `PyUFuncGenericFunction`, for the signature (n,k),(k,m)->(n,m). */
@@ -19,7 +19,8 @@ export function matmulComplex128(args: usize, sizes: usize, steps: usize, _data:
   matmul<f64>(args, sizes, steps);
 }
 
-// Exported so that they are not inlined: browsers optimise a function only between its calls.
+// The tile functions are exported so that they are not inlined: browsers optimise a function only
+// between its calls.
 export function tileComplex64(
   a: usize,
   step: usize,
@@ -103,7 +104,10 @@ function byTiles<T extends number>(
   }
 }
 
-/** Columns beyond `width` repeat the last one, and their results are dropped. */
+/**
+ * Copies a part of b into a panel. Columns beyond `width` repeat the last one, and their results
+ * are dropped.
+ */
 function pack<T extends number>(
   panel: usize,
   b: usize,
