@@ -1,6 +1,7 @@
-"""What a call uses besides its code and its arguments, as observed while it runs.
+"""Observes what a call uses besides its code and arguments, and checks whether that has changed.
 
-An input has a name and a state. A file's name is the ledger's. Other names begin with their kind.
+An input has a name and a state, which is usually a digest. A file is named as in the `FileLedger`.
+The name of any other input begins with its kind.
 """
 
 from __future__ import annotations
@@ -36,7 +37,8 @@ _INPUT_LABELS = {
 }
 _FILE_TESTS = ("presence", "status")
 _TESTS_LOG_SUFFIX = "-tests"
-# These differ in each terminal or batch job. They count only if the script mentions them.
+# These environment variables differ in each terminal or batch job. They count as inputs only if the
+# script mentions them.
 _SESSION_VARIABLE = re.compile(
     r"_|(OLD)?PWD|SHLVL|COLUMNS|LINES|DISPLAY|HOSTNAME|STY|TE?MP(DIR)?|WINDOWID|INVOCATION_ID"
     r"|JOURNAL_STREAM|(TERM|TMUX|SLURM)\w*|(DBUS|JPY|LSB|LULL|PBS|PYTEST|SSH|VSCODE|WT|XDG)_\w+"
@@ -44,10 +46,13 @@ _SESSION_VARIABLE = re.compile(
 
 
 class CallInputs:
-    """Callers hold the ledger's lock. `files` is the snapshot for donors, unless the call is local.
+    """Records the inputs of one call, and compares those of a saved result with the present.
 
-    A process has the script's environment of the moment at which it started. That is either when
-    its pool was created or when a call was made, so `environments` has both.
+    Callers hold the ledger's lock. `files` is the snapshot that donors get, or None with
+    `local=True`.
+
+    A local process has the environment that the script had when the process started. That is either
+    when its pool was created or when a call was made, so `environments` has both.
     """
 
     def __init__(
@@ -63,6 +68,7 @@ class CallInputs:
         self.is_donated = False
 
     def begin_in(self, process: str) -> None:
+        """Notes the local process that runs the call, its open databases, and the libraries."""
         self._process = process
         self._logs |= {process, process + _TESTS_LOG_SUFFIX}
         for file in self._folder.databases.opened_in[process]:
@@ -71,9 +77,10 @@ class CallInputs:
             self._add("library", module)
 
     def note(self, kind: str, name: str) -> None:
-        """Takes a use that a local process reports, other than a write."""
+        """Records an input that a local process reports. Writes go to the ledger instead."""
         if kind in ("read", "import"):
-            # The key has all that calls can reach of a module that the script has imported.
+            # The result's key already covers all that calls can reach of a module that the script
+            # has imported.
             if kind == "read" or not _is_imported(name):
                 self._note_link(name)
                 self._note_read(self._process, name)
@@ -87,12 +94,18 @@ class CallInputs:
             self._add(kind, name)
 
     def assume_shared_inputs(self, workspace: Workspace) -> None:
-        """The process reads files in a way that cannot be observed."""
+        """Counts all shared files outside the outputs as read by the call's process.
+
+        This is for a process that reads files in a way that cannot be observed.
+        """
         paths = (path for path in workspace.versions if not workspace.is_output(path))
         self._assume(self._process, self._file_states(paths))
 
     def note_donated(self, job: str, effects: Effects, workspace: Workspace) -> None:
-        """With `local=True`, the files are now as the donor has seen them."""
+        """Records what a donor has read for a call with `local=True`.
+
+        The files must still be as the donor has seen them.
+        """
         reader, self.is_donated = self._folder.reader_of(job), True
         # We do not see every call of a donor, so it may have cached any shared file.
         self._assume(reader, self._file_states(workspace.versions))
@@ -103,7 +116,10 @@ class CallInputs:
                     self._note_read(reader, path + suffix)
 
     def note_snapshot(self, job: str, effects: Effects, files: FileState) -> None:
-        """Without `local=True`, the key has the shared files, except for those in the outputs."""
+        """Records what a donor has used in the output folders, for a call without `local=True`.
+
+        The result's key already covers the other shared files.
+        """
         reader, self.is_donated = self._folder.reader_of(job), True
         workspace, name_of = files.workspace, self._ledger.name_of
         states = files.in_outputs.items()
@@ -125,11 +141,15 @@ class CallInputs:
                 self._log(reader, [(name, self._cached_state(name))])
 
     def read_logs(self) -> list[tuple[str, int]]:
+        """Returns the name and the present length of each read log that the call depends on."""
         lengths = self._folder.logs.lengths
         return [(log, lengths[log]) for log in sorted(self._logs) if lengths[log]]
 
     def note_database_writes(self) -> str:
-        """Notes the tables that a local call has changed. Returns a database that has any."""
+        """Records the tables that a local call has changed.
+
+        Returns one of the call's databases that has output tables, or "".
+        """
         databases, reads = self._folder.databases, self._trace.reads
         for kind, file in map(_split_input, reads):
             if kind == "database":
@@ -137,13 +157,16 @@ class CallInputs:
         return self.written_database(reads)
 
     def written_database(self, reads: Iterable[str]) -> str:
+        """Returns the first database among these inputs that calls write to, or ""."""
         files = (name for kind, name in map(_split_input, reads) if kind == "database")
         return next(filter(self._folder.databases.has_outputs, files), "")
 
     def change_since(self, record: ResultRecord, is_exact: bool, of_tests: bool = False) -> str:
-        """Describes a changed input, either among tests such as `os.path.exists` or the others.
+        """Describes an input that has changed since the record was saved, or returns "".
 
-        Unless it `is_exact`, it looks past the changes that this run has yet to reach.
+        With `of_tests` it checks only tests of files, such as `os.path.exists`, and otherwise only
+        the other inputs. Unless `is_exact` is set, it ignores the changes of calls that this run
+        has yet to reach.
         """
         call = self._trace.call
         snapshot = self._files if record.changes is None else None
@@ -159,7 +182,7 @@ class CallInputs:
         return changed and _INPUT_LABELS[kind].format(name)
 
     def has_new_content(self, record: ResultRecord, is_exact: bool) -> bool:
-        """Whether a file that the call has read makes it another call than the saved one."""
+        """Whether a file that the saved call read has new content, which makes this a new call."""
         return any(
             not self._holds(self._files, is_exact, True, name, state)
             for name, state in record.reads.items()
@@ -169,6 +192,10 @@ class CallInputs:
     def _holds(
         self, snapshot: FileState | None, is_exact: bool, is_cached: bool, entry: str, state: str
     ) -> bool:
+        """Whether the input `entry` still counts as being in `state`.
+
+        `is_cached` means that the call may have used the input through a cache of its process.
+        """
         (kind, name), ledger, trace = _split_input(entry), self._ledger, self._trace
         if kind == "database":
             return not self._folder.databases.changed_tables(name, state)
@@ -181,7 +208,8 @@ class CallInputs:
             return True
         if is_exact and not (is_cached and name.endswith("/")):
             return ledger.state_of(name) == state
-        # What a call's fellows write, in any order, is not its hidden input.
+        # The other calls of its stage write in any order. Their outputs do not count as inputs that
+        # this call has got through a cache.
         return ledger.could_read(name, state, trace, includes_own=is_cached)
 
     def _state_of(self, entry: str) -> str:
@@ -208,16 +236,24 @@ class CallInputs:
         return ((file, self._ledger.state_of(file)) for file in map(self._ledger.name_of, paths))
 
     def _cached_state(self, file: str) -> str:
+        """Returns the state that a read log keeps for a file.
+
+        A listing omits the calls' outputs.
+        """
         if file.endswith("/"):
             return self._ledger.listing_without_outputs(file, self._trace, includes_own=True)
         return self._trace.reads[file]
 
     def _counts(self, variable: str) -> bool:
+        """Whether an environment variable counts as an input of the call."""
         is_mentioned = variable in self._trace.call.code.variables
         return is_mentioned or not _SESSION_VARIABLE.fullmatch(variable)
 
     def _note_link(self, path: str) -> None:
-        """The ledger knows a file by its real path, but a link may lead elsewhere next time."""
+        """Records where a path leads, if it passes through a symbolic link.
+
+        The ledger knows a file by its real path, but the link may lead elsewhere in the next run.
+        """
         if os.path.realpath(path) != (path := os.path.normpath(path)):
             self._add("link", self._ledger.spelling_of(path))
 
@@ -232,7 +268,7 @@ class CallInputs:
             self._log(self._process + _TESTS_LOG_SUFFIX * (kind in _FILE_TESTS), [(entry, state)])
 
     def _assume(self, log: str, reads: Iterable[tuple[str, str]]) -> None:
-        """Only the first assumption for a log counts."""
+        """Adds inputs that may have been read unobserved to a log, unless that was done before."""
         self._log(log, () if log in self._folder.assumed else reads)
         self._folder.assumed.add(log)
 

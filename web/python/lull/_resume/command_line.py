@@ -1,4 +1,4 @@
-"""Tells runs apart by their arguments, since a script may compute one replicate in each."""
+"""Tells runs apart by their command lines, since a script may compute one replicate in each."""
 
 from __future__ import annotations
 
@@ -16,7 +16,11 @@ _LIMIT_UNITS = (1, 1000, 60_000, 3_600_000, 2**20, 2**30)
 
 
 def command_label(journal: Journal, limits: Mapping[str, Any]) -> str:
-    """Runs with the same label share their unseeded draws."""
+    """Returns the label of this run's command line, and saves it in the journal.
+
+    Runs with the same label share their unseeded draws. An argument that only sets one of the
+    `limits` does not change the label.
+    """
     # A notebook's arguments are those of its kernel, and differ after each restart.
     is_script = hasattr(sys.modules["__main__"], "__file__")
     words = [without_working_folder(str(word), os.getcwd()) for word in sys.argv[1:] if is_script]

@@ -1,7 +1,8 @@
-"""The states of SQLite databases, table by table, since one may have both inputs and results.
+"""Digests SQLite databases table by table, since one database may hold both inputs and results.
 
-Only SQLite itself may open them. Its files change without their content, as at a checkpoint of the
-write-ahead log, and closing one would drop the locks of the script's own connections.
+Only SQLite itself may open a database. Its files can change while its content does not, as at a
+checkpoint of the write-ahead log, and closing one would drop the locks of the script's own
+connections.
 """
 
 from __future__ import annotations
@@ -27,13 +28,17 @@ _LOCK_SECONDS_MAX = 30
 
 
 class Databases:
-    """Callers hold the ledger's lock. A table that changes while a call runs counts as output."""
+    """Tracks the SQLite databases that local calls open.
+
+    A table that changes while a call runs counts as output, and any other as input. Callers hold
+    the ledger's lock.
+    """
 
     def __init__(self, journal: Journal, ledger: FileLedger) -> None:
         self._journal, self._ledger = journal, ledger
         self._digests: dict[str, tuple[object, dict[str, str]]] = {}
         self.opened_in: dict[str, list[str]] = collections.defaultdict(list)
-        """The latest databases of each process, whose connections may stay open between calls."""
+        """The databases that each process opened last. Connections may stay open between calls."""
 
     def note_opened(self, process: str, file: str) -> None:
         others = [one for one in self.opened_in[process] if one != file]
@@ -43,6 +48,7 @@ class Databases:
         return json.dumps(self._tables(file), sort_keys=True)
 
     def changed_tables(self, file: str, state: str) -> set[str]:
+        """Returns the input tables that differ from `state`, an earlier result of `state_of`."""
         differences = json.loads(state).items() ^ self._tables(file).items()
         return {table for table, _ in differences}.difference(self._outputs(file)[1])
 
@@ -50,7 +56,10 @@ class Databases:
         return bool(self._outputs(file)[1])
 
     def note_writes(self, file: str, state: str) -> None:
-        """`state` is the one in which a call that has now ended found the database."""
+        """Marks as outputs the tables that have changed since a call found the database in `state`.
+
+        The call must have ended.
+        """
         if changed := self.changed_tables(file, state) - {_GENERATION, _UNREADABLE}:
             generation, tables = self._outputs(file)
             self._journal.put(_outputs_key(file), [generation, sorted({*tables, *changed})])
@@ -60,7 +69,10 @@ class Databases:
             self._journal.put(_filled_key(file), filled)
 
     def _outputs(self, file: str) -> tuple[int, list[str]]:
-        """Deleting the file begins a new generation, so that the calls write their rows again."""
+        """Returns the generation of a database, and the names of its output tables.
+
+        Deleting the file begins a new generation, so that the calls write their rows again.
+        """
         generation, tables = self._journal.get(_outputs_key(file)) or (0, [])
         if tables and not os.path.exists(self._ledger.path_of(file)):
             generation, tables = generation + 1, []
@@ -68,6 +80,7 @@ class Databases:
         return generation, tables
 
     def _tables(self, file: str) -> dict[str, str]:
+        """Returns the state of each table by name, and the generation under an empty name."""
         path, (generation, outputs) = self._ledger.path_of(file), self._outputs(file)
         version = _file_version(path), _file_version(f"{path}-wal")
         known = self._digests.get(file)
@@ -79,7 +92,11 @@ class Databases:
         return {_GENERATION: str(generation), **known[1]}
 
     def _notice_emptying(self, file: str, found: dict[str, str]) -> bool:
-        """Emptying all outputs is like deleting the file. If some remain, the calls are refused."""
+        """Begins a new generation if an output table was emptied, and returns whether it did.
+
+        Emptying all output tables is like deleting the file. If some keep their rows, the calls are
+        refused.
+        """
         filled = self._journal.get(_filled_key(file)) or []
         left = [table for table in filled if found.get(table) == _HAS_ROWS]
         if left == filled or self._ledger.running or _UNREADABLE in found:
@@ -90,7 +107,7 @@ class Databases:
 
 
 def _filled_key(file: str) -> str:
-    """Its entry lists the output tables that had rows when a call last ended."""
+    """Returns the journal's key for the output tables that had rows when a call last ended."""
     return f"filled:{digest_of(file)}"
 
 

@@ -18,7 +18,10 @@ _BLOCK_READ_BYTES = 2**20
 
 
 def path_state(path: str) -> str:
-    """A path that ends with a slash stands for the names in that folder."""
+    """Returns the digest of a file's content, or `FOLDER_ENTRY`, or `ABSENT`.
+
+    If the path ends with a slash, it returns the digest of the names in that folder.
+    """
     with contextlib.suppress(OSError):
         if path.endswith("/"):
             return digest_of(sorted(os.listdir(path)))
@@ -51,11 +54,13 @@ def prefix_states(path: str, sizes: Iterable[int]) -> Iterator[str]:
 
 
 class FileCopies:
+    """A folder of backup copies, each of which is named by the digest of its content."""
+
     def __init__(self, folder: pathlib.Path) -> None:
         self.folder = folder
 
     def keep(self, path: str) -> str:
-        """Returns its state, even if there is no room for a copy."""
+        """Backs up a file and returns its state, even if there is no room for the copy."""
         state = path_state(path)
         if state not in (ABSENT, FOLDER_ENTRY) and not (self.folder / state).exists():
             with contextlib.suppress(OSError):
@@ -66,7 +71,7 @@ class FileCopies:
         return state in (ABSENT, path_state(path)) or path_state(str(self.folder / state)) == state
 
     def restore(self, path: str, state: str) -> None:
-        """Keeps what it replaces."""
+        """Puts a file back into an earlier state, after backing up its present content."""
         if (present := self.keep(path)) == state:
             return
         if state != ABSENT:

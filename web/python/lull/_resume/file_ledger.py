@@ -1,8 +1,9 @@
 """A write-ahead log of the changes that calls make to the user's files.
 
-A change is "ahead" if this run has not reached its call yet. A saved result may look past such
-changes, whereas a call that runs would see or repeat them, and is refused. But it never looks
-past the change of a run that had not begun its stage, such as that of another script.
+A change is "lasting" if it is an append or an update in place, which must not happen twice. It is
+"ahead" if an earlier attempt made it, and this run has not reached its call yet. A call that runs
+would see or repeat such a change, and is refused. A saved result may ignore it, unless it was made
+by a run that had not begun the result's stage, such as a run of another script.
 """
 
 from __future__ import annotations
@@ -38,7 +39,11 @@ _CHANGE_PREFIX = "change:"
 
 
 class FileLedger:
-    """Callers hold its `lock`. Names are relative to the working folder, so that it can move."""
+    """Logs the writes of calls, undoes and redoes them, and refuses to repeat the lasting ones.
+
+    Callers hold its `lock`. Files are named relative to the working folder, so that the project can
+    move.
+    """
 
     def __init__(self, journal: Journal, command: str) -> None:
         self._journal, self._command, self._root = journal, command, os.path.realpath(".")
@@ -46,11 +51,14 @@ class FileLedger:
         self.lock, self.running = InterruptSafeCondition(), set[CallTrace]()
         self._by_file: dict[str, dict[str, FileChange]] = collections.defaultdict(dict)
         self._lasting: dict[tuple[str, str], dict[str, list[FileChange]]] = {}
-        """The lasting changes by function and context, then by place. Some are forgotten."""
+        """The lasting changes by function and context, then by `CallTrace.place`.
+
+        This index keeps the changes that `_forget` has removed from `_by_file`.
+        """
         contexts = filter(CONTEXT_KEY.fullmatch, journal.keys(""))
         self._last_runs = {context: journal.position(context)[0] for context in contexts}
         self._cleared_contexts: set[str] = set()
-        """The contexts that are known not to be an edit of an unfinished run's."""
+        """The contexts that are known not to be edited versions of those of an unfinished run."""
         self._half_done: list[FileChange] = []
         self._edited_logs: set[str] = set()
         self._tidy_once = functools.cache(functools.partial(remove_partial_files, time.time()))
@@ -65,10 +73,11 @@ class FileLedger:
         return bool(self._lasting)
 
     def name_of(self, path: str) -> str:
+        """Returns the ledger's name for a path, after resolving its symbolic links."""
         return self.spelling_of(os.path.realpath(path)) + "/" * path.endswith("/")
 
     def spelling_of(self, path: str) -> str:
-        """Names an absolute path without following its links."""
+        """Returns the ledger's name for an absolute path, without resolving its symbolic links."""
         return relative_path(path, self._root) if is_within(path, self._root) else path
 
     def path_of(self, file: str) -> str:
@@ -78,7 +87,10 @@ class FileLedger:
         return path_state(self.path_of(file))
 
     def begin(self, trace: CallTrace) -> None:
-        """A retry waits for the call that it repeats, which an error may have left running."""
+        """Registers a local call as running.
+
+        A retry first waits for the call that it repeats, which an error may have left running.
+        """
         own = trace.context, trace.place
         self.lock.wait_for(lambda: all((one.context, one.place) != own for one in self.running))
         if trace.is_cancelled():
@@ -90,7 +102,10 @@ class FileLedger:
             self.lock.wait_for(lambda: not any(trace.is_cancelled() for trace in self.running))
 
     def recover(self) -> None:
-        """Undoes a killed run's writes where that is safe. Anyone may have written since."""
+        """Undoes the uncommitted writes of a killed run, or raises if that is not safe.
+
+        Anyone may have written to those files since.
+        """
         for change in self._half_done:
             self._tidy_once(os.path.dirname(self.path_of(change.file)))
         left = [change for change in self._half_done if not self._is_undone(change)]
@@ -112,17 +127,22 @@ class FileLedger:
             self._journal.put(key, True)
 
     def is_log(self, file: str, trace: CallTrace) -> bool:
+        """Whether calls append to the file, in changes that this call's saved result may ignore."""
         changes = self._excused_changes(file, trace, includes_own=True)
         return any(change.start is not None for change in changes)
 
     def is_output(self, file: str, trace: CallTrace) -> bool:
+        """Whether calls write to the file, in changes that this call's saved result may ignore."""
         return any(self._excused_changes(file, trace, includes_own=True))
 
     def has_lasting_change(self, trace: CallTrace) -> bool:
         return any(one.id in self._by_file[one.file] for one in self._lasting_changes_of(trace))
 
     def could_read(self, file: str, state: str, trace: CallTrace, includes_own: bool) -> bool:
-        """Whether the file has that state, but for changes ahead, and maybe its context's own."""
+        """Whether the file would be in `state` without the changes that are ahead.
+
+        With `includes_own`, all changes by calls of the same context are ignored too.
+        """
         if (present := self.state_of(file)) == state:
             return True
         if file.endswith("/"):
@@ -142,7 +162,10 @@ class FileLedger:
         return bool(due)
 
     def listing_without_outputs(self, folder: str, trace: CallTrace, includes_own: bool) -> str:
-        """Returns the folder's state without the files that such changes have created."""
+        """Returns a folder's state without the files that were created by changes that are ahead.
+
+        With `includes_own`, it also omits all files that calls of the same context have created.
+        """
 
         def is_input(name: str) -> bool:
             changes = self._excused_changes(posixpath.normpath(folder + name), trace, includes_own)
@@ -153,6 +176,7 @@ class FileLedger:
         return ABSENT
 
     def can_redo(self, file: str, id: str) -> bool:
+        """Whether a saved change is still in the file, or can be restored from a backup."""
         self._forget_lost_appends(file)
         if (change := self._by_file[file].get(id)) is None:
             return False
@@ -161,6 +185,7 @@ class FileLedger:
         return digest_of(read_range(self.path_of(file), change.start, change.end)) == change.after
 
     def redo(self, file: str, id: str, call: CallIdentity) -> None:
+        """Marks a saved change as reached, and restores the file unless the change is an append."""
         self._reached[id] = call
         if (change := self._by_file[file][id]).start is None:
             self._copies.restore(self.path_of(file), str(change.after))
@@ -168,9 +193,9 @@ class FileLedger:
     def refuse_repetition(
         self, trace: CallTrace, reason: str = "", is_redrawn: bool = False
     ) -> None:
-        """Raises if a call that is about to run would repeat a change.
+        """Raises if a call that is about to run would repeat a lasting change.
 
-        The call `is_redrawn` if it has drawn unseeded numbers for another command line.
+        `is_redrawn` means that the call has drawn unseeded numbers for another command line.
         """
         for change in (*self._lasting_changes_of(trace), *self._changes_under_other_keys(trace)):
             if self._would_repeat(trace, change, is_redrawn):
@@ -178,6 +203,7 @@ class FileLedger:
         self._cleared_contexts.add(trace.context)
 
     def repetition(self, name: str, author: str, file: str, reason: str) -> LullError:
+        """Returns the error for a call that has to run, although `file` is already changed."""
         because = f", because {reason}" if reason else ""
         return LullError(
             printable(
@@ -189,6 +215,10 @@ class FileLedger:
         )
 
     def note_read(self, trace: CallTrace, file: str) -> None:
+        """Records the state of a file that a call reads.
+
+        Raises if the file still has a lasting change of an unfinished run that is ahead.
+        """
         if file not in trace.reads and file not in trace.changes:
             state = self.state_of(file)
             changes = self._by_file[file].values()
@@ -220,14 +250,14 @@ class FileLedger:
     def plan(
         self, trace: CallTrace, key: str, author: str, path: str, position: int | None = None
     ) -> FileChange:
-        """Describes a write in a donor's result. It has the same id in each replay."""
+        """Returns the change for a write in a donor's result. It has the same id in each replay."""
         self._forget_lost_appends(file := self.name_of(path))
         change = self._new_change(trace, digest_of(author, file, position), file)
         self._reached[change.id] = trace.call
         return change._replace(commit=key, is_planned=True)
 
     def log_replacement(self, change: FileChange, data: bytes | None, is_update: bool) -> None:
-        """Logs a planned write before it is made. Without `data`, that creates a folder."""
+        """Logs a planned write before it is made. If `data` is None, the write creates a folder."""
         self._tidy_once(os.path.dirname(self.path_of(change.file)))
         after = FOLDER_ENTRY if data is None else content_digest(data)
         known = self._by_file[change.file].get(change.id)
@@ -257,7 +287,10 @@ class FileLedger:
         return data[len(present) :]
 
     def commit(self, trace: CallTrace, key: str) -> list[FileChange]:
-        """Returns the changes that have left a mark. They count once `key` is written."""
+        """Logs the final states of a local call's files, and returns the changes that left a mark.
+
+        The changes count as committed once the record `key` is written.
+        """
         done = []
         for file, change in trace.changes.items():
             path = self.path_of(file)
@@ -277,7 +310,10 @@ class FileLedger:
         return done
 
     def end(self, trace: CallTrace) -> None:
-        """Undoes what was not committed. Its process must have stopped."""
+        """Unregisters a local call, and undoes its uncommitted writes.
+
+        The call's process must have stopped running it.
+        """
         self.running.discard(trace)
         self.lock.notify_all()
         for file, change in reversed(trace.changes.items()):
@@ -299,6 +335,7 @@ class FileLedger:
     def _excused_changes(
         self, file: str, trace: CallTrace, includes_own: bool
     ) -> Iterator[FileChange]:
+        """Yields the changes to a file that do not invalidate the call's saved result."""
         for change in self._by_file.get(file, {}).values():
             if change.context in trace.contexts:
                 if includes_own or self._is_ahead(change):
@@ -307,7 +344,10 @@ class FileLedger:
                 yield change
 
     def _follows(self, change: FileChange, trace: CallTrace) -> bool:
-        """Whether its run had begun the call's stage. 0.5.0 did not note that, nor a turn."""
+        """Whether the run that made the change had begun the call's stage by then.
+
+        0.5.0 noted neither that nor a turn, so a change without a turn passes.
+        """
         journal, keys = self._journal, [_begun_key(change.run, one) for one in trace.contexts]
         return change.turn is None or any(
             key in journal and journal.position(key) < journal.position(change.id)
@@ -349,7 +389,8 @@ class FileLedger:
         is_own_run = change.run == self._journal.writer
         if change.start is not None and (change.commit in trace.keys or is_own_run):
             return False
-        # Otherwise it may be the next round or replicate of a script that tracks its progress.
+        # Otherwise the call may be the next round or replicate of a script that tracks its
+        # progress.
         is_edit = is_redrawn if is_same_call else change.code == trace.call.code.digest
         is_restart = change.turn == trace.call.turn and (is_same_command or is_edit)
         return is_restart and self._is_of_unfinished_run(change)
@@ -367,7 +408,10 @@ class FileLedger:
         self._journal.put(change.id, None)
 
     def _forget_lost_appends(self, file: str) -> None:
-        """This must happen before the file grows again, or other lines could pass for them."""
+        """Forgets the appends that a file has lost by being truncated or deleted.
+
+        This must happen before the file grows again, or other lines could pass for them.
+        """
         if (size := size_or_zero(self.path_of(file))) < self._log_sizes[file]:
             self._log_sizes[file] = size
             for change in list(self._by_file[file].values()):
@@ -392,6 +436,7 @@ class FileLedger:
         return self.state_of(change.file) == change.before
 
     def _is_ahead(self, change: FileChange) -> bool:
+        """Whether this run has yet to reach the call that made the change, or has rewound it."""
         # Rewinding a call uses up its `undo`.
         return not (change.id in self._reached and self._reached[change.id].undo)
 
@@ -400,6 +445,7 @@ class FileLedger:
         return finished not in journal or journal.position(finished)[0] < change.run
 
     def _refuse_if_in_effect(self, change: FileChange, name: str, reason: str) -> None:
+        """Raises if a change is ahead, and the file still shows it."""
         self._forget_lost_appends(file := change.file)
         if not self._is_ahead(change) or change.id not in self._by_file[file]:
             return

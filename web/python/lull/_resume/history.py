@@ -24,13 +24,18 @@ _LOOP_VARIABLE = re.compile(r"\w+=")
 
 
 class StageRecord(NamedTuple):
+    """What the journal keeps of a function's calls in one context, for the next run to compare."""
+
     run: str
     argv: str
     loops: str
     code: str
     context: str
     causes: list[dict[str, str]]
-    """Digests by name. The first group that differs also changes the later ones."""
+    """Groups of digests, each by a name for the user.
+
+    A difference in one group also changes the later ones, so only the first is reported.
+    """
     seeds: dict[str, str]
 
     def changes_since(self, last: StageRecord, drawn: set[str], is_same_context: bool) -> list[str]:
@@ -41,7 +46,11 @@ class StageRecord(NamedTuple):
 
 
 class RunHistory:
-    """A stage is a function's calls in one context. The nth is compared with the last run's nth."""
+    """Explains to the user why saved results are reused or not, and notes when a run finishes.
+
+    A stage is a function's calls in one context. The nth stage of a function is compared with its
+    nth stage in the last run.
+    """
 
     def __init__(self, journal: Journal, command: str) -> None:
         self._journal, self._command = journal, command
@@ -53,7 +62,7 @@ class RunHistory:
         self._is_first_stage = any(
             map(RESULT_KEY.match, journal.keys("") + journal.untrusted.keys(""))
         )
-        """It is true only in a folder with the results of an earlier run."""
+        """Whether the folder has results of an earlier run, and this run has begun no stage yet."""
         atexit.register(self.finish)
 
     def changes(
@@ -63,7 +72,7 @@ class RunHistory:
         ingredients: dict[str, str],
         drawn: set[str],
     ) -> list[str]:
-        """Names what may be why a call has no record.
+        """Names the changes since the last run that may explain why a call has no saved result.
 
         `drawn` are the random sources whose seeds have mattered to any saved call.
         """
@@ -76,7 +85,8 @@ class RunHistory:
         last, now = StageRecord(*fields), self._stage(call, contexts[0], ingredients)
         is_same_context = last.context in contexts
         if not is_same_context and is_local_context(last.context) != is_local_context(now.context):
-            # Their ingredients cannot be compared, and `local=` alone would not have mattered.
+            # The ingredients of a local context and of the donors' cannot be compared, and `local=`
+            # alone would not have mattered.
             return ["the code or its input, besides local=,"]
         return now.changes_since(last, drawn, is_same_context)
 
@@ -88,7 +98,10 @@ class RunHistory:
         is_saved: bool,
         reason: str,
     ) -> None:
-        """Notes a lookup that was not refused. `reason` may say why the call runs."""
+        """Records the stage of a call that was not refused, and tells the user why it runs.
+
+        `reason` is why its saved result is not used, or "" if none is known.
+        """
         self._is_interrupted, name = False, call.name
         if call.obstacle:
             self.note_unsaved(name, f"use {call.obstacle}, so every run computes them again")
@@ -108,6 +121,10 @@ class RunHistory:
         self._journal.put(_command_key(call, context), self._command)
 
     def announce_replay(self, call: CallIdentity, context: str, record: ResultRecord) -> None:
+        """Tells the user that saved results are reused.
+
+        Raises if the result would repeat the random numbers of another replicate.
+        """
         self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
         if record.is_unseeded and record.drawn_in is not None:
             self._notify_once(
@@ -164,7 +181,10 @@ class RunHistory:
         return StageRecord(*run, call.code.digest, context, causes, seeds)
 
     def _may_be_replicate(self, call: CallIdentity, context: str, record: ResultRecord) -> bool:
-        """A retry is no replicate, nor is a call in an edited loop or in another call's turn."""
+        """Whether the call may be a new replicate, which must not reuse the record's draws.
+
+        A retry is no replicate, nor is a call in an edited loop or in another call's turn.
+        """
         journal, turn, former = self._journal, call.turn, str(record.drawn_in)
         if round_key(call, former) in journal:
             return True
@@ -184,7 +204,7 @@ def stage_key(function: str, number: int) -> str:
 
 
 def _command_key(call: CallIdentity, context: str) -> str:
-    """This record has the last command for which the call drew unseeded numbers."""
+    """Returns the journal's key for the last command under which the call drew unseeded numbers."""
     return f"unseeded:{digest_of(context, call.arguments, call.turn)}"
 
 
@@ -193,5 +213,6 @@ def _changed_names(before: dict[str, str], now: dict[str, str]) -> list[str]:
 
 
 def as_clause(changes: list[str]) -> str:
+    """Joins the names of changes into a clause, such as "a and b have changed"."""
     *others, last = changes[:_CHANGES_NAMED_MAX] + ["more"] * (len(changes) > _CHANGES_NAMED_MAX)
     return f"{', '.join(others)} and {last} have changed" if others else f"{last} has changed"

@@ -29,53 +29,63 @@ from lull._shipping.fingerprint import StableFingerprint
 
 
 class CodeVersion(NamedTuple):
+    """Identifies the code and the variables that a call can reach."""
+
     ingredients: dict[str, str]
     """The digest of each function, class and variable, by a name for the user."""
     digest: str
     libraries: tuple[str, ...]
     objects: list[Any]
-    """What a result may refer to, in the same order in every run."""
+    """The functions and classes that a result may refer to, in the same order in every run."""
     numbers: list[int | None]
-    """The numbers of those objects in this run's job."""
+    """The number that this run's job has given to each of `objects`."""
     generators: frozenset[str]
-    """The default generators that it names."""
+    """The modules whose default random generators the code names."""
     variables: frozenset[str]
     """The environment variables that are set, and that the script mentions."""
     own_variables: frozenset[str]
     """The subset of `variables` that this code mentions."""
     obstacle: str
-    """Describes a variable whose value has no fingerprint."""
+    """A description of a variable whose value has no fingerprint, or "" if there is none."""
 
 
 @dataclasses.dataclass(eq=False)
 class CallIdentity:
+    """Identifies a call across runs, by its code, arguments, seeds and place among equal calls."""
+
     name: str
     code: CodeVersion
     arguments: str
     seeds: Mapping[str, object]
     """The seed of each random source that has one."""
     loops: str
-    """The result of `enclosing_loops`."""
+    """The variables of the script's loops around the call, as `enclosing_loops` returns them."""
     seed_undo: Undo
     former: FormerIdentity | None
     obstacle: str = ""
-    """Describes a value that has no fingerprint, so that no result of the call may be reused."""
+    """A description of a value without a fingerprint, or "". With one, no result may be reused."""
     libraries: Collection[str] = ()
-    """The top-level modules whose functions and classes are in its arguments."""
+    """The top-level modules whose functions and classes are in the call's arguments."""
     was_ambiguous: bool = False
-    """Whether 0.5.0 gave it another key, which it shared with calls that differ."""
+    """Whether 0.5.0 gave the call another key, which it shared with calls that differ."""
     occurrences: dict[str, object] = dataclasses.field(default_factory=dict)
-    """What tells it from equal calls: under "" if it draws nothing, and otherwise by source."""
+    """The seed and the number that tell the call from equal ones, for each random source.
+
+    The entry under "" applies if the call draws nothing.
+    """
     undo: Undo = dataclasses.field(default_factory=list)
     turn: str = ""
-    """Its `loops`, or those of the call that it retries."""
+    """The loop iteration that the call belongs to: its `loops`, or those of the call it retries."""
 
     @property
     def text(self) -> str:
+        """The digests of the code and the arguments, which equal calls have in common."""
         return self.code.digest + self.arguments
 
 
 class Arguments(NamedTuple):
+    """The digest of a call's arguments, and what they contribute to its `CallIdentity`."""
+
     digest: str
     obstacle: str
     libraries: list[str]
@@ -85,6 +95,7 @@ class Arguments(NamedTuple):
 def code_version(
     bundle: Bundle, capture: Capture, extras: dict[str, str], is_local: bool = False
 ) -> CodeVersion:
+    """Digests the code and the variables in `capture`, with `extras` as further ingredients."""
     job, positions = bundle.job, dict(capture.positions)
     ingredients = {"a setting of Python or a library": bundle.settings_digest(), **extras}
     outlines = (
@@ -123,7 +134,7 @@ def code_version(
 
 def describe_arguments(found: StableFingerprint, capture: Capture, is_local: bool) -> Arguments:
     positions = [capture.positions.get(id(one)) for one in found.references]
-    # Those that travel as values, such as `float`, have no position.
+    # References that travel as values, such as `float`, have no position.
     names = [getattr(one, "__qualname__", "") for one in found.references]
     digest = digest_of(found.digest, positions, names, [state for _, state in found.generators])
     passed = [
@@ -149,7 +160,7 @@ def _is_package(module: str) -> bool:
 
 
 def enclosing_loops() -> str:
-    """The variables of the script's loops around this call, as in "replicate=2".
+    """Returns the variables of the script's loops around this call, as in "replicate=2".
 
     Nothing else tells unseeded replicates apart in a script that skips the finished ones.
     """
@@ -165,7 +176,7 @@ def enclosing_loops() -> str:
 
 @functools.lru_cache(256)
 def _loop_variables(file: str, code: types.CodeType, line: int, at: int) -> list[tuple[str, Any]]:
-    """Lists the variables, each with a function that describes its value."""
+    """Lists the variables of the loops around a line, each with a function to describe it."""
     found: list[tuple[str, Any]] = []
     node: Any
     running = _running_targets(code, at)
@@ -189,7 +200,10 @@ def _loop_variables(file: str, code: types.CodeType, line: int, at: int) -> list
 
 
 def _running_targets(code: types.CodeType, at: int) -> set[str]:
-    """A target of each loop that has begun. In `[x for x in run()]`, the line cannot tell."""
+    """Returns one target variable of each loop that is running at the bytecode offset `at`.
+
+    The line number is not enough: in `[x for x in run()]`, the loop begins only after the call.
+    """
     targets, is_due = set(), False
     for one in dis.get_instructions(code):
         is_due |= one.opname == "FOR_ITER" and one.offset < at < one.argval
@@ -204,7 +218,10 @@ def _names_in(*nodes: ast.AST) -> list[str]:
 
 
 def _as_count(value: Any) -> int | None:
-    """The rest of a condition, such as a deadline or the calls in flight, differs by run."""
+    """Returns the counter or the length that a variable in a `while` condition stands for.
+
+    Other values, such as a deadline or the calls in flight, differ by run and are ignored.
+    """
     if isinstance(value, (list, dict, set, collections.deque)):
         is_pending = type(next(iter(value), None)).__name__ in ("CallFuture", "AsyncResult")
         return 0 if is_pending else len(value)

@@ -1,6 +1,6 @@
-"""Describes state that a local fork has from the script, although no bundle has it.
+"""Describes the state that a forked local process inherits from the script, but no bundle has.
 
-The script has read its inputs for that state before any call was observed.
+The script has read the inputs of that state before any call was observed.
 """
 
 from __future__ import annotations
@@ -17,7 +17,10 @@ from lull._traces.walk import ValueWalk
 
 
 def inherited_state(bundle: Bundle, capture: Capture) -> Iterator[tuple[str, str | None]]:
-    """Yields a name for the user and a digest, which is None if the value cannot be read."""
+    """Yields a name for the user and a digest for each filled cache, and for changes to libraries.
+
+    The digest is None if the value cannot be read.
+    """
     for cached in capture.definitions:
         if type(cached) is CACHE_WRAPPER and cached.cache_info().currsize:
             yield f"the cache of {cached.__name__}()", _cache_digest(cached)

@@ -1,4 +1,4 @@
-"""The record of one call: under which key it is, whether it still holds, and writing it."""
+"""Finds, validates and writes the saved result of one call."""
 
 from __future__ import annotations
 
@@ -21,7 +21,11 @@ from lull._values.decoder import ENCODED_VALUE
 
 
 class JournalEntry:
-    """Callers hold the folder's lock. `files` is the snapshot for donors, or None if local."""
+    """One call's access to its record in the journal.
+
+    Callers hold the folder's lock. `files` is the snapshot that donors get, or None with
+    `local=True`.
+    """
 
     def __init__(
         self,
@@ -44,7 +48,7 @@ class JournalEntry:
         return next(filter(self.key.startswith, self.trace.contexts))
 
     def find(self) -> tuple[str, int] | None:
-        """Sets `key` to that of the latest record, and returns its position."""
+        """Sets `key` to that of the call's latest record, and returns that record's position."""
         call, journal, sets = self.call, self._journal, self.folder.drawn_sets
         keys = {call_key(call, one, drawn) for one in self.trace.contexts for drawn in sets}
         found = [(journal.position(key), key) for key in keys if key in journal]
@@ -59,7 +63,7 @@ class JournalEntry:
         return ResultRecord(**fields) if fields else None
 
     def objection(self, record: ResultRecord) -> str:
-        """Says why the record cannot be used."""
+        """Returns why the record cannot be reused, or "" if it can."""
         if self.call.obstacle:
             return f"it uses {self.call.obstacle}"
         change = self._change_since(record) or self._doubtful_change_since(record)
@@ -101,7 +105,7 @@ class JournalEntry:
         self._journal.put(self.key, None)
 
     def _has_skipped_ahead(self, record: ResultRecord) -> bool:
-        """Whether the record is of an earlier round, whose changes this call comes after."""
+        """Whether the record is from an earlier turn of a loop, whose changes precede this call."""
         if record.turn in (None, self.call.turn):
             return False
         return record.changes is None or round_key(self.call, str(record.turn)) in self._journal
@@ -119,7 +123,9 @@ class JournalEntry:
     def _doubtful_change_since(self, record: ResultRecord) -> str:
         """Finds a change that is reason enough to run the call again, but not to end the run.
 
-        A tested file is often a signal, for example to stop. Another turn may be that of a retry.
+        That is a change to a tested file, which is often a signal to stop, or one since another
+        turn of the loop, which may be a retry's. If running the call would change files twice, this
+        warns and returns "".
         """
         is_other_turn = record.turn not in (None, self.call.turn)
         change = self.inputs.change_since(record, is_other_turn, of_tests=True) or (

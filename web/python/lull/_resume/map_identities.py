@@ -23,6 +23,8 @@ from lull._values.nans import is_nan
 
 
 class MapIdentities:
+    """Builds the `CallIdentity` of each item of one `lull.map`."""
+
     def __init__(
         self, session: Session, saved: SavedResults, bundle: Bundle, inputs: Inputs
     ) -> None:

@@ -12,6 +12,8 @@ from lull._resume.journal import Journal
 
 
 class CallNumbers:
+    """Numbers the equal calls of a run, so that each has a saved result of its own."""
+
     def __init__(self, journal: Journal, command: str) -> None:
         self._command = command
         self._journal, self._occurrences = journal, Occurrences()
@@ -20,6 +22,7 @@ class CallNumbers:
         """The turns of rewound calls, which their retries take over."""
 
     def take(self, call: CallIdentity) -> None:
+        """Sets the `turn` and the `occurrences` of a call, and adds the steps that `undo` that."""
         text, take = call.text, self._occurrences.take
         call.turn = self._retried[text].pop() if self._retried.get(text) else call.loops
         call.undo.append(lambda: self._retried[text].append(call.turn))
@@ -30,14 +33,20 @@ class CallNumbers:
             call.former = former._replace(call=f"{former.call}-{take(former.call, call.undo)}")
 
     def release(self, call: CallIdentity) -> None:
-        """It has failed, and left no trace. The next run looks for its retry under its numbers."""
+        """Frees the numbers of a call that has failed and left no trace.
+
+        Its retry takes them, since the next run looks for the retry's result under those numbers.
+        """
         give_back(call.undo[1:])
         del call.undo[1:]
         if self._first_turns.get(call.text) == call.turn:
             del self._first_turns[call.text]
 
     def _round_of(self, call: CallIdentity) -> object:
-        """Returns its turn, if an equal call came in an earlier one. Others may change turns."""
+        """Returns the call's turn if an equal call came in an earlier turn, and otherwise None.
+
+        A call without such a predecessor may move to another turn and keep its result.
+        """
         first = self._first_turns.setdefault(call.text, call.turn)
         for turn, label in ((first, None), (call.turn, call.turn)):
             key = round_key(call, turn)
@@ -51,5 +60,6 @@ def round_key(call: CallIdentity, turn: str) -> str:
 
 
 def give_back(steps: Undo) -> None:
+    """Runs the steps of an undo list, last first, and empties the list."""
     while steps:
         steps.pop()()

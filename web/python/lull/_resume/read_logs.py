@@ -1,4 +1,4 @@
-"""What each process has read so far. Its later calls may use that unseen, through a cache."""
+"""Logs what each process has read, since its later calls may use that unseen, through a cache."""
 
 from __future__ import annotations
 
@@ -11,14 +11,18 @@ from lull._resume.journal import Journal
 
 
 class ReadLogs:
-    """Callers hold the ledger's lock. A record of a log has inputs and their states in turn."""
+    """The append-only logs of the inputs that each local process, or a job's donors, have read.
+
+    A log's record is a flat list in which names and states alternate. Callers hold the ledger's
+    lock.
+    """
 
     def __init__(self, journal: Journal) -> None:
         self._journal = journal
         self._entries: dict[str, set[tuple[str, str]]] = collections.defaultdict(set)
         self.lengths: collections.Counter[str] = collections.Counter()
         self._confirmed: dict[str, list[CallIdentity]] = collections.defaultdict(list)
-        """For the first records of each log, the call of this run for which it held."""
+        """The call of this run that has confirmed each of the first records of each log."""
 
     def extend(self, log: str, reads: Iterable[tuple[str, str]], call: CallIdentity) -> None:
         entries, length = self._entries[log], self.lengths[log]
@@ -32,7 +36,11 @@ class ReadLogs:
     def changed_input(
         self, log: str, length: int, call: CallIdentity, holds: Callable[[str, str], bool]
     ) -> str:
-        """Checks a record only until it holds, since the script may go on to change the input."""
+        """Names a changed input in the first `length` records of a log, or returns "".
+
+        A record that has passed once is not checked again, since the script may go on to change the
+        input.
+        """
         confirmed = self._confirmed[log]
         # Before a retry, the user may have edited the inputs of the rewound calls.
         while confirmed and not confirmed[-1].undo:

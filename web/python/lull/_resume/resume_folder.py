@@ -1,4 +1,4 @@
-"""The state of one `resume=` folder in this process."""
+"""Holds the state of one `resume=` folder in this process."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ _DRAWN_PREFIX = "drawn:"
 
 
 class ResumeFolder:
-    """All pools and maps share it, because their equal calls must stay distinct too."""
+    """An open `resume=` folder, with its journal and all that is kept in it.
+
+    All pools and maps of a process share one, because their equal calls must stay distinct too.
+    """
 
     def __init__(self, path: str, limits: Mapping[str, Any]) -> None:
         self.journal = journal = Journal(path)
@@ -31,12 +34,12 @@ class ResumeFolder:
         self.command = command_label(journal, limits)
         self.ledger = FileLedger(journal, self.command)
         self.lock = self.ledger.lock
-        """Guards everything here."""
+        """The lock that guards all of this folder's state."""
         self.logs, self.databases = ReadLogs(journal), Databases(journal, self.ledger)
         self.assumed: set[str] = set()
-        """The logs that have the files which their reader may have read unseen."""
+        """The read logs that already list the files which their reader may have read unobserved."""
         self.links: dict[str, set[str]] = collections.defaultdict(set)
-        """The links of use chains that have arrived, by the log of their job."""
+        """The digests of the `UseChain` links that have arrived, by the read log of their job."""
         self.history = RunHistory(journal, self.command)
         self.numbers = CallNumbers(journal, self.command)
         saved = (journal.get(key) or () for key in journal.keys(_DRAWN_PREFIX))
@@ -47,10 +50,11 @@ class ResumeFolder:
         """The `SavedResults` in which a call has failed last."""
 
     def reader_of(self, job: str) -> str:
-        """Names the log of what the donors of a job have read."""
+        """Returns the name of the read log for the donors of a job."""
         return digest_of(self.journal.writer, job)
 
     def note_drawn(self, reported: Collection[str]) -> list[str]:
+        """Records a set of random sources that a call has drawn from, and returns it in order."""
         drawn = [source for source in RANDOM_SOURCES if source in reported]
         self.journal.intern(_DRAWN_PREFIX, drawn)
         self.drawn_sets.add(tuple(drawn))

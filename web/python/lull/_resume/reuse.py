@@ -8,20 +8,26 @@ from typing import Any
 
 
 class ReusedResults:
+    """A thread-safe count of the reused results that have not been reported to a job yet."""
+
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._unreported: collections.Counter[str] = collections.Counter()
-        """The counts by the job that computed the results, or "" for this machine."""
+        """The counts by the id of the job that computed the results. "" stands for this machine."""
         self._latest: tuple[tuple[Any, ...], str] = (), ""
 
     def add(self, job: str, saved_order: tuple[Any, ...] = ()) -> None:
+        """Counts a result that `job` has computed. `saved_order` sorts results by their age."""
         with self._lock:
             self._unreported[job] += 1
             if job and saved_order >= self._latest[0]:
                 self._latest = saved_order, job
 
     def take(self, job: str) -> tuple[int, str | None]:
-        """How many `job` has not been told of, and the other job that computed the latest."""
+        """Returns how many reused results to report to `job`, and resets the count.
+
+        It also returns the job that computed the latest of them, if that is another one.
+        """
         with self._lock:
             # A retry may reuse results that this very job has already counted.
             count = sum(n for origin, n in self._unreported.items() if origin != job)

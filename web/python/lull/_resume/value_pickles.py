@@ -1,4 +1,7 @@
-"""Pickles the values that local processes return. They refer to the user's code by position."""
+"""Pickles the values that local processes return.
+
+A pickle refers to the user's code by position.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,7 @@ from lull._values.instances import new_instance
 
 
 def _saved_definition(position: int) -> Any:
-    """Pickles refer to this name, and `load_value` substitutes its own lookup."""
+    """Stands for a function or a class in a pickle. `load_value` substitutes its own lookup."""
 
 
 # 0.5.0 used the second name. The module depends on whether Lull is a package or a single file.
@@ -37,7 +40,10 @@ def dump_value(value: Any, definitions: Sequence[Any]) -> bytes:
 
 
 def load_value(data: bytes, definitions: Sequence[Any]) -> Any:
-    """Runs whatever `data` says, so it is never for what a donor has sent."""
+    """Unpickles a result of `dump_value`.
+
+    This can run any code, so it must never get bytes that a donor has sent.
+    """
 
     class ValueUnpickler(pickle.Unpickler):
         def find_class(self, module: str, name: str) -> Any:

@@ -18,18 +18,19 @@ _CATCHES_IMPORTS = {"ImportError", "ModuleNotFoundError", "Exception", "BaseExce
 
 
 def accelerated_names(root: pathlib.Path, files: list[str]) -> set[str] | None:
-    """The modules and classes that it lacks without compiled code. None if it cannot do without.
+    """Returns the modules and classes that a package lacks without its compiled code.
 
-    It can if each compiled module has a twin in Python, or the package survives a failed import.
+    Returns None if the package cannot do without that code. It can if each compiled module has a
+    twin in Python, or if the package survives a failed import.
     """
     binaries = [f for f in files if COMPILED_FILE.search(f) and not _LINKED_LIBRARY.search(f)]
     stems = [found[1] for name in binaries if (found := _EXTENSION_MODULE.fullmatch(name))]
     if len(stems) < len(binaries):
-        # ctypes may load the others.
+        # ctypes may load the binaries that are not extension modules.
         return None
     compiled = {stem.replace("/", ".") for stem in stems if f"{stem}.py" not in files}
     sources = [name for name in files if name.endswith(".py") and not _TEST_FILE.search(name)]
-    # The top of a package shows soonest that it cannot do without them.
+    # A package's top-level files show soonest that it needs its compiled modules.
     sources.sort(key=lambda name: name.count("/"))
     has_fallback, lost = len(compiled) < len(stems), set(compiled)
     try:
@@ -47,13 +48,16 @@ def accelerated_names(root: pathlib.Path, files: list[str]) -> set[str] | None:
 
 
 def loads_shared_library(root: pathlib.Path, files: list[str]) -> bool:
-    """Whether it opens one with ctypes or cffi."""
+    """Whether a package's source opens a shared library with ctypes or cffi."""
     paths = (root / name for name in files if name.endswith(".py") and not _TEST_FILE.search(name))
     return any(path.is_file() and _LIBRARY_LOADER.search(path.read_bytes()) for path in paths)
 
 
 def _is_dispensable(root: pathlib.Path, sources: list[str], module: str) -> bool:
-    """As `yaml.cyaml` is. A public module that the package never imports is for its users."""
+    """Whether a package works without this module, as PyYAML does without `yaml.cyaml`.
+
+    A public module that the package never imports is meant for its users, and so is needed.
+    """
     is_optional = module.startswith("_")
     for _, _, is_optional in _importers(root, sources, {module}):
         if not is_optional:
@@ -64,7 +68,10 @@ def _is_dispensable(root: pathlib.Path, sources: list[str], module: str) -> bool
 def _importers(
     root: pathlib.Path, sources: Iterable[str], modules: set[str]
 ) -> Iterator[tuple[str, ast.Module, bool]]:
-    """For each import of one of `modules`: the importing module, and whether it has a fallback."""
+    """Yields the importer's name and syntax tree for each import of one of `modules`.
+
+    The third value says whether that import has a fallback.
+    """
     words = {module.rpartition(".")[2].encode() for module in modules}
     for name in sources if modules else ():
         source = (root / name).read_bytes()

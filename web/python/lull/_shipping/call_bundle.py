@@ -33,10 +33,15 @@ _CHANGES_COPIED_BYTES_MAX = 2**30
 
 
 class Invocation(NamedTuple):
+    """A function with the arguments of one call, or of a chunk of calls."""
+
     function: Callable[..., Any]
     args: tuple[Any, ...]
     kwargs: dict[str, Any] | None
-    """None for a chunk, whose `args` has a tuple for each call and whose result is a list."""
+    """The keyword arguments, or None for a chunk.
+
+    A chunk's `args` has a tuple for each call, and its result is a list.
+    """
 
     @property
     def name(self) -> str:
@@ -44,7 +49,7 @@ class Invocation(NamedTuple):
 
 
 class Moment:
-    """The script's variables as a map or a single call finds them. Each is read only once."""
+    """Caches the script's variables as one map or single call finds them, to read each once."""
 
     def __init__(self, expected_calls: int, is_map: bool) -> None:
         self.expected_calls = expected_calls
@@ -52,13 +57,19 @@ class Moment:
         self.captures: dict[object, Capture] = {}
         self.changed_settings: dict[CallBundle, list[str]] = {}
         self.pinned: tuple[CallBundle, Capture] | None = None
-        """What a function had, for calls whose arguments come later."""
+        """The function's bundle and variables, kept for calls whose arguments come later."""
         self.mapped_generators: dict[int, Any] | None = None if is_map else {}
-        """That of a mapped method or partial, by id. Copies of it would repeat their numbers."""
+        """The random generator in a mapped method or partial, by id, or None until it is known.
+
+        Calls do not get copies of it, since those would repeat each other's numbers.
+        """
 
 
 class _CallEncoder(ItemEncoder):
-    """Each call gets copies of its arguments, as in a process pool. `uncopied` are ids."""
+    """Encodes a call so that it gets copies of its arguments, as in a process pool.
+
+    `uncopied` has the ids of the objects that are sent as references to the job's copy instead.
+    """
 
     def __init__(self, job: JobPickler, session: Session, uncopied: Collection[int]) -> None:
         super().__init__(job, session.may_send_file)
@@ -87,7 +98,7 @@ class _CallEncoder(ItemEncoder):
 
 
 class CodeSnapshot(NamedTuple):
-    """What a bundle's code is made of."""
+    """The parts from which a bundle's code was built, as they were at that time."""
 
     pickles: bytes
     sources: list[str]
@@ -99,6 +110,7 @@ class CodeSnapshot(NamedTuple):
     epilogue: str
 
     def continues(self, earlier: CodeSnapshot) -> bool:
+        """Whether this snapshot only adds to the pickles and the sources of an earlier one."""
         return (
             self.pickles.startswith(earlier.pickles)
             and self.sources[: len(earlier.sources)] == earlier.sources
@@ -109,8 +121,8 @@ class CodeSnapshot(NamedTuple):
 class CallBundle(Bundle):
     """A bundle that grows. Each function and global is pickled once, when a call first needs it.
 
-    If it `is_passive`, it leaves its process as it found it: it imports no module, and runs no
-    method of the user's classes. Their instances travel with their attributes, as in a fork.
+    With `is_passive`, the bundle leaves its process as it found it: it imports no module, and runs
+    no method of the user's classes. Their instances travel with their attributes, as in a fork.
     """
 
     def __init__(
@@ -123,7 +135,7 @@ class CallBundle(Bundle):
         self._first, self._session, self._initializer = first, session, initializer
         self.name = first.name
         self.warnings: list[str] = []
-        """Those that wait until it is sent."""
+        """The warnings that are held back until the bundle is sent."""
         self._is_damaged = False
         self._inherited_states = {} if session.options.has_streams else inherited_states()
         is_stable = session.options.resume is not None
@@ -140,19 +152,22 @@ class CallBundle(Bundle):
 
     @property
     def obstacle(self) -> str:
-        """Why donors would not start in this process's state. It is empty if they would."""
+        """The reason why donors would not start in this process's state, or "" if they would."""
         lost = self._library_settings.lost
         return f"Donors import libraries afresh, without {lost[0]}." if lost else ""
 
     def add(
         self, call: Invocation, moment: Moment, inheritance: Inheritance | None
     ) -> tuple[bytes, Capture] | None:
-        """None if it needs a new bundle, which also finds out what is wrong with it."""
+        """Adds what a call needs, and returns the encoded call and what it can reach.
+
+        Returns None if the call needs a new bundle. If the call is faulty, that bundle raises.
+        """
         if self._is_damaged:
             return None
         if moment.mapped_generators is None:
             found = self.variables.fingerprint(call.function).generators
-            # Each of several may belong to one item.
+            # If there are several generators, each may belong to one item.
             moment.mapped_generators = {id(rng): rng for rng, _ in found if len(found) == 1}
         is_first, job, uncopied = bool(self.items), self.job, moment.mapped_generators
         if self not in moment.changed_settings:
@@ -177,18 +192,21 @@ class CallBundle(Bundle):
         return (item, capture) if fits or is_first else None
 
     def _dynamic_count(self) -> int:
-        """The number of globals that only strings have named, as for `eval`."""
+        """Returns the number of globals that only strings have named, as for `eval`."""
         return len(self.job.namespaces.reached.get(None, ()))
 
     def _roll_back(self, size: int, sources: int) -> None:
-        """Earlier calls may not have been sent yet, and need the stream as it was."""
+        """Removes what a failed call has added, and closes the bundle to further calls.
+
+        Earlier calls may not have been sent yet, and need the pickle stream as it was.
+        """
         self.job.output.seek(size)
         self.job.output.truncate()
         del self.job.sources[sources:]
         self._is_damaged = True
 
     def prelude(self, calls_max: int | None) -> str:
-        """Precedes `code`, in a pool without `local=True`."""
+        """Returns the code that precedes `code` in the job of a pool without `local=True`."""
         code = self._session.prelude(calls_max)
         if not self._session.options.has_streams:
             code += revision_check(12) + worker_call("keep_generators", self._inherited_states)
@@ -200,6 +218,7 @@ class CallBundle(Bundle):
             self.libraries = self.job.requirements.libraries
 
     def extent(self) -> tuple[int, str]:
+        """Returns a value that changes whenever the bundle's pickles or requirements grow."""
         return self.job.output.tell(), self.job.requirements.declaration()
 
     def _capture(
@@ -263,7 +282,7 @@ class CallBundle(Bundle):
         self._define(self._first)
 
     def _module(self, job: JobPickler, function: Any) -> str:
-        """Also takes the `snapshot` of that code."""
+        """Returns the job's code, and stores its parts in `snapshot`."""
         options, pickles, epilogue = self._session.options, job.output.getvalue(), ""
         has_folders, logs = options.files.needs_layout, b"logging" in pickles
         # A library may log to the root's handlers too.
@@ -295,7 +314,7 @@ class CallBundle(Bundle):
 
     def _define(self, call: Invocation) -> None:
         job, function = self.job, call.function
-        # One that another has brought along must not change the code.
+        # A function that was already sent along with another must not change the job's code.
         if type(function) is types.FunctionType and id(function) not in job.visited:
             job.number(function)
             job.dump(job.entry_variable(function))

@@ -33,20 +33,23 @@ from lull._random.states import seeded_test
 from lull._shipping.unseeded import is_unseeded
 from lull._values.instances import attributes_of
 
-# Bounds the memory of an endless `imap`.
+# This limit bounds the memory of an endless `imap`.
 CALLS_COUNTED_MAX = 2**20
 _LABELLED_ELEMENTS_MAX = 32
 
 
 class Seed:
-    """Gives each call a key of its own, which does not depend on the other calls."""
+    """Derives from one seed a stream key for each call, independently of the other calls."""
 
     def __init__(self, state: str, *_origin: object) -> None:
         self._salt, self._calls = state, Occurrences()
         self._owners: dict[str, bytes] = {}
 
     def note_draws(self, key: bytes, drawn: Sequence[str]) -> None:
-        """`drawn` is what the call with this key has reported."""
+        """Warns if several calls have drawn from the same state of a generator in a collection.
+
+        `drawn` is what the call with this key has reported.
+        """
         generators = set(drawn[:_LABELLED_ELEMENTS_MAX]).difference(RANDOM_SOURCES)
         if [state for state in generators if self._owners.setdefault(state, key) != key]:
             warn(
@@ -55,6 +58,7 @@ class Seed:
             )
 
     def repetition(self, label: str, undo: Undo | None) -> int:
+        """Counts a call, and returns how many calls with the same label came before it."""
         return self._calls.take(label, undo)
 
     def key_for(self, label: bytes, undo: Undo | None) -> bytes:
@@ -70,7 +74,7 @@ _seedings = collections.deque([object()], maxlen=1)
 
 
 def script_seeds() -> dict[str, Seed]:
-    """Those of `random` and `numpy.random`, unless they are untouched."""
+    """Returns the seeds of `random` and `numpy.random`, for those that the script has touched."""
     seeds = {}
     for module, generator in default_generators().items():
         state = _state_digest(generator)
@@ -80,7 +84,10 @@ def script_seeds() -> dict[str, Seed]:
 
 
 def inherited_states() -> dict[str, bytes]:
-    """The seeded default generators that a fork would inherit. It would seed `random` anew."""
+    """Returns the packed states of the seeded default generators that a fork would inherit.
+
+    That can only be the one of `numpy.random`, because a fork seeds `random` anew.
+    """
     generator = default_generators().get("numpy.random")
     if generator is None or not seeded_test(generator)():
         return {}
@@ -90,11 +97,15 @@ def inherited_states() -> dict[str, bytes]:
 
 
 def captured_seed(generators: list[Any]) -> Seed:
+    """Returns the seed that follows from the states of generators in the code's variables."""
     return _captured_seed(digest_of(*(_state_digest(rng) for rng in generators)), *generators)
 
 
 def _state_digest(generator: Any) -> str:
-    """Every call asks for it, and pickling a state is much faster than digesting it."""
+    """Returns the digest of a generator's state, cached by the pickle of that state.
+
+    Every call asks for the digest, and pickling a state is much faster than digesting it.
+    """
     return _cached_state_digest(generator, pickle.dumps(generator_state(generator)))
 
 
@@ -109,7 +120,10 @@ def _is_untouched(module: str, _state: str) -> bool:
 
 
 def _seeding_of(generator: Any) -> object:
-    """Changes when it is seeded again. An equal seed then repeats the calls, as in a loop."""
+    """Returns a token that changes whenever the generator is seeded again.
+
+    An equal seed then repeats the numbers of the calls, as it does in a loop.
+    """
     if not isinstance(generator, random.Random):
         return seed_sequence_of(generator)
     # `seed` stores None in this attribute, where the class's default means the same.
@@ -121,7 +135,10 @@ def _seeding_of(generator: Any) -> object:
 
 
 def plain_outline(value: Any, depth: int = 4) -> Any:
-    """A bounded part of a value that is the same in every run. Unequal values may share it."""
+    """Returns a small summary of a value that is the same in every run.
+
+    Unequal values may have the same summary.
+    """
     kind = type(value)
     if value is None or kind in (bool, float, complex, range):
         return value
@@ -139,7 +156,7 @@ def plain_outline(value: Any, depth: int = 4) -> Any:
         parts = value.func, value.args, value.keywords
     elif issubclass(kind, dict) or hasattr(kind, "__dataclass_fields__"):
         entries = value if issubclass(kind, dict) else attributes_of(value)
-        # One that was built from a set has another order in each run.
+        # A dictionary that was built from a set has another order in each run.
         is_small = len(entries) <= _LABELLED_ELEMENTS_MAX and depth
         return is_small and sorted(ascii(plain_outline(v, depth - 1)) for v in entries.values())
     else:

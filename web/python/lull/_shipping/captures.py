@@ -1,4 +1,4 @@
-"""The variables that a call can reach, and how they differ from those that its job has.
+"""Finds the variables that a call can reach, and how they differ from those that its job has.
 
 A job gets each variable once, when a call first needs it. A later call brings all that differ from
 that version, so donors can run calls in any order.
@@ -40,25 +40,29 @@ _RESET_BYTES_MAX = 4096
 
 
 class Captured(NamedTuple):
+    """A variable that a call can reach, with the fingerprints of its present and its sent value."""
+
     slot: Slot
     now: Fingerprint
     sent: Fingerprint | None
     is_kept: bool
-    """The call sees the value that was sent, even if it has changed."""
+    """Whether the call sees the value that was sent, even if the variable has changed since."""
 
     @property
     def seen(self) -> Fingerprint:
+        """The fingerprint of the value that the call sees."""
         return self.sent if self.is_kept and self.sent else self.now
 
     @property
     def differs(self) -> bool:
+        """Whether the call must bring this variable, because the job's copy will not do."""
         if self.sent is None or not self.seen.equals(self.sent):
             return True
         # Unlike the original, an equal copy is not shared with other variables.
         return self.seen.value is not self.sent.value and id(self.sent.value) in self.sent.parts
 
     def may_hold_cache(self, has_affected_methods: bool) -> bool:
-        """Whether donors may have filled it, or one of its attributes, from former values."""
+        """Whether donors may have cached outdated results in this variable or in its attributes."""
         value, kind = self.now.value, type(self.now.value)
         if issubclass(kind, DEFINITION_TYPES) or self.slot.name.endswith("__"):
             return False
@@ -69,14 +73,17 @@ class Captured(NamedTuple):
         )
 
     def is_cheap_to_reset(self, spared: Set[int]) -> bool:
-        """A small container is reset even if no write to it was found."""
+        """Whether this is a small container, which is sent again even if no write to it was found.
+
+        It must contain none of the objects whose ids are in `spared`.
+        """
         now = self.now
         is_container = issubclass(type(now.value), (MutableMapping, MutableSequence, MutableSet))
         is_small = is_container and now.size <= _RESET_BYTES_MAX and not now.generators
         return is_small and spared.isdisjoint(now.parts)
 
     def written_parts(self, names: frozenset[str]) -> list[Any]:
-        """Its value, and the attributes and entries in it, that have one of these names."""
+        """Returns the value, its attributes and its entries, if they have one of these names."""
         value, parts = self.now.value, self.now.parts.values()
         if not names or issubclass(type(value), DEFINITION_TYPES):
             return []
@@ -92,18 +99,24 @@ class Captured(NamedTuple):
 
 @dataclasses.dataclass(eq=False)
 class Capture:
-    """What some calls can reach, in an order that depends on nothing else."""
+    """The code and the variables that some calls can reach.
+
+    Their order depends on nothing else, such as the calls that came before.
+    """
 
     definitions: list[Any] = dataclasses.field(default_factory=list)
     variables: list[Captured] = dataclasses.field(default_factory=list)
     changes: list[bytes] = dataclasses.field(default_factory=list)
-    """As in `CallContext`."""
+    """The pickles of the changed variables, in the format of `CallContext.changes`."""
     visited: set[object] = dataclasses.field(default_factory=set)
     """The ids of the definitions, and the places of the variables."""
     is_outdated: bool = False
-    """Code or a setting was replaced, or a variable deleted, which only a new bundle can follow."""
+    """Whether the calls need a new bundle.
+
+    They do if code or a setting was replaced, or if a variable was deleted.
+    """
     links: list[tuple[object, object]] = dataclasses.field(default_factory=list)
-    """Pairs from `visited`, of which the first refers to the second."""
+    """The edges between the members of `visited`. The first of each pair refers to the second."""
     source_of: Callable[[Any], str] = dataclasses.field(default=lambda _: "")
     initialized: frozenset[str] = frozenset()
     """The names that the initializer writes to."""
@@ -118,7 +131,7 @@ class Capture:
 
     @functools.cached_property
     def affected(self) -> set[object]:
-        """Those of `visited` that lead to a changed variable."""
+        """The members of `visited` that are changed variables, or lead to one."""
         affected: set[object] = {one.slot.key() for one in self.variables if one.differs}
         while readers := {source for source, target in self.links if target in affected} - affected:
             affected |= readers
@@ -126,16 +139,17 @@ class Capture:
 
     @functools.cached_property
     def memo_names(self) -> frozenset[str]:
-        """Where code may store a changed value, which it has read or got as an argument."""
+        """The names under which code may store a changed value that it has read or been passed."""
         names = self.written_by(lambda f: id(f) in self.affected or f.__code__.co_argcount > 0)
         return names - self.initialized
 
     def written_by(self, counts: Callable[[Any], bool]) -> frozenset[str]:
+        """Returns the names that may be written to by the functions for which `counts` is true."""
         functions = [one for one in self.definitions if type(one) is types.FunctionType]
         return written_names(*((f.__code__, self.source_of(f), counts(f)) for f in functions))
 
     def changed(self, sent: SentVariables) -> tuple[list[Captured], list[Any]]:
-        """The variables to send, and the cached functions that depend on them."""
+        """Returns the variables to send, and the cached functions that depend on them."""
         changed = [variable for variable in self.variables if variable.differs]
         if not changed:
             return [], []
@@ -162,11 +176,16 @@ class Capture:
 
 
 class SentVariables:
+    """Remembers the fingerprints of the variables that a job has, to detect later changes."""
+
     def __init__(self, job: JobPickler) -> None:
         self._job, self.scratch = job, JobPickler((), is_passive=job.is_passive)
         self._kind = StableFingerprint if job.is_stable else Fingerprint
         self._sent: dict[_Place, Fingerprint | None] = {}
-        """None if donors may have an older state of one of its parts."""
+        """The fingerprint of each variable as it was sent.
+
+        It is None if donors may have an older state of one of the value's parts.
+        """
         self._first_holders: dict[int, Fingerprint] = {}
         self._code: dict[int, list[Any]] = {}
         self._attributes: dict[int, list[str]] = {}
@@ -195,7 +214,11 @@ class SentVariables:
                     self._sent[place] = first if self._is_as_sent(first) else None
 
     def capture_initializer(self, function: Any, args: tuple[Any, ...]) -> Capture:
-        """Its `visited` has the globals that it assigns, which calls must leave alone."""
+        """Returns what a pool's initializer can reach.
+
+        The result's `visited` has the globals that the initializer assigns, which calls must leave
+        alone.
+        """
         first = self.fingerprint((function, args))
         self._is_as_sent(first)
         capture = self.capture(first.references, {}, keeps_values=True)
@@ -215,14 +238,18 @@ class SentVariables:
         keeps_values: bool = False,
         skipped: Iterable[object] = (),
     ) -> Capture:
-        """`known` has the fingerprints of this moment, by the ids of their values."""
+        """Returns the code and the variables that can be reached from `roots`.
+
+        `known` caches the fingerprints of the present values by their ids. With `keeps_values`,
+        calls see the values that were sent, as in a forked pool.
+        """
         job = self._job
         capture = Capture(
             visited=set(skipped), source_of=job.text_of, initialized=self._initialized
         )
         if not keeps_values:
             job.namespaces.note_new_variables()
-        # Such code may find a class that nothing names.
+        # Code that introspects may find a class that nothing names.
         found = [c for c in job.objects.values() if has_type(c, type)] if job.introspects else []
         pending, visited = [*roots, None, *found], capture.visited
 
@@ -261,11 +288,11 @@ class SentVariables:
 
     @property
     def irreplaceable(self) -> Set[int]:
-        """The ids of what the initializer may have filled, and of what cannot travel."""
+        """The ids of the objects that the initializer may have filled, or that cannot be sent."""
         return self._initializer_parts.keys() | self._job.substitutes.keys()
 
     def unchanged_arrays(self, now: Fingerprint) -> list[int]:
-        """The ids of its large arrays that donors have as they are."""
+        """Returns the ids of the large arrays in a value that donors already have unchanged."""
         sent = [key for key in now.arrays if key in self._arrays and key in self._job.visited]
         return [key for key in sent if now.arrays[key].equals(self._arrays[key])]
 
@@ -273,7 +300,10 @@ class SentVariables:
         return self._kind(value, self.scratch)
 
     def outline(self, definition: Any) -> Fingerprint:
-        """All of a function or a class except its variables. Of a library's, only the name."""
+        """Returns the fingerprint of a function or a class, without its variables.
+
+        If it belongs to a library, only its name counts.
+        """
         key = id(definition), self._job.has_copy_of(definition)
         if key not in self._outlines:
             is_code = issubclass(type(definition), DEFINITION_TYPES)
@@ -286,7 +316,7 @@ class SentVariables:
         yield [getattr(definition, name, "") for name in ("__qualname__", "__name__", "__module__")]
         if not job.has_copy_of(definition):
             if callable(definition) and job.namespaces.is_own(definition.__module__):
-                # What a cache or a single dispatch wraps.
+                # These attributes hold the functions that a cache or a single dispatch wraps.
                 yield [vars(definition).get(name) for name in ("__wrapped__", "registry")]
             elif isinstance(definition, type) and type(definition) in copyreg.dispatch_table:
                 yield copyreg.dispatch_table[type(definition)](definition)
@@ -298,14 +328,20 @@ class SentVariables:
             yield job.text_of(definition)
 
     def _is_as_sent(self, first: Fingerprint) -> bool:
-        """The job's pickler sends no object twice, even if it has changed."""
+        """Registers a value that was just pickled, and returns whether donors get it as it is.
+
+        They may not, since the job's pickler sends no object twice, even if it has changed.
+        """
         for key, array in first.arrays.items():
             self._arrays.setdefault(key, array)
         holders = {self._first_holders.setdefault(key, first) for key in first.parts} - {first}
         return all(self.fingerprint(holder.value).equals(holder) for holder in holders)
 
     def _slots_of(self, definition: Any) -> Iterator[tuple[_Place, Slot, Any]]:
-        """None stands for the globals that code may look up by a computed name."""
+        """Yields the place, the slot and the value of each variable of a function or a class.
+
+        For None, it yields the globals that code may look up by a computed name.
+        """
         if definition is not None and not self._job.has_copy_of(definition):
             return
         reached = self._job.namespaces.reached
@@ -329,7 +365,7 @@ class SentVariables:
             yield (id(owner), name), slot, read_place(owner, name)
 
     def _attribute_slots(self, holder: Any, names: Iterable[str]) -> list[Slot]:
-        """With those that it has lost since it was sent."""
+        """Returns the slots of these attributes, and of those deleted since they were sent."""
         names = dict.fromkeys([*names, *self._attributes.setdefault(id(holder), [*names])])
         return [Slot(holder, "attribute", name) for name in names if name != "__firstlineno__"]
 

@@ -17,6 +17,8 @@ _EntryPath = tuple[Any, ...]
 
 
 class ChangedVariables:
+    """Applies the changed variables of each call on a donor, and keeps what the initializer set."""
+
     def __init__(self, loader: Loader) -> None:
         self._loader = loader
         self._changes: list[bytes] = []
@@ -25,7 +27,10 @@ class ChangedVariables:
         self._initialized: dict[_EntryPath, Any] = {}
 
     def initialize(self, initializer: Callable[[], Any]) -> None:
-        """What it sets stays, even inside a dictionary or an object that a call replaces."""
+        """Runs a pool's initializer, and records what it sets.
+
+        Those values stay, even inside a dictionary or an object that a call replaces.
+        """
         before = self._entries()
         initializer()
         for path, (value, size) in self._entries().items():
@@ -35,10 +40,11 @@ class ChangedVariables:
                 self._initialized[path] = value
 
     def are(self, changes: list[bytes]) -> bool:
+        """Whether exactly these changes are in effect."""
         return changes == self._changes
 
     def apply(self, changes: list[bytes]) -> bool:
-        """They replace those of the last call. Returns whether they differ."""
+        """Replaces the last call's changes with these, and returns whether the two differ."""
         if self.are(changes):
             return False
         self._changes = []
@@ -66,7 +72,11 @@ class ChangedVariables:
                 _entries_of(parent)[path[-1]] = entry
 
     def _entries(self) -> dict[_EntryPath, tuple[Any, int]]:
-        """By the place of a variable and the keys below it, with the sizes of the leaves."""
+        """Returns the job's variables and the entries nested in them, each with a size.
+
+        The key is the place of the variable, followed by the keys below it. The size shows whether
+        a container has grown whose entries are not listed.
+        """
         scopes = {id(vars(module)): vars(module) for module in self._loader.modules.values()}
         for holder in self._loader.objects.values():
             if issubclass(type(holder), (type, types.FunctionType)):
@@ -88,6 +98,7 @@ class ChangedVariables:
 
 
 def _entries_of(value: Any) -> Any:
+    """Returns the dictionary that holds a value's entries or attributes, or an empty one."""
     kind = type(value)
     is_record = kind is types.SimpleNamespace or is_own_module(str(kind.__module__))
     if issubclass(kind, dict):

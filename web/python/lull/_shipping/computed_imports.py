@@ -20,11 +20,17 @@ _MODULE_NAME = re.compile(r"\w{1,99}(\.\w{1,99}){0,9}")
 
 
 class ComputedImports:
-    """Only modules that the job's strings name, since their neighbours may hold secrets."""
+    """Collects the patterns of computed imports, and finds the user's modules that match them.
+
+    It finds only modules that the job's strings name, since their neighbours may hold secrets.
+    """
 
     def __init__(self) -> None:
         self.patterns: set[str] = set()
-        """Such as "model_*". A lone "*" means that the name has no literal start."""
+        """The glob patterns of imported names, such as "model_*".
+
+        A lone "*" means that a name has no literal start.
+        """
         self._searched = {"*"}
 
     def add_code(self, tree: ast.AST) -> None:
@@ -39,7 +45,10 @@ class ComputedImports:
                     self.patterns.add(start[1] + rest if start else "*")
 
     def new_files(self, values: Any, sources: Iterable[str]) -> Iterator[tuple[str, pathlib.Path]]:
-        """Each with its path from `sys.path`. `sources` are the user's own."""
+        """Yields the modules that no earlier search has found, each as a relative path and a file.
+
+        The path is relative to an entry of `sys.path`. `sources` must be the user's own code.
+        """
         parts = walk_parts(values) if "*" in self.patterns else ()
         names = {part for _, part in parts if type(part) is str and _MODULE_NAME.fullmatch(part)}
         if names:

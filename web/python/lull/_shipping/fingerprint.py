@@ -34,7 +34,8 @@ _BLOCK_BYTES = 2**16
 class Fingerprint(pickle.Pickler):
     """A digest of a value's data, with the code and the random generators in it listed apart.
 
-    `scratch` says how values travel. It collects their requirements, so it is not the job's own.
+    The pickler `scratch` decides how values are reduced for sending. It collects their requirements
+    too, so it must not be the job's own pickler.
     """
 
     def __init__(self, value: Any, scratch: JobPickler, is_array: bool = False) -> None:
@@ -48,35 +49,44 @@ class Fingerprint(pickle.Pickler):
         self.value, self._scratch, self._is_array = value, scratch, is_array
         self._substituted: list[Any] = []
         self.references: list[Any] = []
+        """The functions, classes, modules and sentinels in the value, which count by identity."""
         self.instances: list[Any] = []
         """The instances of the user's classes that compare by identity."""
         self.generators: list[tuple[Any, str]] = []
         """The random generators, each with the digest of its state."""
         self.arrays: dict[int, Fingerprint] = {}
-        """The large ones, by id."""
+        """The fingerprints of the large arrays and data frames in the value, by their ids."""
         self.placeholders: list[type] = []
         """The types of the parts that cannot be sent. The digest has only their type."""
         self.failure = ""
-        """The error, if the value could not be read at all. The digest then equals no other."""
+        """The name of the error, if the value could not be read.
+
+        The digest then equals no other.
+        """
         try:
             self.dump(value)
         except Exception as error:
-            # It is nested too deeply, or another thread is changing it.
+            # The value is nested too deeply, or another thread is changing it.
             self.failure = type(error).__name__
             update(os.urandom(16))
         scratch.trial.clear_memo()
         self.digest = digest.hexdigest()
         self.size: int = sum(sizes) + sum(array.size for array in self.arrays.values())
-        """Roughly its bytes in a pickle."""
+        """The approximate size of the value's pickle, in bytes."""
 
     def obstacle(self, is_local: bool) -> str:
-        """Describes what the digest misses. A donor gets a placeholder, but a local process not."""
+        """Describes a part of the value that the digest does not cover, or returns "".
+
+        A part that cannot be sent counts only if the call `is_local`, since a donor gets a
+        placeholder for it.
+        """
         if self.failure:
             return f"a value that cannot be read ({self.failure})"
         kinds = self.placeholders if is_local else []
         return with_article(kinds[0].__name__) if kinds else ""
 
     def has_data_of(self, other: Fingerprint) -> bool:
+        """Whether both values have equal data and the same code, ignoring generators' states."""
         return self.digest == other.digest and all(
             a is b for a, b in zip(self.references, other.references)
         )
@@ -87,7 +97,10 @@ class Fingerprint(pickle.Pickler):
 
     @functools.cached_property
     def parts(self) -> dict[int, Any]:
-        """The parts that a copy cannot stand for, by id. All else in the memo is freed."""
+        """The objects in the value that a copy cannot stand for, by id.
+
+        Reading this property frees everything else in the pickler's memo.
+        """
         parts = [*self._substituted, *(part for _, part in self.memo.copy().values())]
         self.clear_memo()
         kinds = set(filter(_has_identity, {type(part) for part in parts}))
@@ -118,7 +131,10 @@ class Fingerprint(pickle.Pickler):
 
     @staticmethod
     def _condense(data: memoryview) -> Any:
-        """Python's own hash is several times faster than SHA-256, but differs in each process."""
+        """Shortens data before SHA-256 digests it.
+
+        Python's own hash is several times faster than SHA-256, but differs in each process.
+        """
         starts = range(0, len(data), _BLOCK_BYTES)
         return b"%a" % [hash(data[at : at + _BLOCK_BYTES].tobytes()) for at in starts]
 
@@ -144,7 +160,7 @@ class Fingerprint(pickle.Pickler):
 
 
 class StableFingerprint(Fingerprint):
-    """The same in every process, and in a moved project."""
+    """A fingerprint that is the same in every process, and after the project has moved."""
 
     def __init__(
         self,
@@ -154,12 +170,12 @@ class StableFingerprint(Fingerprint):
         sends_file: Callable[[pathlib.Path], bool] = lambda _: False,
         reads_iterators: bool = False,
     ) -> None:
-        """If it `reads_iterators`, they count by the items that they have left, as in a pickle."""
+        """With `reads_iterators`, an iterator counts by its remaining items, as in a pickle."""
         self._reads_iterators, self.has_iterators = reads_iterators, False
         self.constructors: set[int] = set()
         """The ids of those `references` that only serve to rebuild some data."""
         self.modules: set[str] = set()
-        """The modules that define its functions, classes and objects."""
+        """The modules that define the value's functions, classes and objects."""
         self._sets, self._folder, self._sends_file = SortedSets(), os.getcwd(), sends_file
         super().__init__(value, scratch, is_array)
 

@@ -1,4 +1,4 @@
-"""Keeps the old globals for the calls that a forked process pool would run with them too."""
+"""Lets calls keep the globals of a pool's first call, where a forked process pool would too."""
 
 from __future__ import annotations
 
@@ -13,12 +13,16 @@ from lull._shipping.captures import Capture
 from lull._shipping.fingerprint import Fingerprint
 from lull._shipping.ordering import DEFINITION_TYPES
 
-# Such calls are fingerprinted only for a warning. After a first allowance, that gets little time.
+# Calls that keep the old globals are fingerprinted only to warn of changes. After a first
+# allowance, that may take this share of the time.
 _LOOK_TIME_SHARE = 0.05
 
 
 class Inheritance:
-    """Created when such a pool would fork."""
+    """Tracks what the workers of a process pool would have inherited from the script.
+
+    It is created at the point where such a pool would fork.
+    """
 
     def __init__(self, free_seconds: float) -> None:
         main = vars(sys.modules["__main__"]).copy()
@@ -31,16 +35,23 @@ class Inheritance:
         self._next_look_at = time.monotonic() - free_seconds / _LOOK_TIME_SHARE
 
     def has_code(self, roots: list[Any]) -> bool:
+        """Whether a forked worker would find all of these functions and classes by their names."""
         return not self._has_ended and all(self._has_name(root) for root in roots if callable(root))
 
     def note_redefinitions(self) -> None:
-        """Finds those of the script's own top level, without capturing any variables."""
+        """Ends the inheritance if the script has redefined a top-level function or class.
+
+        Unlike `capture`, this reads no other variables.
+        """
         main = vars(sys.modules["__main__"])
         changed = ((main.get(name, old), old) for name, old in self._names.items())
         self._has_ended |= any(new is not old and _redefines(new, old) for new, old in changed)
 
     def capture(self, key: object, roots: list[Any], take: Callable[[], Capture]) -> Capture | None:
-        """None if such a pool would refuse the call, since it sends code only by name."""
+        """Returns what a call can reach with the inherited globals, from `take` or from a cache.
+
+        Returns None if a process pool would refuse the call, since it sends code only by name.
+        """
         if not self.has_code(roots):
             return None
         if (began := time.monotonic()) > self._next_look_at:
@@ -52,9 +63,10 @@ class Inheritance:
         return capture if self._survives(capture) else None
 
     def report(self, name: str, verb: str, advice: str, version: str = "") -> None:
+        """Warns that donors miss a change to a variable, unless this version was just reported."""
         if self._reported.get(name) != version:
             self._reported[name] = version
-            # It is true of local forks too.
+            # The warning applies to local forks too, so it is not held back.
             with held_warnings(None):
                 warn(
                     f"{name} was {verb}, but donors keep the value that it had at the first call, "
@@ -62,7 +74,10 @@ class Inheritance:
                 )
 
     def _survives(self, capture: Capture) -> bool:
-        """Warns of the changes that donors miss. Redefined code, as in a notebook, ends it."""
+        """Warns of the changes that donors miss, and returns whether the inheritance continues.
+
+        It ends if code was redefined, as happens in a notebook.
+        """
         compared = [(slot, now, sent) for slot, now, sent, _ in capture.variables if sent]
         stale = [(slot, now, sent) for slot, now, sent in compared if _is_stale(now, sent)]
         self._has_ended = any(_redefines(now.value, sent.value) for _, now, sent in stale)
@@ -91,13 +106,19 @@ def _is_still_bound(capture: Capture) -> bool:
 
 
 def _is_stale(now: Fingerprint, sent: Fingerprint) -> bool:
-    """The state of a lone generator reaches donors as the call's seed."""
+    """Whether donors miss a change to a variable.
+
+    The state of a lone generator does not count, since it reaches donors as the call's seed.
+    """
     is_replaced = now.value is not sent.value and len(now.generators) > 1
     return is_replaced or not now.has_data_of(sent)
 
 
 def _redefines(new: Any, old: Any) -> bool:
-    """Unlike a switch between two functions, or between two closures of one."""
+    """Whether `new` is a new definition of the function or class `old`.
+
+    A switch between two functions, or between two closures of one function, is no redefinition.
+    """
     if not all(issubclass(type(one), DEFINITION_TYPES) and callable(one) for one in (new, old)):
         return False
     codes = {id(getattr(inspect.unwrap(one), "__code__", one)) for one in (new, old)}

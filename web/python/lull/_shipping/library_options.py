@@ -12,7 +12,10 @@ from lull._shipping.steps import Step
 
 
 def options_step(setter: str) -> Step | None:
-    """Returns the step that repeats what this function has set, if all of that is plain data."""
+    """Returns the step that repeats on donors the options that the function `setter` has set.
+
+    Returns None unless all of them are plain data.
+    """
     # Another version of the library may have other internals.
     with contextlib.suppress(AttributeError, KeyError):
         arguments, keywords = _OPTION_READERS[setter]()

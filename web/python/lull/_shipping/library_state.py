@@ -20,7 +20,7 @@ _DERIVED_STATE = re.compile(r"cache|memo|count|init", re.IGNORECASE)
 
 
 def patched_names(libraries: set[str]) -> Iterator[str]:
-    """The variables and methods that now hold a mock or one of the user's functions."""
+    """Yields the libraries' variables and methods that now hold a mock or a user's function."""
     mock = getattr(sys.modules.get("unittest.mock"), "NonCallableMock", ())
     is_own = functools.cache(lambda module: module in sys.modules and is_own_module(module))
     owners: list[tuple[str, Any]] = [
@@ -57,12 +57,13 @@ def changes_its_library(name: str) -> bool:
 
 @functools.lru_cache(1024)
 def _writes_state(function: types.FunctionType, is_bound: bool) -> bool:
+    """Whether a function's source writes to a global of its module, or to its bound object."""
     try:
         source = inspect.getsource(code := function.__code__)
     except OSError:
         return False
     nodes = list(ast.walk(parse_if_valid(f"if 1:\n{source}" if source[0].isspace() else source)))
-    # One that returns a value and writes only under a condition is usually filling a cache.
+    # A function that returns a value and writes only under a condition is usually filling a cache.
     if any(isinstance(node, ast.Return) and node.value for node in nodes):
         body = next((node.body for node in nodes if isinstance(node, ast.FunctionDef)), [])
         nodes = [node for line in body if not hasattr(line, "body") for node in ast.walk(line)]

@@ -1,4 +1,4 @@
-"""With `local=True`, what keeps a function from donors although it could be pickled."""
+"""Finds the values that could be pickled, but keep a function with `local=True` from donors."""
 
 from __future__ import annotations
 
@@ -15,12 +15,16 @@ _TOO_LARGE_TO_SEND = "brings its variables above 100 MB. Read such data from a f
 
 
 class LocalLimits:
-    """Without forks, local processes may need the bundle themselves, however large it is."""
+    """Rejects shared memory, and variables that are too large to send to donors.
+
+    Without forks there is no limit on size, since local processes may need the bundle themselves.
+    """
 
     def __init__(self, can_fork: bool) -> None:
         self._bytes_max = _CAPTURED_BYTES_MAX if can_fork else math.inf
 
     def check(self, value: Any, pickled_bytes: int) -> None:
+        """Raises `StaysLocal` if the value must not be added to a pickle of this size."""
         try:
             refuse_shared_state(value)
         except UnsupportedValue as error:

@@ -10,7 +10,7 @@ from lull._base.errors import warn
 
 
 def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[str, Any]:
-    """Describes the configuration in the schema of `logging.config.dictConfig`.
+    """Returns the configuration of `logging` in the schema of `logging.config.dictConfig`.
 
     A passive export changes no handler, and a call fails if it logs to one that donors lack.
     `has_folders` says that donors have this machine's paths.
@@ -40,6 +40,7 @@ def _travels_unchanged(handler: logging.Handler, has_folders: bool) -> bool:
 
 
 def _add_refusal(config: dict[str, Any], handler: logging.Handler) -> str:
+    """Adds a stand-in for a handler that cannot be sent, which fails a call that logs to it."""
     key = str(len(config["handlers"]))
     config["handlers"][key] = {
         "()": "lull_worker.unsent_handler",
@@ -79,7 +80,7 @@ def _target_of(handler: logging.Handler) -> dict[str, Any] | None:
 
 
 def _switch_to_appending(handler: logging.FileHandler) -> None:
-    """At its own offset it would overwrite the lines that calls append."""
+    """Reopens a handler's file for appending, so that it does not overwrite the lines of calls."""
     if "a" not in handler.mode:
         truncated = handler.stream or handler._open()
         handler.mode = "a"

@@ -1,4 +1,4 @@
-"""The seeds of `lull.map`, from which donors derive a stream for each index."""
+"""Chooses the seeds of a `lull.map`, from which donors derive a stream for each index."""
 
 from __future__ import annotations
 
@@ -21,12 +21,15 @@ from lull._shipping.unseeded import is_unseeded
 
 _GENERATORS_REMEMBERED = 1024
 
-# By id: a generator, and the number of jobs that it was sent with.
+# This maps a generator's id to the generator and the number of jobs that it was sent with.
 _generator_uses: dict[int, tuple[Any, int]] = {}
 
 
 class MapSeeds:
-    """A loop would advance the generators, so the next job must not repeat this one's numbers."""
+    """Derives the seeds of one map's job from the script's random generators.
+
+    A plain loop would advance the generators, so the next job must not repeat this one's numbers.
+    """
 
     def __init__(self, job: JobPickler) -> None:
         self._job, self._reuse = job, 0
@@ -35,9 +38,11 @@ class MapSeeds:
         self.undo: Undo = []
 
     def draw(self, has_own_seed: bool) -> Step:
+        """Seeds the generators that the code names, and returns the step that tells donors."""
         job = self._job
         for module, generator in default_generators().items():
-            # Donors seed an untouched one from the job's entropy, so that another run can match.
+            # Donors seed an untouched generator from the job's entropy, so that another run can
+            # match.
             is_named = module in job.namespaces.default_generators and not has_own_seed
             if is_named and not (job.is_stable and is_unseeded(module)):
                 self.drawn[module] = self.by_source[module] = self._draw_from(generator)
@@ -56,7 +61,10 @@ class MapSeeds:
         return Step("randomness", self.drawn, None if has_own_seed else self._reuse)
 
     def add_unnamed(self, function: Any) -> None:
-        """A library may draw from a default generator that the code does not name."""
+        """Adds seeds for the default generators that the code does not name.
+
+        A library that the code calls may draw from them.
+        """
         label = ascii(plain_outline(function)).encode()
         others = {
             module: int.from_bytes(seed.key_for(label, self.undo), "little")

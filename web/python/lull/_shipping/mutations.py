@@ -15,7 +15,10 @@ _ACCUMULATING_METHODS = {"append", "appendleft", "extend", "insert", "add", "upd
 
 
 def _accumulated_objects(tree: ast.AST) -> list[str]:
-    """Their dotted names. One that the code also assigns or clears is taken to start afresh."""
+    """Returns the dotted names of the objects that the code adds to.
+
+    An object that the code also assigns or clears is taken to start afresh, and is omitted.
+    """
     updated: set[str] = set()
     reset: set[str] = set()
     for node in ast.walk(tree):
@@ -46,7 +49,11 @@ def _dotted_name(node: ast.AST) -> str:
 def lasting_updates(
     function: Any, tree: ast.AST, outer: Mapping[str, Any], is_entry_method: bool
 ) -> Iterator[str]:
-    """Those of an `outer` variable, a default, a class, or the mapped method's object."""
+    """Yields the names of the objects that a function adds to, and that outlive its call.
+
+    Such an object belongs to an `outer` variable, a default, a class, or the mapped method's
+    object.
+    """
     accumulated = _accumulated_objects(tree)
     if not accumulated or function.__name__ == "__init_subclass__":
         return
@@ -60,7 +67,7 @@ def lasting_updates(
 
 
 def method_behind(function: Any) -> Any:
-    """The function of a bound method or a callable object."""
+    """Returns the function that runs when a bound method or a callable object is called."""
     if isinstance(function, functools.partial):
         return method_behind(function.func)
     return function.__func__ if inspect.ismethod(function) else type(function).__call__

@@ -1,7 +1,8 @@
 """Chooses between this environment's version of each package and the site's.
 
-This environment's wins if it runs without compiled code, unless it conflicts with a package that
-must come from the site. The choice follows from versions alone: a stalled download is an error.
+This environment's version wins if it runs without compiled code, unless it conflicts with a package
+that must come from the site. The choice follows from versions alone: a stalled download is an
+error.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ from lull._shipping.specifiers import (
     satisfies,
 )
 
-# They read the system's time zones, which donors lack.
+# These packages read the system's time zones, which donors lack.
 _ZONE_READERS = ("pandas", "python_dateutil", "pytz")
 
 # Earlier releases of these packages of the site fail on Python 3.14, and do not declare that.
@@ -47,14 +48,17 @@ _OLDEST_ON_DONORS = {
     "typing_extensions": "4.14",
     "uncertainties": "3.2",
 }
-# Larger ones are years, which say nothing about compatibility.
+# Larger major versions are years, which say nothing about compatibility.
 _MAJOR_VERSION_MAX = 19
 
 _announced: set[tuple[str, str]] = set()
 
 
 class _Selection:
-    """All that `modules` need. `overruled` says why a package must be the site's."""
+    """Chooses a source for each package that `modules` need, directly or indirectly.
+
+    `overruled` has the packages that must come from the site, each with the reason.
+    """
 
     def __init__(
         self, modules: list[str], requested: set[str], site: SiteIndex, overruled: dict[str, str]
@@ -62,9 +66,9 @@ class _Selection:
         self._requested, self._site, self._overruled = requested, site, overruled
         self.own: dict[str, LocalPackage] = {}
         self.from_site: dict[str, str] = {}
-        """Their versions."""
+        """The version of each package that comes from the site."""
         self.unsent: dict[str, str] = {}
-        """Compiled requirements that donors cannot get, each with a package that needs it."""
+        """The compiled requirements that donors cannot get, each with a package that needs it."""
         self.has_zones = False
         self._requirements: dict[str, list[Requirement]] = {}
         self._seen: set[tuple[str, frozenset[str]]] = set()
@@ -81,7 +85,7 @@ class _Selection:
         required: list[Requirement] = []
         implied = [*release.depends] if release else []
         if name in self._requested:
-            # Its wheel may be of another version, with other requirements.
+            # The wheel that the user passed may be of another version, with other requirements.
             implied += [one.name for one in local.requirements()] if local else []
         elif name == "tzdata" and has_time_zones():
             self.has_zones = True
@@ -98,7 +102,7 @@ class _Selection:
         for requirement in required:
             if name in self.from_site or package_named(requirement.name):
                 self._add(requirement, name)
-        # The site would add its own version of these.
+        # Otherwise the site would add its own versions of the implied packages.
         for other in implied:
             if (package := package_named(other)) and (
                 package.is_portable or self._is_on_site(other)
@@ -110,7 +114,10 @@ class _Selection:
     def _take(
         self, wanted: Requirement, local: LocalPackage | None, release: SiteRelease | None
     ) -> list[Requirement] | None:
-        """Chooses its source, and returns what that version requires. None if no source has it."""
+        """Chooses a package's source, and returns what that version requires.
+
+        Returns None if no source has the package.
+        """
         prefers_local = local is not None and self._prefers(local)
         if release is not None and not prefers_local and self._is_on_site(wanted.name):
             self.from_site[wanted.name] = release.version
@@ -125,14 +132,15 @@ class _Selection:
             return False
         if (release := self._site.release(local.name)) is None or not release.is_compiled:
             return True
-        # A compiled build of the same version is only faster. An unknown one allows no choice.
+        # A compiled build of the same version is only faster. If the site's version is unknown,
+        # there is no choice.
         return not (release.version in (local.version, "") and self._is_on_site(local.name))
 
     def _is_on_site(self, name: str) -> bool:
         return self._site.requirements(name) is not None
 
     def conflict(self, uses: Set[str]) -> tuple[str, str] | None:
-        """A package of this environment that the site's should replace, and why."""
+        """Returns a package of this environment that the site's should replace, and the reason."""
         conflicts = self._conflicts(uses)
         return next((one for one in conflicts if self._is_on_site(one[0])), None)
 
@@ -164,7 +172,10 @@ class _Selection:
                     yield other, f"which is too new for the site's {_spelled(name)}"
 
     def _unsent_below(self, name: str) -> set[str]:
-        """Finds what donors cannot get among its requirements, and those of its pure ones."""
+        """Returns the direct and indirect requirements of a package that donors cannot get.
+
+        The search follows only the packages that come from this environment.
+        """
         found = [name]
         for one in found:
             if one in self.own:
@@ -175,7 +186,11 @@ class _Selection:
         return {one.name for one in self._site.requirements(name) or ()}
 
     def _is_later_major(self, name: str) -> bool:
-        """A build cannot declare what came after it: pandas 3.0 miscomputes with dateutil 4."""
+        """Whether this environment has a later major version of the package than the site.
+
+        A build cannot declare a conflict with what came after it: pandas 3.0 miscomputes with
+        dateutil 4.
+        """
         release = self._site.release(name)
         if release is None or not release.version:
             return False
@@ -194,7 +209,11 @@ class _Selection:
         )
 
     def _follows_zoneinfo(self, name: str) -> tuple[bool, ...]:
-        """Here, and in the site's version. pandas and dateutil both do from version 3."""
+        """Returns whether the local and the site's version of a package use `zoneinfo`'s zones.
+
+        pandas and dateutil both do from version 3. The result is empty unless the site's version
+        replaces a local one.
+        """
         local, theirs = package_named(name), self.from_site.get(name)
         versions = [local.version, theirs] if local and theirs else []
         return tuple(major_of(version) >= 3 for version in versions)
@@ -207,12 +226,15 @@ class _Selection:
 
 
 def _fits(version: str, specifiers: list[str]) -> bool:
-    """A package that is required several times has one specifier for each kind of system."""
+    """Whether a version satisfies any of the specifiers.
+
+    A package that is required several times has one specifier for each kind of system.
+    """
     return any(satisfies(version, specifier) for specifier in specifiers)
 
 
 def compiled_uses(modules: tuple[str, ...], code: str) -> frozenset[str]:
-    """What `code` names, such as PyYAML's CLoader, that would stay behind with compiled modules."""
+    """Returns the names in `code` that need compiled modules, as PyYAML's CLoader does."""
     return frozenset(name for name in _compiled_names(modules) if name in code)
 
 
@@ -226,7 +248,10 @@ def _compiled_names(modules: tuple[str, ...]) -> list[str]:
 def local_wheels(
     modules: Iterable[str], requested: Iterable[str], site: SiteIndex, uses: Set[str] = frozenset()
 ) -> dict[str, bytes]:
-    """By file name. `requested` names the job's other wheels, `uses` its `compiled_uses`."""
+    """Returns the wheels to send from this environment for `modules`, by file name.
+
+    `requested` names the job's other wheels, and `uses` is the result of `compiled_uses`.
+    """
     # Donors have their own part of Lull.
     libraries = sorted(one for one in set(modules) - {"lull"} if not is_standard_module(one))
     names, overruled = _packages_in(requested), dict[str, str]()
@@ -246,7 +271,7 @@ def local_wheels(
 
 
 def is_unavailable(module: str, wheels: Iterable[str], site: SiteIndex) -> bool:
-    """Whether neither the site nor these wheels have the installed package that provides it."""
+    """Whether neither the site nor these wheels have the installed package of `module`."""
     names, sent = [package.name for package in packages_providing(module)], _packages_in(wheels)
     return bool(names) and not any(
         name in sent or site.requirements(name) is not None

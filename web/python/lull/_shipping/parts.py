@@ -16,7 +16,7 @@ _BUILTIN_MEMBERS = (
 
 
 def parts_of(value: Any) -> Iterator[tuple[str, Any]]:
-    """Each with its accessor, such as `.lock` or `['pool']`."""
+    """Yields the accessor, such as `.lock` or `['pool']`, and the value of each direct part."""
     kind = type(value)
     if issubclass(kind, (str, bytes, int, float, types.ModuleType)):
         return
@@ -32,7 +32,7 @@ def parts_of(value: Any) -> Iterator[tuple[str, Any]]:
 
 
 def walk_parts(root: Any) -> Iterator[tuple[tuple[str, ...], Any]]:
-    """Everything in `root`, each with the shortest path to it."""
+    """Yields the shortest path of accessors and the value for `root` and everything in it."""
     queue: list[tuple[tuple[str, ...], Any]] = [((), root)]
     seen = {id(root)}
     for path, value in queue:

@@ -35,6 +35,7 @@ def has_pickling_hooks(cls: type, is_own: Callable[[str], bool]) -> bool:
 
 
 def reduce_passively(value: Any) -> tuple[Any, ...]:
+    """Returns a `__reduce__` tuple that rebuilds an instance from its attributes and content."""
     cls: type = type(value)
     attributes, steps = attributes_of(value), []
     if (aliased := aliased_dict(value)) is not None:

@@ -6,11 +6,12 @@ import ast
 import re
 from collections.abc import Iterable, Iterator
 
-# Code that uses these may change what a later import does.
+# Code that matches this pattern may change what a later import does.
 _IMPORT_SETTINGS = re.compile(
     r"environ|putenv|sys\.(meta_path|modules|path)|(filterwarnings|simplefilter)\((?!.ignore)"
 )
-# python-rewind.full.test.ts checks their imports. `sklearn.ensemble` would keep a generator.
+# python-rewind.full.test.ts checks the imports of these modules. `sklearn.ensemble` would keep a
+# generator.
 _PRELOADED = re.compile(
     r"(pandas|sklearn|scipy\.(fft|integrate|interpolate|linalg|ndimage|optimize|signal|sparse"
     r"|spatial|special|stats))\b"
@@ -18,7 +19,10 @@ _PRELOADED = re.compile(
 
 
 def leading_imports(function: ast.AST) -> Iterator[str]:
-    """What it imports before it does anything else. `from a import b` counts as `a.b`."""
+    """Yields the modules that a function imports before it does anything else.
+
+    `from a import b` counts as `a.b`.
+    """
     for statement in function.body if isinstance(function, ast.FunctionDef) else ():
         if isinstance(statement, ast.Import):
             yield from (alias.name for alias in statement.names)
@@ -30,7 +34,10 @@ def leading_imports(function: ast.AST) -> Iterator[str]:
 
 
 def preload_declaration(modules: Iterable[str], sources: Iterable[str]) -> str:
-    """preloads.ts reads this line. The job with these `sources` is certain to import `modules`."""
+    """Returns the line of a job's code that tells preloads.ts what to import early, or "".
+
+    The job has these `sources`, and is certain to import `modules`.
+    """
     names = sorted({found[0] for module in modules if (found := _PRELOADED.match(module))})
     if not names or any(_IMPORT_SETTINGS.search(source) for source in sources):
         return ""

@@ -24,15 +24,15 @@ from lull._shipping.captures import Capture, SentVariables
 from lull._shipping.fingerprint import Fingerprint
 
 DERIVED_REPETITION_MIN = 2**52
-"""Smaller repetitions count equal calls. The others are digests of a call's history."""
+"""The smallest repetition that is a digest of a call's history. Smaller ones count equal calls."""
 
 
 class _History:
-    """The calls that have reached one collection of generators."""
+    """Remembers the calls that have reached one collection of generators."""
 
     def __init__(self, *_identity: object) -> None:
         self.turns = 0
-        """Counts the requests, from the first on that has made a call for each generator."""
+        """The number of requests, starting with the first that made a call for each generator."""
         self._functions: dict[str, list[str]] = {}
         self._places: dict[str, tuple[int, int]] = {}
 
@@ -49,7 +49,7 @@ _history_of = functools.lru_cache(1024)(_History)
 
 
 class Repetitions:
-    """Numbers the calls of one request. `seed` is that of the pool's option."""
+    """Gives each call of one request its repetition. `seed` is from the pool's `seed=` option."""
 
     def __init__(self, seed: Seed | None) -> None:
         self._seed = seed
@@ -60,7 +60,7 @@ class Repetitions:
     def take(
         self, chunk: Invocation, capture: Capture, sent: SentVariables, undo: Undo | None
     ) -> list[int]:
-        """Returns one for each call of the chunk, or none if they reach no collection."""
+        """Returns the repetition of each call of the chunk, or [] if they reach no collection."""
         values = [variable.seen for variable in capture.variables]
         if not (groups := [value.generators for value in values if len(value.generators) > 1]):
             return []
@@ -83,7 +83,10 @@ class Repetitions:
         return repetitions
 
     def _collections_in(self, values: list[Fingerprint]) -> Iterator[tuple[_History, int]]:
-        """Yields the history and the size of each. An object's own generators get streams."""
+        """Yields the history and the size of each collection of generators among the values.
+
+        The generators in an object's own attributes are no collection, since they get streams.
+        """
         for value in values:
             if len(value.generators) > 1 and find_generators([value.value], ())[1]:
                 first, state = value.generators[0]
@@ -91,7 +94,7 @@ class Repetitions:
                 yield history, len(value.generators)
 
     def _turn(self, history: _History, size: int) -> int:
-        """Counts a call that reaches a collection of this size."""
+        """Counts a call that reaches a collection of this size, and returns this request's turn."""
         if history not in self._turns:
             self._turns[history] = history.turns
             history.turns += bool(history.turns)
@@ -102,7 +105,10 @@ class Repetitions:
 
 
 def _parts_of(function: object) -> object:
-    """Equal partials have different pickles once somebody has looked at the attributes of one."""
+    """Returns the function and the arguments of a partial, and any other callable as it is.
+
+    Equal partials have different pickles once somebody has looked at the attributes of one.
+    """
     if type(function) is functools.partial:
         return function.func, function.args, function.keywords
     return function

@@ -1,4 +1,4 @@
-"""What all calls of one pool or map have in common, and the job that this makes of their code."""
+"""Holds what all calls of one pool or map have in common, and makes a job's spec of their code."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ PICKLING_CODE = f"{revision_check(5)}{worker_call('pickle_results')}"
 
 
 class JobNeeds(NamedTuple):
-    """Those of a bundle at one moment."""
+    """The libraries and the files that a bundle needs at one moment."""
 
     libraries: tuple[str, ...]
     uncertain: set[str]
-    """Libraries that its code requires, but may never use."""
+    """The libraries that the code requires, but may never use."""
     files: dict[str, Any]
     imported: tuple[str, ...]
-    """The dotted names of modules, some of which only its pickle has."""
+    """The dotted names of the imported modules. Some of them occur only in the bundle's pickle."""
 
     @staticmethod
     def of(bundle: Bundle) -> JobNeeds:
@@ -41,16 +41,21 @@ class JobNeeds(NamedTuple):
 
 
 class Session:
+    """The options, the gateway, the files and the packages that one pool or map uses."""
+
     def __init__(self, options: Options, gateway: Gateway) -> None:
         self.options, self.gateway = options, gateway
         self.trusts_donors = gateway.is_private if options.unpickles else None
-        """A check to repeat for each result, since a gateway may be replaced by another."""
+        """With `unpickle=True`, the function that checks whether the network is private.
+
+        It is called for each result, since a gateway may be replaced by another.
+        """
         if not options.is_local:
             self.check_trust()
         self.local_limits: LocalLimits | None = None
         self.packages = files_by_name(options.packages)
         if options.front_end.is_pool:
-            # Their contents decide whether an earlier job can be reused.
+            # The contents of the packages decide whether an earlier job can be reused.
             self.packages = {
                 name: file if isinstance(file, bytes) else pathlib.Path(file).read_bytes()
                 for name, file in expand_folders(self.packages).items()
@@ -63,7 +68,10 @@ class Session:
 
     @functools.cached_property
     def files(self) -> FileSession:
-        """Lists them. A plain `lull.map` never asks, and streams its files instead."""
+        """The shared files and the outputs, which are listed on first use.
+
+        A plain `lull.map` never uses this property, and streams its files instead.
+        """
         return FileSession(self.options.files)
 
     def check_trust(self) -> None:
@@ -75,16 +83,18 @@ class Session:
             )
 
     def may_send_file(self, path: pathlib.Path) -> bool:
-        """A path travels with its file, so a donor must not be able to choose one.
+        """Whether a path in a call may be sent together with its file.
 
-        With `local=True` none does: the program may never have heard of Lull.
+        A donor must not be able to choose a file, so the paths in results do not qualify.
+
+        With `local=True` no path does: the program may never have heard of Lull.
         """
         if id(path) not in self.received_paths and not self.options.is_local:
             self._own_paths.add(path)
         return path in self._own_paths and not path.is_dir() and not self.files.covers(path)
 
     def wheels_for(self, libraries: tuple[str, ...], code: str = "") -> dict[str, Any]:
-        """Those of `packages=`, and those of this environment."""
+        """Returns the wheels of `packages=`, and this environment's wheels for `libraries`."""
         uses = compiled_uses(libraries, code)
         if (key := (libraries, uses)) not in self._wheels:
             local = local_wheels(libraries, self.wheel_names, self._site, uses) if libraries else {}
@@ -92,7 +102,7 @@ class Session:
         return self._wheels[key]
 
     def result_code(self) -> str:
-        """Tells donors what to put in their results."""
+        """Returns the code that tells donors what to put in their results."""
         code, is_checked = (
             PICKLING_CODE if self.trusts_donors else "",
             self.options.files.is_checked,
@@ -107,7 +117,7 @@ class Session:
         return code
 
     def prelude(self, calls_max: int | None = None) -> str:
-        """Precedes the code of a job whose items are calls."""
+        """Returns the code that precedes the bundle's in a job whose items are calls."""
         code = revision_check(10)
         # Donors who view the code should know that there may be more.
         code += "# Items may bring further functions, which run in the same sandbox.\n"
@@ -121,7 +131,7 @@ class Session:
         return code
 
     def spec(self, name: str, needs: JobNeeds, code: str, shared: dict[str, Any]) -> dict[str, Any]:
-        """All of a job but its input."""
+        """Returns the job's spec for the gateway, complete except for its input."""
         wheels = self.wheels_for(needs.libraries, " ".join((code, *needs.imported)))
         uncertain = needs.uncertain
         for library in uncertain - self._is_unavailable.keys():

@@ -1,4 +1,4 @@
-"""What the site says about its Python packages."""
+"""Asks the site which Python packages it has, and what they require."""
 
 from __future__ import annotations
 
@@ -17,14 +17,18 @@ class SiteRelease(NamedTuple):
     """An entry of the site's lock file."""
 
     version: str
-    """Empty if it is unknown."""
+    """The package's version, or "" if it is unknown."""
     is_compiled: bool
     modules: list[str]
     depends: list[str]
 
 
 class SiteIndex:
-    """`listing` and `ask` are GET /python-packages and /python-packages/{id}/requirements."""
+    """The Python packages that the site offers.
+
+    `listing` is the answer to GET /python-packages, and `ask` requests
+    /python-packages/{id}/requirements.
+    """
 
     def __init__(self, listing: list[Any], ask: Callable[[str], list[str] | None]) -> None:
         self._releases = {
@@ -46,7 +50,10 @@ class SiteIndex:
         return [name for name, one in self._releases.items() if module in one.modules][-1:]
 
     def requirements(self, name: str) -> list[Requirement] | None:
-        """None if the site cannot supply the package. Raises LullError if its download stalls."""
+        """Returns a package's requirements, or None if the site cannot supply the package.
+
+        Raises `LullError` if the site's download stalls.
+        """
         if self.release(name) and name not in self._requirements:
             with explaining_wait(f"the site to download {name.replace('_', '-')} from its mirror"):
                 lines = self._ask(name)
@@ -55,14 +62,14 @@ class SiteIndex:
         return self._requirements.get(name)
 
     def forget_missing(self) -> None:
-        """The site's mirror may be back by the next job."""
+        """Forgets which packages were missing, as the site's mirror may be back by the next job."""
         for name, found in list(self._requirements.items()):
             if found is None:
                 self._requirements.pop(name, None)
 
 
 class OpaqueSiteIndex(SiteIndex):
-    """Behind an older gateway, which says only whether the site has a package."""
+    """The index behind an older gateway, which says only whether the site has a package."""
 
     def __init__(self, has: Callable[[str], bool]) -> None:
         super().__init__([], lambda name: [] if has(name) else None)
@@ -73,6 +80,7 @@ class OpaqueSiteIndex(SiteIndex):
 
 @contextlib.contextmanager
 def explaining_wait(cause: str) -> Iterator[None]:
+    """Tells the user what Lull is waiting for, if the block takes more than a few seconds."""
     timer = threading.Timer(_SILENT_SECONDS, notify, [f"waiting for {cause}"])
     timer.daemon = True
     timer.start()

@@ -1,4 +1,4 @@
-"""Requirements and their version specifiers (PEP 508, PEP 440). The client has no dependencies."""
+"""Parses requirements and compares versions (PEP 508, PEP 440). The client has no dependencies."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ class Requirement(NamedTuple):
     name: str
     specifier: str = ""
     extras: frozenset[str] = frozenset()
-    """Those that it asks for."""
+    """The extras of the required package that are asked for, as in `dask[array]`."""
     only_for: frozenset[str] = frozenset()
-    """If there are any, it applies only with one of these extras."""
+    """The extras of the requiring package to which this is limited. If empty, it always applies."""
 
     @staticmethod
     def parse(text: str) -> Requirement:
@@ -32,12 +32,15 @@ class Requirement(NamedTuple):
 
 
 def canonical_name(name: str) -> str:
-    """As in a wheel's file name."""
+    """Returns a package's name as it is spelled in a wheel's file name."""
     return re.sub(r"[-_.]+", "_", name).lower()
 
 
 def satisfies(version: str, specifier: str) -> bool:
-    """A release's pre-releases count as one version, and so do its post-releases."""
+    """Whether a version meets all clauses of a specifier, such as ">=1.2,<2".
+
+    A release's pre-releases count as one version, and so do its post-releases.
+    """
     return all(_clause_holds(version, *clause) for clause in _CLAUSE.findall(specifier))
 
 
@@ -51,7 +54,7 @@ def major_of(version: str) -> int:
 
 def _clause_holds(version: str, operator: str, bound: str) -> bool:
     left, right = _version_key(version), _version_key(bound)
-    # The parts before the last, which may be a wildcard.
+    # This counts the bound's parts before the last one, which may be a wildcard.
     fixed = len(re.findall(r"\.[\d*]", bound))
     has_prefix = left[:fixed] == right[:fixed]
     if operator == "~=":

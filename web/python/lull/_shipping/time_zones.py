@@ -1,4 +1,4 @@
-"""The files of a tzdata package with which each library finds the rules that it finds here."""
+"""Builds the files of a tzdata package that gives each library the same rules as it finds here."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import struct
 import zoneinfo
 from collections.abc import Iterable, Iterator, Mapping
 
-# dateutil 2 and Debian's pytz read these, whatever `zoneinfo` reads.
+# dateutil 2 and Debian's pytz read these folders, whatever `zoneinfo` reads.
 SYSTEM_FOLDERS = (
     "/usr/share/zoneinfo",
     "/usr/lib/zoneinfo",
@@ -21,12 +21,12 @@ _ZONE_TABLES = ("iso3166.tab", "tzdata.zi", "zone.tab", "zone1970.tab")
 _RULES = "tzdata/zoneinfo/"
 _HEADER = struct.Struct(">4s16x6l")
 _TIME_MIN, _TIME_MAX = -(2**31), 2**31 - 1
-# Shorter than any summer or winter time.
+# This step is shorter than any period of summer or winter time.
 _SEARCH_STEP_SECONDS = 2**22
 
 
 def zoneinfo_files(folders: Iterable[str]) -> dict[str, bytes]:
-    """The first folder that has a zone counts."""
+    """Returns the files that `zoneinfo` reads, with each zone from the first folder that has it."""
     found = _read_zones(folders)
     files = {_RULES + key: data for key, data in found.items()}
     files.update({f"{name.rpartition('/')[0]}/__init__.py": b"" for name in files})
@@ -35,12 +35,12 @@ def zoneinfo_files(folders: Iterable[str]) -> dict[str, bytes]:
 
 
 def system_files(folders: Iterable[str]) -> dict[str, bytes]:
-    """link-system-zones.ts puts them into the first of `SYSTEM_FOLDERS`."""
+    """Returns the files that link-system-zones.ts puts into the first of `SYSTEM_FOLDERS`."""
     return {f"tzdata/system/{key}": data for key, data in _read_zones(folders).items()}
 
 
 def as_system_files(package: Mapping[str, bytes]) -> dict[str, bytes]:
-    """The package's own rules instead of the system's, in a form that dateutil 2 reads."""
+    """Returns a tzdata package's own rules as system files, in a form that dateutil 2 reads."""
     # Many zones have several names.
     convert = functools.cache(_in_first_version)
     return {
@@ -57,7 +57,10 @@ def _read_zones(folders: Iterable[str]) -> dict[str, bytes]:
 
 
 def _in_first_version(data: bytes) -> bytes:
-    """dateutil 2 reads only that block of RFC 8536. Slim files leave it empty, meaning UTC."""
+    """Converts a zone's file to version 1 of the TZif format (RFC 8536).
+
+    dateutil 2 reads only the block of that version. Slim files leave it empty, which means UTC.
+    """
     if data[4] == 0:
         return data
     zone = zoneinfo.ZoneInfo.from_file(io.BytesIO(data))
@@ -97,7 +100,7 @@ def _later_transitions(zone: zoneinfo.ZoneInfo, after: int) -> Iterator[int]:
 
 
 def _state_at(zone: zoneinfo.ZoneInfo, time: int) -> tuple[int, bool, bytes]:
-    """The offset, whether it is summer time, and the abbreviation."""
+    """Returns a zone's offset at a time, whether that is summer time, and its abbreviation."""
     # Windows has no `fromtimestamp` before 1970.
     local = zone.fromutc(datetime.datetime(1970, 1, 1, tzinfo=zone) + datetime.timedelta(0, time))
     offset = local.utcoffset() or datetime.timedelta()

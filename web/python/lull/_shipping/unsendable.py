@@ -29,15 +29,19 @@ _SHARED_STATE = {
 
 
 class StaysLocal(UnsupportedValue):
-    """No placeholder stands in for it, since local processes can run the function."""
+    """Raised for a value that keeps a function from donors.
+
+    No placeholder stands in for the value, since local processes can run the function.
+    """
 
 
 def refuse_shared_state(value: Any) -> None:
+    """Raises `UnsupportedValue` for multiprocessing's shared memory, queues, locks and the like."""
     # The package multiprocess is a copy of multiprocessing.
     kinds = type(value).__mro__
     modules = [str(cls.__module__).replace("multiprocess.", "multiprocessing.") for cls in kinds]
     if "_ctypes" in modules and hasattr(value, "_wrapper"):
-        # A RawValue or a RawArray.
+        # The value is a RawValue or a RawArray.
         modules = ["multiprocessing.sharedctypes"]
     if kind := next((_SHARED_STATE[name] for name in modules if name in _SHARED_STATE), None):
         raise UnsupportedValue(
@@ -46,23 +50,27 @@ def refuse_shared_state(value: Any) -> None:
 
 
 def default_reduction(value: Any) -> Any:
-    """What pickle would do next, at a point where its failure can still be handled."""
+    """Reduces a value as pickle would do next, but where a failure can still be handled."""
     reducer = copyreg.dispatch_table.get(type(value))
     reduced = reducer(value) if reducer else value.__reduce_ex__(PICKLE_PROTOCOL)
     if isinstance(reduced, str):
-        # Fails if the name does not lead back to the value.
+        # This fails if the name does not lead back to the value.
         pickle.dumps(value, PICKLE_PROTOCOL)
     return reduced
 
 
 def needs_processes(value: Any) -> bool:
-    """Whether it is a pool or the like, which donors cannot create either."""
+    """Whether the value is a pool or the like, which donors cannot create either."""
     module = str(type(value.__self__ if type(value) is types.MethodType else value).__module__)
     return is_lull_module(module) or module.partition(".")[0] in ("multiprocessing", "concurrent")
 
 
 def placeholder_step(name: str, value: Any, error: Exception, is_passive: bool) -> Step:
-    """Omits the text of foreign errors, which may have secrets, or addresses that vary by run."""
+    """Returns the step that gives donors a placeholder for a value that cannot be sent.
+
+    Its message omits the text of foreign errors, which may have secrets, or addresses that vary by
+    run.
+    """
     if isinstance(error, (Warning, RecursionError, MemoryError, StaysLocal)):
         raise error
     kind = with_article(type(value).__name__)
@@ -73,7 +81,7 @@ def placeholder_step(name: str, value: Any, error: Exception, is_passive: bool) 
     elif isinstance(error, UnsupportedValue):
         reason = error.reason
     elif is_passive:
-        # Donors run no initializer then.
+        # Donors run no initializer for a passive bundle.
         reason = f"is {kind}. Create it in the function, or pass its data"
     else:
         reason = f"is {kind}. Create it in the function or a pool's initializer, or pass its data"
@@ -81,8 +89,10 @@ def placeholder_step(name: str, value: Any, error: Exception, is_passive: bool) 
 
 
 class TrialPickler(pickle.Pickler):
-    """A library's object travels whole or not at all: the rest of a connection is of no use, and
-    may hold a password. Containers, code and whatever `is_separate` can have placeholders inside.
+    """Pickles a library's object without keeping the bytes, to find out whether it can be sent.
+
+    Such an object travels whole or not at all: the rest of a connection is of no use, and may hold
+    a password. Containers, code and whatever `is_separate` accepts can have placeholders inside.
     """
 
     def __init__(self, is_separate: Callable[[Any], bool]) -> None:

@@ -25,7 +25,10 @@ _WRITE = ""
 
 @functools.lru_cache(64)
 def written_names(*functions: tuple[types.CodeType, str, bool]) -> frozenset[str]:
-    """Each function has its code, its source, and whether its own writes count."""
+    """Returns the names that the functions may write to.
+
+    Each function is given as its code, its source, and whether its own writes count.
+    """
     flows = [
         (alias, names)
         for code, source, counts in functions
@@ -39,11 +42,16 @@ def written_names(*functions: tuple[types.CodeType, str, bool]) -> frozenset[str
 
 
 class _AliasFinder:
+    """Finds the writes in one function, and the names that may refer to the same object."""
+
     def __init__(self, code: types.CodeType) -> None:
         self._code, self._scope = code, f"{code.co_name}:"
 
     def flows(self, source: str) -> Iterator[tuple[str, list[str]]]:
-        """Pairs of a name, and those that a write to it may change too."""
+        """Yields pairs of a name and the names that a write to it may change too.
+
+        A write itself is yielded under the name `_WRITE`.
+        """
         tree = parse_if_valid(f"if 1:\n{source}" if source[:1].isspace() else source)
         declared = (one for one in ast.walk(tree) if isinstance(one, (ast.Global, ast.Nonlocal)))
         outer = {name for one in declared for name in one.names}
@@ -89,7 +97,7 @@ class _AliasFinder:
             yield _WRITE if is_written else f"{callee}:{key}", self._path(value)
 
     def _path(self, node: ast.AST | None) -> list[str]:
-        """The names through which an expression may reach its object."""
+        """Returns the names through which an expression may reach its object."""
         if isinstance(node, ast.Name):
             is_local = node.id in self._code.co_varnames + self._code.co_cellvars
             return [self._scope * is_local + node.id]

@@ -1,1 +1,1 @@
-"""Readers for the journals of earlier releases. They convert what they find to today's records."""
+"""Reads the journals of earlier releases, and converts what it finds to today's records."""

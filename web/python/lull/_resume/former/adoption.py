@@ -1,4 +1,4 @@
-"""Continues a run that 0.4.0, or 0.5.0 without `local=True`, has begun, or refuses to."""
+"""Continues a run that was begun by 0.4.0, or by 0.5.0 without `local=True`, if that is safe."""
 
 from __future__ import annotations
 
@@ -14,7 +14,11 @@ _UPGRADE_CHANGES = {PACKAGES, SITE_VERSIONS}
 
 
 def adopt_former_result(former: DonorJournal, entry: JournalEntry, effects_of: EffectsOf) -> str:
-    """Copies the call's result into today's journal, or returns why it no longer holds."""
+    """Copies the call's result from an earlier release's journal into today's, if there is one.
+
+    If the result is no longer valid, it returns the reason, or raises if running the call again
+    would repeat an append or an update in place.
+    """
     files, trace, folder, name = entry.files, entry.trace, entry.folder, entry.call.name
     if files is None:
         return ""

@@ -1,7 +1,7 @@
 """Reads the journals that 0.4.0, and 0.5.0 without `local=True`, have written.
 
 They lie where a donor's outputs could have been saved, so nothing in them is trusted more than a
-donor is. They are never changed: a result that still holds is copied into today's journal.
+donor is. They are never changed: a result that is still valid is copied into today's journal.
 """
 
 from __future__ import annotations
@@ -29,25 +29,33 @@ from lull._resume.identity import CallIdentity
 from lull._resume.journal import Journal
 from lull._resume.records import ResultRecord, call_key
 
-# These records number calls and explain changes. Their format is still the same.
+# Records with these prefixes number calls and explain changes. Their format is still the same.
 _COPIED_PREFIXES = ("command:", "drawn:", "limited:", "round:", "rows:", "stage:", "unseeded:")
 
 EffectsOf = Callable[[ResultRecord, list[Optional[int]]], Effects]
-"""Decodes the line of a record, given the numbers that its job had for the call's objects."""
+"""A function that decodes the effects in a record's `line`.
+
+It also takes the numbers that the record's job had for the call's objects.
+"""
 
 
 class FormerResult(NamedTuple):
+    """A result that was found in the journal of an earlier release."""
+
     record: ResultRecord
-    """It has no inputs yet. They are those that the call has now."""
+    """The result as today's record, without inputs. It gets those that the call has now."""
     numbers: list[int | None]
     drawn: Collection[str]
     effects: Effects
     change: str
-    """What has changed since, if the result no longer holds."""
+    """What has changed since the result was saved, or "" if it is still valid."""
 
 
 class DonorJournal:
-    """Paths in it are absolute in 0.4.0, and relative to the working folder in 0.5.0."""
+    """A read-only view of the donors' results that an earlier release has saved.
+
+    Its paths are absolute if 0.4.0 wrote them, and relative to the working folder if 0.5.0 did.
+    """
 
     def __init__(self, journal: Journal) -> None:
         self.records = records = journal.untrusted
@@ -67,6 +75,7 @@ class DonorJournal:
 
     @staticmethod
     def open(journal: Journal) -> DonorJournal | None:
+        """Returns None if there are no such records. Otherwise it copies those still in use."""
         if not (records := journal.untrusted).keys(""):
             return None
         for key in records.keys(_COPIED_PREFIXES):
@@ -124,11 +133,11 @@ class DonorJournal:
         is_upgraded: bool,
         files: FileState | None,
     ) -> str:
-        """Names a file that an unsaved call may already have changed under another key.
+        """Names a file that an unsaved call may already have changed under another key, if any.
 
-        A key changes with a release too, as when its client sends other packages. If the call
-        `is_doubtful`, it may have had another key even in a context that has not changed. If it
-        `is_upgraded`, the user has changed nothing, so even a finished run counts.
+        A key changes with a release too, as when its client sends other packages. `is_doubtful`
+        means that the call may have had another key even in a context that has not changed.
+        `is_upgraded` means that the user has changed nothing, so even a finished run counts.
         """
         if f"finished:{command}" in self._journal:
             return ""
@@ -149,7 +158,7 @@ class DonorJournal:
     def _changed_by_stages(
         self, call: CallIdentity, includes_finished: bool
     ) -> dict[str, list[str]]:
-        """Lists the lasting writes of the function's calls in a run of 0.5.0."""
+        """Returns, by context, a file that the function appended to or updated under 0.5.0."""
         get = self.records.get
         found = (get(stage_key(call.name, number)) for number in itertools.count())
         stages = (StageRecord(*fields) for fields in itertools.takewhile(bool, found))
@@ -163,7 +172,11 @@ class DonorJournal:
 
     @functools.cached_property
     def _changed_by_pickle_keys(self) -> dict[str, list[str]]:
-        """0.4.0 noted neither functions nor updates, so any file that it shared may have one."""
+        """The files that unfinished runs of 0.4.0 may have appended to or updated, by context.
+
+        That release noted neither functions nor updates, so any file that it both shared and wrote
+        may have been updated.
+        """
         records = self.records
         listings = (records.get(key) for key in records.keys("") if len(key) == len(digest_of()))
         paths = {path for listing in listings if isinstance(listing, dict) for path in listing}
@@ -180,6 +193,7 @@ class DonorJournal:
         fields: dict[str, Any],
         effects: Effects,
     ) -> str:
+        """Describes a file whose change invalidates a saved result, or returns ""."""
         workspace, stage = files.workspace, context + fields["listing"]
         is_own_turn = fields.get("turn") in (None, trace.call.turn)
         read = set(real_paths_of(effects.read, workspace).values())
@@ -203,7 +217,11 @@ class DonorJournal:
     def _compare_listing(
         self, stage: str, key: str, files: FileState
     ) -> list[tuple[str, str, bool, bool]]:
-        """Lists what differs in the outputs, with whether it was a file, and was written later."""
+        """Lists the paths in the outputs that differ from the listing saved under `key`.
+
+        Each entry has the name, the path, whether it was a file then, and whether a call wrote it
+        after the stage had begun.
+        """
         workspace, now = files.workspace, dict(files.in_outputs)
         shared: dict[str, str] = {}
         for name in filter(files.is_in_outputs, workspace.files):
@@ -220,7 +238,7 @@ class DonorJournal:
         ]
 
     def _follows(self, name: str, stage: str) -> bool:
-        """Whether a call gave the file its content after that stage had begun."""
+        """Whether a call gave the file its content after `stage` had begun."""
         if os.path.isdir(name):
             return self.wrote(os.path.abspath(name))
         for content in (shared_digest(name), True) if os.path.isfile(name) else ():
@@ -231,7 +249,7 @@ class DonorJournal:
         return False
 
     def _may_have_used(self, fields: dict[str, Any], name: str) -> bool:
-        """Whether the interpreter of that result may have looked at the file or its folder."""
+        """Whether a result's interpreter may have looked at a file or at its folder."""
         uses, has_gap = self._chain_uses
         if not (head := fields.get("chain", "lost")):
             return False
@@ -241,7 +259,7 @@ class DonorJournal:
 
     @functools.cached_property
     def _chain_uses(self) -> tuple[set[tuple[str, str]], bool]:
-        """Joins the uses of all interpreters, and says whether a link between them is lost."""
+        """The uses of files by all interpreters, and whether a link of their use chains is lost."""
         links = [self.records.get(key) or ["lost"] for key in self.records.keys("link:")]
         uses = (use.partition(":") for link in links for use in link[1:] if "\0" not in use)
         has_gap = any(link[0] and f"link:{link[0]}" not in self.records for link in links)

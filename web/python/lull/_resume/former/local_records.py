@@ -1,4 +1,7 @@
-"""Reads the records that 0.5.0 saved with `local=True`. Its ledger and read logs are today's."""
+"""Reads the results that 0.5.0 saved with `local=True`.
+
+The ledger and the read logs of that release have today's format, and need no conversion.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,7 @@ from typing import Any
 from lull._resume.identity import CodeVersion
 from lull._resume.records import ResultRecord
 
-# That release did not observe what code reads through these, so only their names can tell.
+# 0.5.0 did not observe what code reads through these names, so any mention of one counts.
 _UNOBSERVED_NAMES = {
     *("environ", "environb", "expandvars", "getenv", "getenvb"),
     *("__import__", "exec_module", "import_module", "load_module", "load_source"),
@@ -20,6 +23,7 @@ _FILE_TEST_NAMES = {"exists", "getmtime", "getsize", "is_dir", "is_file", "isdir
 
 
 def local_record(fields: list[Any], code: CodeVersion) -> ResultRecord:
+    """Converts a result that 0.5.0 saved as a list into today's record."""
     pickled, donated, printed, reads, read_log, changes, folder = fields
     job, line, numbers = donated or ("", None, "")
     record = ResultRecord(reads, [read_log], changes, pickled, printed, job, line, numbers)
@@ -27,7 +31,11 @@ def local_record(fields: list[Any], code: CodeVersion) -> ResultRecord:
 
 
 def _unobserved_use(code: CodeVersion, has_written: bool) -> str:
-    """A call that writes files mostly tests for its own, or for a signal to stop."""
+    """Returns why a result of 0.5.0 may depend on an input that was not observed, or "".
+
+    Tests of files do not count if the call has written files, since it then mostly tests for its
+    own outputs, or for a signal to stop.
+    """
     unobserved = _UNOBSERVED_NAMES if has_written else _UNOBSERVED_NAMES | _FILE_TEST_NAMES
     names = unobserved.intersection(name for one in code.objects for name in _used_names(one))
     return f"Lull 0.5.0 did not note what they read through {min(names)}" if names else ""

@@ -1,4 +1,4 @@
-"""The keys under which 0.4.0 saved results. They follow from the bytes of a job's pickles."""
+"""Computes the keys under which 0.4.0 saved results. They follow from a job's pickled bytes."""
 
 from __future__ import annotations
 
@@ -20,10 +20,15 @@ FORMER_KEY = re.compile(r"[0-9a-f]{64}-\d+")
 
 
 class FormerIdentity(NamedTuple):
+    """The two halves of the key that 0.4.0 gave a call. The first depends on the shared files."""
+
     context: Callable[[FileState], str]
     call: str
     is_reliable: bool
-    """The pools of 0.4.0 ignored seeds and changed variables."""
+    """Whether the key covers all that matters.
+
+    0.4.0's pools ignored seeds and changed variables.
+    """
 
 
 @functools.lru_cache(1)
@@ -34,6 +39,8 @@ def _shared_files_digest(files: FileState) -> str:
 
 
 class FormerKeys:
+    """Computes the `FormerIdentity` of a pool's calls, or of a map's items."""
+
     def __init__(self, session: Session) -> None:
         self._session, self._options = session, digest_of(session.options.semantics)
         self._versions: dict[object, tuple[str, Callable[[FileState], str]]] = {}
