@@ -335,7 +335,11 @@ class Worker:
         code, call = split_code(data)
         context = CallContext(*unpack(code)) if _takes_contexts else None
         code, changes = (context.code, context.changes) if context else (code, [])
-        if _guard and _guard.damage and not (_code.is_current(code) and _changes.are(changes)):
+        if (
+            _guard
+            and _guard.damage
+            and not (_code.is_current(code) and _changes.is_applied(changes))
+        ):
             _changes.apply([])
             _code.discard()
             _guard.damage = ""

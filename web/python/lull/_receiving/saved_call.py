@@ -230,7 +230,7 @@ class SavedCall:
             reason = as_clause(changes) if changes else ""
         if stale:
             if file := self._inputs.written_database(stale.reads):
-                raise self._ledger.repetition(call.name, f"{call.name}()", file, reason)
+                raise self._ledger.repetition_error(call.name, f"{call.name}()", file, reason)
             is_new_call = stale.author and entry.has_new_input(stale)
             self._author = os.urandom(16).hex() if is_new_call else stale.author
         elif folder.former:

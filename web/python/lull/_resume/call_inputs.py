@@ -90,7 +90,7 @@ class CallInputs:
             if kind == "database":
                 self._note_link(name)
                 self._folder.databases.note_opened(self._process, file)
-        elif kind != "variable" or self._counts(name):
+        elif kind != "variable" or self._is_input_variable(name):
             self._add(kind, name)
 
     def assume_shared_inputs(self, workspace: Workspace) -> None:
@@ -106,7 +106,7 @@ class CallInputs:
 
         The files must still be as the donor has seen them.
         """
-        reader, self.is_donated = self._folder.reader_of(job), True
+        reader, self.is_donated = self._folder.read_log_of(job), True
         # We do not see every call of a donor, so it may have cached any shared file.
         self._assume(reader, self._file_states(workspace.versions))
         for paths, suffix in ((effects.read, ""), (effects.missing, ""), (effects.listed, "/")):
@@ -120,7 +120,7 @@ class CallInputs:
 
         The result's key already covers the other shared files.
         """
-        reader, self.is_donated = self._folder.reader_of(job), True
+        reader, self.is_donated = self._folder.read_log_of(job), True
         workspace, name_of = files.workspace, self._ledger.name_of
         states = files.in_outputs.items()
         self._assume(reader, ((name_of(path), one) for path, one in states if one != FOLDER_ENTRY))
@@ -204,7 +204,7 @@ class CallInputs:
             return is_output or self._state_of(entry) == state
         if snapshot and snapshot.in_outputs.get(ledger.path_of(name), ABSENT) == state:
             return True
-        if is_cached and ledger.is_log(name, trace):
+        if is_cached and ledger.is_appended_to(name, trace):
             return True
         if is_exact and not (is_cached and name.endswith("/")):
             return ledger.state_of(name) == state
@@ -217,7 +217,9 @@ class CallInputs:
         if kind == "variable":
             return digest_of(*(one.get(name) for one in self._environments))
         if kind == "environment":
-            return digest_of(*(sorted(filter(self._counts, one)) for one in self._environments))
+            return digest_of(
+                *(sorted(filter(self._is_input_variable, one)) for one in self._environments)
+            )
         if kind == "arguments":
             return digest_of(
                 [without_working_folder(str(one), os.getcwd()) for one in sys.argv[1:]]
@@ -244,7 +246,7 @@ class CallInputs:
             return self._ledger.listing_without_outputs(file, self._trace, includes_own=True)
         return self._trace.reads[file]
 
-    def _counts(self, variable: str) -> bool:
+    def _is_input_variable(self, variable: str) -> bool:
         """Whether an environment variable counts as an input of the call."""
         is_mentioned = variable in self._trace.call.code.variables
         return is_mentioned or not _SESSION_VARIABLE.fullmatch(variable)
@@ -255,7 +257,7 @@ class CallInputs:
         The ledger knows a file by its real path, but the link may lead elsewhere in the next run.
         """
         if os.path.realpath(path) != (path := os.path.normpath(path)):
-            self._add("link", self._ledger.spelling_of(path))
+            self._add("link", self._ledger.unresolved_name_of(path))
 
     def _note_read(self, log: str, path: str) -> None:
         self._ledger.note_read(self._trace, file := self._ledger.name_of(path))

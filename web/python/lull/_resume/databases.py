@@ -86,12 +86,12 @@ class Databases:
         known = self._digests.get(file)
         if known is None or known[0] != version or _UNREADABLE in known[1]:
             known = self._digests[file] = version, _table_digests(path, outputs)
-        if self._notice_emptying(file, known[1]):
+        if self._reset_if_emptied(file, known[1]):
             del self._digests[file]
             return self._tables(file)
         return {_GENERATION: str(generation), **known[1]}
 
-    def _notice_emptying(self, file: str, found: dict[str, str]) -> bool:
+    def _reset_if_emptied(self, file: str, found: dict[str, str]) -> bool:
         """Begins a new generation if an output table was emptied, and returns whether it did.
 
         Emptying all output tables is like deleting the file. If some keep their rows, the calls are

@@ -59,14 +59,16 @@ class FileLedger:
         self._last_runs = {context: journal.position(context)[0] for context in contexts}
         self._cleared_contexts: set[str] = set()
         """The contexts that are known not to be edited versions of those of an unfinished run."""
-        self._half_done: list[FileChange] = []
-        self._edited_logs: set[str] = set()
-        self._tidy_once = functools.cache(functools.partial(remove_partial_files, time.time()))
+        self._uncommitted: list[FileChange] = []
+        self._edited_after_append: set[str] = set()
+        self._remove_partial_files = functools.cache(
+            functools.partial(remove_partial_files, time.time())
+        )
         self._reached: dict[str, CallIdentity] = {}
-        self._log_sizes: dict[str, int] = collections.defaultdict(int)
+        self._appended_sizes: dict[str, int] = collections.defaultdict(int)
         for fields in filter(None, (journal.get(key) for key in journal.keys(_CHANGE_PREFIX))):
             change = FileChange(*fields)
-            self._index(change) if self._is_committed(change) else self._half_done.append(change)
+            self._index(change) if self._is_committed(change) else self._uncommitted.append(change)
 
     @property
     def has_lasting_changes(self) -> bool:
@@ -74,9 +76,9 @@ class FileLedger:
 
     def name_of(self, path: str) -> str:
         """Returns the ledger's name for a path, after resolving its symbolic links."""
-        return self.spelling_of(os.path.realpath(path)) + "/" * path.endswith("/")
+        return self.unresolved_name_of(os.path.realpath(path)) + "/" * path.endswith("/")
 
-    def spelling_of(self, path: str) -> str:
+    def unresolved_name_of(self, path: str) -> str:
         """Returns the ledger's name for an absolute path, without resolving its symbolic links."""
         return relative_path(path, self._root) if is_within(path, self._root) else path
 
@@ -106,17 +108,17 @@ class FileLedger:
 
         Anyone may have written to those files since.
         """
-        for change in self._half_done:
-            self._tidy_once(os.path.dirname(self.path_of(change.file)))
-        left = [change for change in self._half_done if not self._is_undone(change)]
+        for change in self._uncommitted:
+            self._remove_partial_files(os.path.dirname(self.path_of(change.file)))
+        left = [change for change in self._uncommitted if not self._is_undone(change)]
         if unsafe := [change for change in left if not self._can_undo(change)]:
             # The earliest change of each file has its original state.
             firsts = {change.file: change for change in reversed(unsafe)}.values()
             raise self._refusal(". ".join(self._repair_advice(first) for first in firsts))
         for change in reversed(left):
             self._undo(change)
-        while self._half_done:
-            self._forget(self._half_done.pop())
+        while self._uncommitted:
+            self._forget(self._uncommitted.pop())
 
     def has_changes(self, file: str) -> bool:
         return bool(self._by_file.get(file))
@@ -126,14 +128,14 @@ class FileLedger:
         if (key := _begun_key(self._journal.writer, trace.context)) not in self._journal:
             self._journal.put(key, True)
 
-    def is_log(self, file: str, trace: CallTrace) -> bool:
+    def is_appended_to(self, file: str, trace: CallTrace) -> bool:
         """Whether calls append to the file, in changes that this call's saved result may ignore."""
-        changes = self._excused_changes(file, trace, includes_own=True)
+        changes = self._ignorable_changes(file, trace, includes_own=True)
         return any(change.start is not None for change in changes)
 
     def is_output(self, file: str, trace: CallTrace) -> bool:
         """Whether calls write to the file, in changes that this call's saved result may ignore."""
-        return any(self._excused_changes(file, trace, includes_own=True))
+        return any(self._ignorable_changes(file, trace, includes_own=True))
 
     def has_lasting_change(self, trace: CallTrace) -> bool:
         return any(one.id in self._by_file[one.file] for one in self._lasting_changes_of(trace))
@@ -147,7 +149,7 @@ class FileLedger:
             return True
         if file.endswith("/"):
             return self.listing_without_outputs(file, trace, includes_own) == state
-        changes = list(self._excused_changes(file, trace, includes_own))
+        changes = list(self._ignorable_changes(file, trace, includes_own))
         due, earlier = [present], collections.defaultdict(list)
         due += prefix_states(self.path_of(file), {one.start for one in changes if one.start})
         for change in changes:
@@ -168,7 +170,9 @@ class FileLedger:
         """
 
         def is_input(name: str) -> bool:
-            changes = self._excused_changes(posixpath.normpath(folder + name), trace, includes_own)
+            changes = self._ignorable_changes(
+                posixpath.normpath(folder + name), trace, includes_own
+            )
             return all(change.before != ABSENT or change.start for change in changes)
 
         with contextlib.suppress(OSError):
@@ -202,7 +206,7 @@ class FileLedger:
                 self._refuse_if_in_effect(change, trace.call.name, reason)
         self._cleared_contexts.add(trace.context)
 
-    def repetition(self, name: str, author: str, file: str, reason: str) -> LullError:
+    def repetition_error(self, name: str, author: str, file: str, reason: str) -> LullError:
         """Returns the error for a call that has to run, although `file` is already changed."""
         because = f", because {reason}" if reason else ""
         return LullError(
@@ -258,7 +262,7 @@ class FileLedger:
 
     def log_replacement(self, change: FileChange, data: bytes | None, is_update: bool) -> None:
         """Logs a planned write before it is made. If `data` is None, the write creates a folder."""
-        self._tidy_once(os.path.dirname(self.path_of(change.file)))
+        self._remove_partial_files(os.path.dirname(self.path_of(change.file)))
         after = FOLDER_ENTRY if data is None else content_digest(data)
         known = self._by_file[change.file].get(change.id)
         if known and known.after == after:
@@ -272,8 +276,8 @@ class FileLedger:
         start = known.start if known else None if change.id in self._journal else former_start
         present = b"" if start is None else read_range(path, start, start + len(data))
         if known and known.after == digest_of(data) and len(present) == len(data):
-            self._edited_logs |= set() if present == data else {change.file}
-        if change.file in self._edited_logs:
+            self._edited_after_append |= set() if present == data else {change.file}
+        if change.file in self._edited_after_append:
             raise self._refusal(
                 f"{change.file} was edited after {change.function}() had appended to it, so Lull "
                 "cannot tell which lines it lacks. Undo that, or move the file away"
@@ -320,7 +324,7 @@ class FileLedger:
             if file not in trace.contended:
                 with contextlib.suppress(OSError):
                     self._undo(change)
-            self._forget(change) if self._is_undone(change) else self._half_done.append(change)
+            self._forget(change) if self._is_undone(change) else self._uncommitted.append(change)
 
     def _new_change(self, trace: CallTrace, id: str, file: str) -> FileChange:
         call, run = trace.call, (self._journal.writer, self._command)
@@ -332,7 +336,7 @@ class FileLedger:
         self._journal.put(change.id, change)
         self._index(change)
 
-    def _excused_changes(
+    def _ignorable_changes(
         self, file: str, trace: CallTrace, includes_own: bool
     ) -> Iterator[FileChange]:
         """Yields the changes to a file that do not invalidate the call's saved result."""
@@ -398,7 +402,7 @@ class FileLedger:
     def _index(self, change: FileChange) -> None:
         self._by_file[change.file][change.id] = change
         if change.start is not None:
-            self._log_sizes[change.file] = max(self._log_sizes[change.file], change.end)
+            self._appended_sizes[change.file] = max(self._appended_sizes[change.file], change.end)
         if change.is_lasting:
             places = self._lasting.setdefault((change.function, change.context), {})
             places.setdefault(change.place, []).append(change)
@@ -412,8 +416,8 @@ class FileLedger:
 
         This must happen before the file grows again, or other lines could pass for them.
         """
-        if (size := size_or_zero(self.path_of(file))) < self._log_sizes[file]:
-            self._log_sizes[file] = size
+        if (size := size_or_zero(self.path_of(file))) < self._appended_sizes[file]:
+            self._appended_sizes[file] = size
             for change in list(self._by_file[file].values()):
                 if change.start is not None and size <= change.start:
                     self._forget(change)
@@ -453,7 +457,7 @@ class FileLedger:
         written = (other.after for other in self._by_file[file].values())
         is_ours = change.start is not None or self.state_of(file) in written
         if is_ours and (change.before == change.after or not self._is_undone(change)):
-            raise self.repetition(name, f"{change.function}()", file, reason)
+            raise self.repetition_error(name, f"{change.function}()", file, reason)
 
     def _can_undo(self, change: FileChange) -> bool:
         is_safe = not change.is_lasting or change.after == self.state_of(change.file)

@@ -156,7 +156,7 @@ class RunHistory:
             "runs again, so give its rows a unique key."
         )
 
-    def note_kept(self, name: str, change: str) -> None:
+    def note_reused_despite(self, name: str, change: str) -> None:
         self._notify_once(
             f"warning: {change} has changed since calls of {name}() were saved. They are reused "
             "nevertheless, because they would otherwise change your files twice."

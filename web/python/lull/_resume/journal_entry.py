@@ -66,7 +66,7 @@ class JournalEntry:
         """Returns why the record cannot be reused, or "" if it can."""
         if self.call.obstacle:
             return f"it uses {self.call.obstacle}"
-        change = self._change_since(record) or self._doubtful_change_since(record)
+        change = self._change_since(record) or self._nonfatal_change_since(record)
         return record.objection or (change and as_clause([change]))
 
     def has_new_input(self, record: ResultRecord) -> bool:
@@ -120,7 +120,7 @@ class JournalEntry:
         lost = (f"the file {file}" for file, id in changes if not self._ledger.can_redo(file, id))
         return self.inputs.change_since(record, self._has_skipped_ahead(record)) or next(lost, "")
 
-    def _doubtful_change_since(self, record: ResultRecord) -> str:
+    def _nonfatal_change_since(self, record: ResultRecord) -> str:
         """Finds a change that is reason enough to run the call again, but not to end the run.
 
         That is a change to a tested file, which is often a signal to stop, or one since another
@@ -135,7 +135,7 @@ class JournalEntry:
             self._ledger.has_lasting_change(self.trace)
             or self.inputs.written_database(record.reads)
         ):
-            self.folder.history.note_kept(self.call.name, change)
+            self.folder.history.note_reused_despite(self.call.name, change)
             return ""
         return change
 

@@ -37,7 +37,7 @@ class CallNumbers:
 
         Its retry takes them, since the next run looks for the retry's result under those numbers.
         """
-        give_back(call.undo[1:])
+        run_undo_steps(call.undo[1:])
         del call.undo[1:]
         if self._first_turns.get(call.text) == call.turn:
             del self._first_turns[call.text]
@@ -59,7 +59,7 @@ def round_key(call: CallIdentity, turn: str) -> str:
     return f"round:{digest_of(call.text, turn)}"
 
 
-def give_back(steps: Undo) -> None:
+def run_undo_steps(steps: Undo) -> None:
     """Runs the steps of an undo list, last first, and empties the list."""
     while steps:
         steps.pop()()

@@ -49,7 +49,7 @@ class ResumeFolder:
         self.last_failed: Any = None
         """The `SavedResults` in which a call has failed last."""
 
-    def reader_of(self, job: str) -> str:
+    def read_log_of(self, job: str) -> str:
         """Returns the name of the read log for the donors of a job."""
         return digest_of(self.journal.writer, job)
 

@@ -15,7 +15,7 @@ from lull._files.workspace import Workspace
 from lull._resume.file_state import FileState
 from lull._resume.former.pickle_keys import FormerKeys
 from lull._resume.identity import CallIdentity, CodeVersion
-from lull._resume.numbering import give_back
+from lull._resume.numbering import run_undo_steps
 from lull._resume.records import LOCAL_CONTEXT_PREFIX
 from lull._resume.resume_folder import ResumeFolder
 from lull._shipping.local_packages import local_version
@@ -92,8 +92,8 @@ class SavedResults:
             calls = self._calls if calls is None else calls
             self.folder.history.interrupt(set(calls))
             for call in reversed(calls):
-                give_back(call.undo)
-                give_back(call.seed_undo)
+                run_undo_steps(call.undo)
+                run_undo_steps(call.seed_undo)
 
     def setting_of(self, code: CodeVersion, files: FileState | None) -> Setting:
         """`files` is the snapshot that donors get. A call with `local=True` has none."""

@@ -14,7 +14,7 @@ from lull._base.function_names import function_name
 from lull._protocol.revision import revision_check, worker_call
 from lull._shipping.bundle import Bundle, encode_input
 from lull._shipping.call_seeds import inherited_states
-from lull._shipping.captures import Capture, Captured
+from lull._shipping.captures import Capture, CapturedVariable
 from lull._shipping.fingerprint import Fingerprint
 from lull._shipping.inheritance import Inheritance
 from lull._shipping.items import ItemEncoder
@@ -252,7 +252,7 @@ class CallBundle(Bundle):
         return moment.captures.setdefault(key, joined)
 
     def _pickle_changes(
-        self, changed: list[Captured], caches: list[Any], memo_names: frozenset[str]
+        self, changed: list[CapturedVariable], caches: list[Any], memo_names: frozenset[str]
     ) -> bytes:
         unchanged = {key for one in changed for key in self.variables.unchanged_arrays(one.now)}
         for memo in (part for one in changed for part in one.written_parts(memo_names)):

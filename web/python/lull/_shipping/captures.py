@@ -39,7 +39,7 @@ _IMMUTABLE = (type(None), bool, int, float, complex, str, bytes, *DEFINITION_TYP
 _RESET_BYTES_MAX = 4096
 
 
-class Captured(NamedTuple):
+class CapturedVariable(NamedTuple):
     """A variable that a call can reach, with the fingerprints of its present and its sent value."""
 
     slot: Slot
@@ -105,7 +105,7 @@ class Capture:
     """
 
     definitions: list[Any] = dataclasses.field(default_factory=list)
-    variables: list[Captured] = dataclasses.field(default_factory=list)
+    variables: list[CapturedVariable] = dataclasses.field(default_factory=list)
     changes: list[bytes] = dataclasses.field(default_factory=list)
     """The pickles of the changed variables, in the format of `CallContext.changes`."""
     visited: set[object] = dataclasses.field(default_factory=set)
@@ -148,7 +148,7 @@ class Capture:
         functions = [one for one in self.definitions if type(one) is types.FunctionType]
         return written_names(*((f.__code__, self.source_of(f), counts(f)) for f in functions))
 
-    def changed(self, sent: SentVariables) -> tuple[list[Captured], list[Any]]:
+    def changed(self, sent: SentVariables) -> tuple[list[CapturedVariable], list[Any]]:
         """Returns the variables to send, and the cached functions that depend on them."""
         changed = [variable for variable in self.variables if variable.differs]
         if not changed:
@@ -222,7 +222,9 @@ class SentVariables:
         first = self.fingerprint((function, args))
         self._is_as_sent(first)
         capture = self.capture(first.references, {}, keeps_values=True)
-        capture.variables.append(Captured(Slot(None, "cell", "initargs"), first, first, True))
+        capture.variables.append(
+            CapturedVariable(Slot(None, "cell", "initargs"), first, first, True)
+        )
         self._initialized = capture.written_by(lambda _: True)
         for variable in capture.variables:
             self._initializer_parts.update(variable.now.parts)
@@ -279,7 +281,7 @@ class SentVariables:
                         known[id(value)] = sent
                     elif id(value) not in known:
                         known[id(value)] = self.fingerprint(value)
-                    variable = Captured(slot, known[id(value)], sent, keeps_values)
+                    variable = CapturedVariable(slot, known[id(value)], sent, keeps_values)
                     capture.variables.append(variable)
                     # Only the variables that the code names in the former module were sent.
                     capture.is_outdated |= type(value) is types.ModuleType and variable.differs
@@ -346,7 +348,7 @@ class SentVariables:
             return
         reached = self._job.namespaces.reached
         scopes = {} if isinstance(definition, type) else reached.get(definition, {})
-        slots = [self._global(definition, scope, name) for (_, name), scope in scopes.items()]
+        slots = [self._global_slot(definition, scope, name) for (_, name), scope in scopes.items()]
         if isinstance(definition, type):
             slots += self._attribute_slots(definition, class_attributes(definition))
             for member in definition if issubclass(definition, enum.Enum) else ():
@@ -369,7 +371,7 @@ class SentVariables:
         names = dict.fromkeys([*names, *self._attributes.setdefault(id(holder), [*names])])
         return [Slot(holder, "attribute", name) for name in names if name != "__firstlineno__"]
 
-    def _global(self, reader: Any, scope: dict[str, Any], name: str) -> Slot:
+    def _global_slot(self, reader: Any, scope: dict[str, Any], name: str) -> Slot:
         readers = [reader] if reader else self._job.namespaces.reached
         holders = (one for one in readers if getattr(one, "__globals__", None) is scope)
         return Slot(next(holders, scope.get("__name__")), "global", name)

@@ -39,13 +39,13 @@ class ChangedVariables:
             if not is_inside and (value is not former or size != former_size):
                 self._initialized[path] = value
 
-    def are(self, changes: list[bytes]) -> bool:
+    def is_applied(self, changes: list[bytes]) -> bool:
         """Whether exactly these changes are in effect."""
         return changes == self._changes
 
     def apply(self, changes: list[bytes]) -> bool:
         """Replaces the last call's changes with these, and returns whether the two differ."""
-        if self.are(changes):
+        if self.is_applied(changes):
             return False
         self._changes = []
         while self._replaced:

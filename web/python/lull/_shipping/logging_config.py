@@ -23,7 +23,7 @@ def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[s
                 if isinstance(handler, logging.NullHandler):
                     continue
                 if is_passive and not _travels_unchanged(handler, has_folders):
-                    keys.append(_add_refusal(config, handler))
+                    keys.append(_add_failing_handler(config, handler))
                 elif key := _add_handler(config, handler):
                     keys.append(key)
             if keys or logger.level or not logger.propagate:
@@ -39,7 +39,7 @@ def _travels_unchanged(handler: logging.Handler, has_folders: bool) -> bool:
     return has_plain_format and not handler.filters and _target_of(handler) is not None
 
 
-def _add_refusal(config: dict[str, Any], handler: logging.Handler) -> str:
+def _add_failing_handler(config: dict[str, Any], handler: logging.Handler) -> str:
     """Adds a stand-in for a handler that cannot be sent, which fails a call that logs to it."""
     key = str(len(config["handlers"]))
     config["handlers"][key] = {

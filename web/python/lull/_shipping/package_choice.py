@@ -90,7 +90,7 @@ class _Selection:
         elif name == "tzdata" and has_time_zones():
             self.has_zones = True
             return
-        elif (found := self._take(wanted, local, release)) is not None:
+        elif (found := self._choose_source(wanted, local, release)) is not None:
             required = found
         else:
             # The site names a missing import.
@@ -111,7 +111,7 @@ class _Selection:
         if name in _ZONE_READERS:
             self._add(Requirement("tzdata"))
 
-    def _take(
+    def _choose_source(
         self, wanted: Requirement, local: LocalPackage | None, release: SiteRelease | None
     ) -> list[Requirement] | None:
         """Chooses a package's source, and returns what that version requires.
@@ -152,7 +152,7 @@ class _Selection:
                 # The site's build has the compiled code that this one finds elsewhere.
                 unsent = self._unsent_below(name)
                 if unsent and (built_in := unsent - self._required_by_site(name)):
-                    yield name, f"which needs the compiled {_spelled(min(built_in))}"
+                    yield name, f"which needs the compiled {_display_name(min(built_in))}"
                 if package.uses_outside_library:
                     yield name, "whose compiled library is installed separately"
             if not package.has_files:
@@ -163,13 +163,13 @@ class _Selection:
                 yield name, f"which fails on Python {DONOR_PYTHON}"
             for other, specifiers in self._specifiers_of(name).items():
                 if self.from_site.get(other) and not _fits(self.from_site[other], specifiers):
-                    yield name, f"which needs {_spelled(other)}{specifiers[0]}"
+                    yield name, f"which needs {_display_name(other)}{specifiers[0]}"
         for name in self.from_site:
             for other, specifiers in self._specifiers_of(name).items():
                 if other in self.own and not _fits(self.own[other].version, specifiers):
-                    yield other, f"but {_spelled(name)} needs {specifiers[0]}"
+                    yield other, f"but {_display_name(name)} needs {specifiers[0]}"
                 elif other in self.own and self._is_later_major(other) and self._is_compiled(name):
-                    yield other, f"which is too new for the site's {_spelled(name)}"
+                    yield other, f"which is too new for the site's {_display_name(name)}"
 
     def _unsent_below(self, name: str) -> set[str]:
         """Returns the direct and indirect requirements of a package that donors cannot get.
@@ -286,7 +286,7 @@ def _packages_in(wheels: Iterable[str]) -> set[str]:
 def _announce_choice(chosen: _Selection, overruled: dict[str, str]) -> None:
     sent, downloaded, replaced = ["time zones"] if chosen.has_zones else [], [], []
     for name, package in chosen.own.items():
-        label = f"{_spelled(name)} {package.version}"
+        label = f"{_display_name(name)} {package.version}"
         if package.is_portable:
             sent.append(label if package.is_pure else f"{label} (without compiled modules)")
         else:
@@ -295,7 +295,7 @@ def _announce_choice(chosen: _Selection, overruled: dict[str, str]) -> None:
         local = package_named(name)
         if local and version and (name in overruled or not is_same_minor(local.version, version)):
             yours = ", ".join(filter(None, [local.version, overruled.get(name)]))
-            replaced.append(f"{_spelled(name)} {version} (you have {yours})")
+            replaced.append(f"{_display_name(name)} {version} (you have {yours})")
     _announce("sending {} from your Python environment", sent)
     _announce("sending {} for Pyodide, downloaded with pip", downloaded)
     _announce("donors run the site's {}", replaced)
@@ -307,5 +307,5 @@ def _announce(template: str, entries: list[str]) -> None:
         notify(template.format(", ".join(new)))
 
 
-def _spelled(name: str) -> str:
+def _display_name(name: str) -> str:
     return name.replace("_", "-")

@@ -42,7 +42,7 @@ def system_files(folders: Iterable[str]) -> dict[str, bytes]:
 def as_system_files(package: Mapping[str, bytes]) -> dict[str, bytes]:
     """Returns a tzdata package's own rules as system files, in a form that dateutil 2 reads."""
     # Many zones have several names.
-    convert = functools.cache(_in_first_version)
+    convert = functools.cache(_as_tzif_version_1)
     return {
         f"tzdata/system/{name.removeprefix(_RULES)}": convert(data)
         for name, data in package.items()
@@ -56,7 +56,7 @@ def _read_zones(folders: Iterable[str]) -> dict[str, bytes]:
     return {key: path.read_bytes() for key, path in paths if path.is_file()}
 
 
-def _in_first_version(data: bytes) -> bytes:
+def _as_tzif_version_1(data: bytes) -> bytes:
     """Converts a zone's file to version 1 of the TZif format (RFC 8536).
 
     dateutil 2 reads only the block of that version. Slim files leave it empty, which means UTC.

@@ -36,7 +36,9 @@ def adopt_former_result(former: DonorJournal, entry: JournalEntry, effects_of: E
     reason, read = as_clause([change]), real_paths_of(effects.read, files.workspace).values()
     for path, _, is_appended in writes_of(effects, files.workspace):
         if (is_appended or path in read) and os.path.isfile(path):
-            raise folder.ledger.repetition(name, f"{name}()", folder.ledger.name_of(path), reason)
+            raise folder.ledger.repetition_error(
+                name, f"{name}()", folder.ledger.name_of(path), reason
+            )
     return reason
 
 
@@ -47,7 +49,7 @@ def refuse_former_repetition(former: DonorJournal, entry: JournalEntry, changes:
     if files and former.has_context_of(entry.trace, files) and not is_doubtful:
         return
     is_upgraded = call.was_ambiguous or (bool(changes) and _UPGRADE_CHANGES.issuperset(changes))
-    if path := former.endangered_file(call, folder.command, is_doubtful, is_upgraded, files):
+    if path := former.possibly_changed_file(call, folder.command, is_doubtful, is_upgraded, files):
         reason = as_clause(changes or ["the code, or the way in which Lull sends it,"])
         file = folder.ledger.name_of(path)
-        raise folder.ledger.repetition(call.name, "a run of an earlier release", file, reason)
+        raise folder.ledger.repetition_error(call.name, "a run of an earlier release", file, reason)

@@ -125,7 +125,7 @@ class DonorJournal:
             return FormerResult(record, numbers, drawn, effects, change)
         return None
 
-    def endangered_file(
+    def possibly_changed_file(
         self,
         call: CallIdentity,
         command: str,
