@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Mapping
-from typing import Any
 
 from lull._base.digests import digest_of, without_working_folder
 from lull._resume.history import StageRecord
@@ -15,7 +14,7 @@ from lull._resume.journal import Journal
 _LIMIT_UNITS = (1, 1000, 60_000, 3_600_000, 2**20, 2**30)
 
 
-def command_label(journal: Journal, limits: Mapping[str, Any]) -> str:
+def command_label(journal: Journal, limits: Mapping[str, object]) -> str:
     """Returns the label of this run's command line, and saves it in the journal.
 
     Runs with the same label share their unseeded draws. An argument that only sets one of the
@@ -38,7 +37,7 @@ def command_label(journal: Journal, limits: Mapping[str, Any]) -> str:
     return str(label)
 
 
-def _without_limits(words: list[str], limits: Mapping[str, Any]) -> list[str]:
+def _without_limits(words: list[str], limits: Mapping[str, object]) -> list[str]:
     """Drops the last argument that states each limit, with its flag."""
     words = [part for word in words for part in word.split("=")]
     for limit in (one for one in limits.values() if isinstance(one, (int, float))):

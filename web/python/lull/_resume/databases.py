@@ -13,11 +13,14 @@ import hashlib
 import json
 import os
 import pathlib
-from typing import Any
+from typing import TYPE_CHECKING
 
 from lull._base.digests import digest_of
 from lull._resume.file_ledger import FileLedger
 from lull._resume.journal import Journal
+
+if TYPE_CHECKING:
+    import sqlite3
 
 _GENERATION = ""
 _UNREADABLE = "sqlite_master"
@@ -146,16 +149,16 @@ def _table_digests(path: str, outputs: list[str]) -> dict[str, str]:
         return {_UNREADABLE: os.urandom(16).hex()}
 
 
-def _select_all(connection: Any, table: str) -> Any:
+def _select_all(connection: sqlite3.Connection, table: str) -> sqlite3.Cursor:
     quoted = table.replace('"', '""')
     return connection.execute(f'SELECT * FROM "{quoted}"')
 
 
-def _output_state(connection: Any, table: str) -> str:
+def _output_state(connection: sqlite3.Connection, table: str) -> str:
     return _HAS_ROWS if _select_all(connection, table).fetchone() else ""
 
 
-def _rows_digest(connection: Any, table: str) -> str:
+def _rows_digest(connection: sqlite3.Connection, table: str) -> str:
     digest, cursor = hashlib.sha256(), _select_all(connection, table)
     while rows := cursor.fetchmany(_ROWS_PER_FETCH):
         digest.update(ascii(rows).encode())

@@ -12,7 +12,7 @@ import sys
 import traceback
 import types
 from collections.abc import Collection, Mapping
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of
 from lull._base.errors import is_lull_module
@@ -35,7 +35,7 @@ class CodeVersion(NamedTuple):
     """The digest of each function, class and variable, by a name for the user."""
     digest: str
     libraries: tuple[str, ...]
-    objects: list[Any]
+    objects: list[object]
     """The functions and classes that a result may refer to, in the same order in every run."""
     numbers: list[int | None]
     """The number that this run's job has given to each of `objects`."""
@@ -175,9 +175,11 @@ def enclosing_loops() -> str:
 
 
 @functools.lru_cache(256)
-def _loop_variables(file: str, code: types.CodeType, line: int, at: int) -> list[tuple[str, Any]]:
+def _loop_variables(
+    file: str, code: types.CodeType, line: int, at: int
+) -> list[tuple[str, Callable[[object], object]]]:
     """Lists the variables of the loops around a line, each with a function to describe it."""
-    found: list[tuple[str, Any]] = []
+    found: list[tuple[str, Callable[[object], object]]] = []
     node: Any
     running = _running_targets(code, at)
     for node in ast.walk(parse_if_valid("".join(linecache.getlines(file)))):
@@ -217,7 +219,7 @@ def _names_in(*nodes: ast.AST) -> list[str]:
     return [one.id for node in nodes for one in ast.walk(node) if isinstance(one, ast.Name)]
 
 
-def _as_count(value: Any) -> int | None:
+def _as_count(value: object) -> int | None:
     """Returns the counter or the length that a variable in a `while` condition stands for.
 
     Other values, such as a deadline or the calls in flight, differ by run and are ignored.

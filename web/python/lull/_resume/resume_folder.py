@@ -5,7 +5,7 @@ from __future__ import annotations
 import collections
 import functools
 from collections.abc import Collection, Mapping
-from typing import Any
+from typing import TYPE_CHECKING
 
 from lull._base.digests import digest_of
 from lull._protocol.call_context import RANDOM_SOURCES
@@ -19,6 +19,9 @@ from lull._resume.numbering import CallNumbers
 from lull._resume.read_logs import ReadLogs
 from lull._shipping.local_packages import packages_providing
 
+if TYPE_CHECKING:
+    from lull._resume.saved_results import SavedResults
+
 _DRAWN_PREFIX = "drawn:"
 
 
@@ -28,7 +31,7 @@ class ResumeFolder:
     All pools and maps of a process share one, because their equal calls must stay distinct too.
     """
 
-    def __init__(self, path: str, limits: Mapping[str, Any]) -> None:
+    def __init__(self, path: str, limits: Mapping[str, int]) -> None:
         self.journal = journal = Journal(path)
         self.former = DonorJournal.open(journal)
         self.command = command_label(journal, limits)
@@ -46,7 +49,7 @@ class ResumeFolder:
         self.drawn_sets: set[tuple[str, ...]] = {(), *map(tuple, saved)}
         """The sets of random sources that saved calls have drawn from."""
         self.library_version = functools.cache(_library_version)
-        self.last_failed: Any = None
+        self.last_failed: SavedResults | None = None
         """The `SavedResults` in which a call has failed last."""
 
     def read_log_of(self, job: str) -> str:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import collections
 import threading
-from typing import Any
 
 
 class ReusedResults:
@@ -14,9 +13,9 @@ class ReusedResults:
         self._lock = threading.Lock()
         self._unreported: collections.Counter[str] = collections.Counter()
         """The counts by the id of the job that computed the results. "" stands for this machine."""
-        self._latest: tuple[tuple[Any, ...], str] = (), ""
+        self._latest: tuple[tuple[object, ...], str] = (), ""
 
-    def add(self, job: str, saved_order: tuple[Any, ...] = ()) -> None:
+    def add(self, job: str, saved_order: tuple[object, ...] = ()) -> None:
         """Counts a result that `job` has computed. `saved_order` sorts results by their age."""
         with self._lock:
             self._unreported[job] += 1

@@ -14,7 +14,7 @@ from typing import Any
 from lull._values.instances import new_instance
 
 
-def _saved_definition(position: int) -> Any:
+def _saved_definition(position: int) -> object:
     """Stands for a function or a class in a pickle. `load_value` substitutes its own lookup."""
 
 
@@ -22,11 +22,11 @@ def _saved_definition(position: int) -> Any:
 _LOOKUP_NAMES = (_saved_definition.__name__, "_numbered_object")
 
 
-def dump_value(value: Any, definitions: Sequence[Any]) -> bytes:
+def dump_value(value: object, definitions: Sequence[object]) -> bytes:
     positions = {id(definition): at for at, definition in enumerate(definitions)}
 
     class ValuePickler(pickle.Pickler):
-        def reducer_override(self, part: Any) -> Any:
+        def reducer_override(self, part: Any) -> object:
             kind: Any = type(part)
             if id(part) in positions:
                 return _saved_definition, (positions[id(part)],)
@@ -39,7 +39,7 @@ def dump_value(value: Any, definitions: Sequence[Any]) -> bytes:
     return output.getvalue()
 
 
-def load_value(data: bytes, definitions: Sequence[Any]) -> Any:
+def load_value(data: bytes, definitions: Sequence[object]) -> object:
     """Unpickles a result of `dump_value`.
 
     This can run any code, so it must never get bytes that a donor has sent.

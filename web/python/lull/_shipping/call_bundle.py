@@ -58,7 +58,7 @@ class Moment:
         self.changed_settings: dict[CallBundle, list[str]] = {}
         self.pinned: tuple[CallBundle, Capture] | None = None
         """The function's bundle and variables, kept for calls whose arguments come later."""
-        self.mapped_generators: dict[int, Any] | None = None if is_map else {}
+        self.mapped_generators: dict[int, object] | None = None if is_map else {}
         """The random generator in a mapped method or partial, by id, or None until it is known.
 
         Calls do not get copies of it, since those would repeat each other's numbers.
@@ -75,25 +75,25 @@ class _CallEncoder(ItemEncoder):
         super().__init__(job, session.may_send_file)
         self.shares_memory_maps = session.options.front_end.shares_memory_maps
         self._uncopied = uncopied
-        self.roots: dict[int, Any] = {}
+        self.roots: dict[int, object] = {}
         """The functions and classes in the call, by id."""
         self.objects_seen = 0
 
-    def reduce(self, value: Any) -> Reduced | None:
+    def reduce(self, value: object) -> Reduced | None:
         self.objects_seen += 1
         if id(value) in self._uncopied:
             return "reference", self.job.number(value), type(value).__name__
         return super().reduce(value)
 
-    def reference(self, value: Any) -> int:
+    def reference(self, value: object) -> int:
         return super().reference(self.roots.setdefault(id(value), value))
 
-    def has_identity(self, value: Any) -> bool:
+    def has_identity(self, value: object) -> bool:
         if has_type(value, DEFINITION_TYPES) or type(value) is object:
             self.roots[id(value)] = value
         return id(value) in self.roots or id(value) in self._uncopied
 
-    def check_generator(self, value: Any) -> None:
+    def check_generator(self, value: object) -> None:
         pass
 
 
@@ -222,7 +222,7 @@ class CallBundle(Bundle):
         return self.job.output.tell(), self.job.requirements.declaration()
 
     def _capture(
-        self, roots: list[Any], moment: Moment, inheritance: Inheritance | None
+        self, roots: list[object], moment: Moment, inheritance: Inheritance | None
     ) -> Capture:
         key = self, self._dynamic_count(), *(id(root) for root in roots)
         if key in moment.captures:
@@ -252,7 +252,7 @@ class CallBundle(Bundle):
         return moment.captures.setdefault(key, joined)
 
     def _pickle_changes(
-        self, changed: list[CapturedVariable], caches: list[Any], memo_names: frozenset[str]
+        self, changed: list[CapturedVariable], caches: Sequence[object], memo_names: frozenset[str]
     ) -> bytes:
         unchanged = {key for one in changed for key in self.variables.unchanged_arrays(one.now)}
         for memo in (part for one in changed for part in one.written_parts(memo_names)):
@@ -265,7 +265,9 @@ class CallBundle(Bundle):
         self._finish(values)
         return data
 
-    def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
+    def _pickle(
+        self, job: JobPickler, function: object, items: Sequence[object], args: object
+    ) -> None:
         self._modules_seen, job.local_limits = -1, self._session.local_limits
         # Each call brings its own seeds.
         job.dump([self._interpreter, Step("randomness", {}, None)])
@@ -281,7 +283,7 @@ class CallBundle(Bundle):
         self.items = [self._encode(self._first)]
         self._define(self._first)
 
-    def _module(self, job: JobPickler, function: Any) -> str:
+    def _module(self, job: JobPickler, function: object) -> str:
         """Returns the job's code, and stores its parts in `snapshot`."""
         options, pickles, epilogue = self._session.options, job.output.getvalue(), ""
         has_folders, logs = options.files.needs_layout, b"logging" in pickles
@@ -320,7 +322,7 @@ class CallBundle(Bundle):
             job.dump(job.entry_variable(function))
         self._finish([call])
 
-    def _finish(self, values: list[Any]) -> None:
+    def _finish(self, values: list[object]) -> None:
         self.job.finish(values)
         if self._modules_seen != len(self.job.requirements.modules):
             self._modules_seen = len(self.job.requirements.modules)

@@ -96,12 +96,12 @@ def inherited_states() -> dict[str, bytes]:
     return {"numpy.random": pack_default_state(state)}
 
 
-def captured_seed(generators: list[Any]) -> Seed:
+def captured_seed(generators: Sequence[object]) -> Seed:
     """Returns the seed that follows from the states of generators in the code's variables."""
     return _captured_seed(digest_of(*(_state_digest(rng) for rng in generators)), *generators)
 
 
-def _state_digest(generator: Any) -> str:
+def _state_digest(generator: object) -> str:
     """Returns the digest of a generator's state, cached by the pickle of that state.
 
     Every call asks for the digest, and pickling a state is much faster than digesting it.
@@ -110,7 +110,7 @@ def _state_digest(generator: Any) -> str:
 
 
 @functools.lru_cache(64)
-def _cached_state_digest(generator: Any, _state: bytes) -> str:
+def _cached_state_digest(generator: object, _state: bytes) -> str:
     return generator_digest(generator)
 
 
@@ -119,7 +119,7 @@ def _is_untouched(module: str, _state: str) -> bool:
     return is_unseeded(module)
 
 
-def _seeding_of(generator: Any) -> object:
+def _seeding_of(generator: object) -> object:
     """Returns a token that changes whenever the generator is seeded again.
 
     An equal seed then repeats the numbers of the calls, as it does in a loop.
@@ -134,7 +134,7 @@ def _seeding_of(generator: Any) -> object:
     return _seedings[0]
 
 
-def plain_outline(value: Any, depth: int = 4) -> Any:
+def plain_outline(value: Any, depth: int = 4) -> object:
     """Returns a small summary of a value that is the same in every run.
 
     Unequal values may have the same summary.

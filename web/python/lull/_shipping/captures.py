@@ -13,7 +13,15 @@ import enum
 import functools
 import sys
 import types
-from collections.abc import Iterable, Iterator, MutableMapping, MutableSequence, MutableSet, Set
+from collections.abc import (
+    Iterable,
+    Iterator,
+    MutableMapping,
+    MutableSequence,
+    MutableSet,
+    Sequence,
+    Set,
+)
 from typing import Any, Callable, NamedTuple
 
 from lull._base.errors import LullError
@@ -117,7 +125,7 @@ class Capture:
     """
     links: list[tuple[object, object]] = dataclasses.field(default_factory=list)
     """The edges between the members of `visited`. The first of each pair refers to the second."""
-    source_of: Callable[[Any], str] = dataclasses.field(default=lambda _: "")
+    source_of: Callable[[types.FunctionType], str] = dataclasses.field(default=lambda _: "")
     initialized: frozenset[str] = frozenset()
     """The names that the initializer writes to."""
 
@@ -143,12 +151,12 @@ class Capture:
         names = self.written_by(lambda f: id(f) in self.affected or f.__code__.co_argcount > 0)
         return names - self.initialized
 
-    def written_by(self, counts: Callable[[Any], bool]) -> frozenset[str]:
+    def written_by(self, counts: Callable[[types.FunctionType], bool]) -> frozenset[str]:
         """Returns the names that may be written to by the functions for which `counts` is true."""
         functions = [one for one in self.definitions if type(one) is types.FunctionType]
         return written_names(*((f.__code__, self.source_of(f), counts(f)) for f in functions))
 
-    def changed(self, sent: SentVariables) -> tuple[list[CapturedVariable], list[Any]]:
+    def changed(self, sent: SentVariables) -> tuple[list[CapturedVariable], Sequence[object]]:
         """Returns the variables to send, and the cached functions that depend on them."""
         changed = [variable for variable in self.variables if variable.differs]
         if not changed:
@@ -187,12 +195,12 @@ class SentVariables:
         It is None if donors may have an older state of one of the value's parts.
         """
         self._first_holders: dict[int, Fingerprint] = {}
-        self._code: dict[int, list[Any]] = {}
+        self._code: dict[int, list[object]] = {}
         self._attributes: dict[int, list[str]] = {}
         self._outlines: dict[tuple[int, bool], Fingerprint] = {}
         self._recorded = 0
         self._initialized: frozenset[str] = frozenset()
-        self._initializer_parts: dict[int, Any] = {}
+        self._initializer_parts: dict[int, object] = {}
         self._arrays: dict[int, Fingerprint] = {}
         self.generator_states: dict[int, str] = {}
         """The digests that the job's generators had when they were sent, by id."""
@@ -213,7 +221,9 @@ class SentVariables:
                     known[id(value)] = first = self.fingerprint(value)
                     self._sent[place] = first if self._is_as_sent(first) else None
 
-    def capture_initializer(self, function: Any, args: tuple[Any, ...]) -> Capture:
+    def capture_initializer(
+        self, function: Callable[..., object], args: tuple[object, ...]
+    ) -> Capture:
         """Returns what a pool's initializer can reach.
 
         The result's `visited` has the globals that the initializer assigns, which calls must leave
@@ -235,7 +245,7 @@ class SentVariables:
 
     def capture(
         self,
-        roots: list[Any],
+        roots: list[object],
         known: dict[int, Fingerprint],
         keeps_values: bool = False,
         skipped: Iterable[object] = (),
@@ -298,10 +308,10 @@ class SentVariables:
         sent = [key for key in now.arrays if key in self._arrays and key in self._job.visited]
         return [key for key in sent if now.arrays[key].equals(self._arrays[key])]
 
-    def fingerprint(self, value: Any) -> Fingerprint:
+    def fingerprint(self, value: object) -> Fingerprint:
         return self._kind(value, self.scratch)
 
-    def outline(self, definition: Any) -> Fingerprint:
+    def outline(self, definition: object) -> Fingerprint:
         """Returns the fingerprint of a function or a class, without its variables.
 
         If it belongs to a library, only its name counts.
@@ -313,7 +323,7 @@ class SentVariables:
             self._outlines[key] = self.fingerprint(parts)
         return self._outlines[key]
 
-    def _describe(self, definition: Any) -> Iterator[Any]:
+    def _describe(self, definition: Any) -> Iterator[object]:
         job = self._job
         yield [getattr(definition, name, "") for name in ("__qualname__", "__name__", "__module__")]
         if not job.has_copy_of(definition):
@@ -339,7 +349,7 @@ class SentVariables:
         holders = {self._first_holders.setdefault(key, first) for key in first.parts} - {first}
         return all(self.fingerprint(holder.value).equals(holder) for holder in holders)
 
-    def _slots_of(self, definition: Any) -> Iterator[tuple[_Place, Slot, Any]]:
+    def _slots_of(self, definition: Any) -> Iterator[tuple[_Place, Slot, object]]:
         """Yields the place, the slot and the value of each variable of a function or a class.
 
         For None, it yields the globals that code may look up by a computed name.
@@ -366,12 +376,12 @@ class SentVariables:
             owner, name = slot.place()
             yield (id(owner), name), slot, read_place(owner, name)
 
-    def _attribute_slots(self, holder: Any, names: Iterable[str]) -> list[Slot]:
+    def _attribute_slots(self, holder: object, names: Iterable[str]) -> list[Slot]:
         """Returns the slots of these attributes, and of those deleted since they were sent."""
         names = dict.fromkeys([*names, *self._attributes.setdefault(id(holder), [*names])])
         return [Slot(holder, "attribute", name) for name in names if name != "__firstlineno__"]
 
-    def _global_slot(self, reader: Any, scope: dict[str, Any], name: str) -> Slot:
+    def _global_slot(self, reader: object, scope: dict[str, Any], name: str) -> Slot:
         readers = [reader] if reader else self._job.namespaces.reached
         holders = (one for one in readers if getattr(one, "__globals__", None) is scope)
         return Slot(next(holders, scope.get("__name__")), "global", name)

@@ -13,7 +13,7 @@ from lull._shipping.loader import Loader
 _ENTRIES_MAX = 10_000
 _ENTRY_DEPTH_MAX = 6
 
-_EntryPath = tuple[Any, ...]
+_EntryPath = tuple[object, ...]
 
 
 class ChangedVariables:
@@ -22,11 +22,11 @@ class ChangedVariables:
     def __init__(self, loader: Loader) -> None:
         self._loader = loader
         self._changes: list[bytes] = []
-        self._replaced: list[tuple[Any, str, Any]] = []
+        self._replaced: list[tuple[object, str, object]] = []
         self._caches: list[Any] = []
-        self._initialized: dict[_EntryPath, Any] = {}
+        self._initialized: dict[_EntryPath, object] = {}
 
-    def initialize(self, initializer: Callable[[], Any]) -> None:
+    def initialize(self, initializer: Callable[[], object]) -> None:
         """Runs a pool's initializer, and records what it sets.
 
         Those values stay, even inside a dictionary or an object that a call replaces.
@@ -63,7 +63,7 @@ class ChangedVariables:
         self._changes = changes
         return True
 
-    def _restore_initialized(self, place: _EntryPath, value: Any) -> None:
+    def _restore_initialized(self, place: _EntryPath, value: object) -> None:
         for path, entry in self._initialized.items():
             if path[:2] == place:
                 parent = value
@@ -71,7 +71,7 @@ class ChangedVariables:
                     parent = _entries_of(parent).get(key)
                 _entries_of(parent)[path[-1]] = entry
 
-    def _entries(self) -> dict[_EntryPath, tuple[Any, int]]:
+    def _entries(self) -> dict[_EntryPath, tuple[object, int]]:
         """Returns the job's variables and the entries nested in them, each with a size.
 
         The key is the place of the variable, followed by the keys below it. The size shows whether

@@ -9,7 +9,6 @@ import pathlib
 import re
 import sys
 from collections.abc import Iterable, Iterator
-from typing import Any
 
 from lull._base.modules import is_own_path
 from lull._shipping.analysis import Usage, callee_of
@@ -44,7 +43,9 @@ class ComputedImports:
                     rest = "" if isinstance(name, ast.Constant) else "*"
                     self.patterns.add(start[1] + rest if start else "*")
 
-    def new_files(self, values: Any, sources: Iterable[str]) -> Iterator[tuple[str, pathlib.Path]]:
+    def new_files(
+        self, values: object, sources: Iterable[str]
+    ) -> Iterator[tuple[str, pathlib.Path]]:
         """Yields the modules that no earlier search has found, each as a relative path and a file.
 
         The path is relative to an entry of `sys.path`. `sources` must be the user's own code.

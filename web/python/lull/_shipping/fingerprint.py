@@ -38,21 +38,21 @@ class Fingerprint(pickle.Pickler):
     too, so it must not be the job's own pickler.
     """
 
-    def __init__(self, value: Any, scratch: JobPickler, is_array: bool = False) -> None:
+    def __init__(self, value: object, scratch: JobPickler, is_array: bool = False) -> None:
         digest, condense, sizes = hashlib.sha256(), self._condense, list[int]()
 
-        def update(data: Any) -> None:
+        def update(data: bytes | pickle.PickleBuffer) -> None:
             sizes.append(len(raw := pickle.PickleBuffer(data).raw()))
             digest.update(condense(raw))
 
         super().__init__(types.SimpleNamespace(write=update), 5)
         self.value, self._scratch, self._is_array = value, scratch, is_array
-        self._substituted: list[Any] = []
+        self._substituted: list[object] = []
         self.references: list[Any] = []
         """The functions, classes, modules and sentinels in the value, which count by identity."""
-        self.instances: list[Any] = []
+        self.instances: list[object] = []
         """The instances of the user's classes that compare by identity."""
-        self.generators: list[tuple[Any, str]] = []
+        self.generators: list[tuple[object, str]] = []
         """The random generators, each with the digest of its state."""
         self.arrays: dict[int, Fingerprint] = {}
         """The fingerprints of the large arrays and data frames in the value, by their ids."""
@@ -96,7 +96,7 @@ class Fingerprint(pickle.Pickler):
         return self.has_data_of(other) and has_same_objects and self.generators == other.generators
 
     @functools.cached_property
-    def parts(self) -> dict[int, Any]:
+    def parts(self) -> dict[int, object]:
         """The objects in the value that a copy cannot stand for, by id.
 
         Reading this property frees everything else in the pickler's memo.
@@ -130,7 +130,7 @@ class Fingerprint(pickle.Pickler):
         return ascii, (kind,)
 
     @staticmethod
-    def _condense(data: memoryview) -> Any:
+    def _condense(data: memoryview) -> bytes | memoryview:
         """Shortens data before SHA-256 digests it.
 
         Python's own hash is several times faster than SHA-256, but differs in each process.
@@ -164,7 +164,7 @@ class StableFingerprint(Fingerprint):
 
     def __init__(
         self,
-        value: Any,
+        value: object,
         scratch: JobPickler,
         is_array: bool = False,
         sends_file: Callable[[pathlib.Path], bool] = lambda _: False,
@@ -180,7 +180,7 @@ class StableFingerprint(Fingerprint):
         super().__init__(value, scratch, is_array)
 
     @staticmethod
-    def _condense(data: memoryview) -> Any:
+    def _condense(data: memoryview) -> bytes | memoryview:
         return data
 
     def reducer_override(self, value: Any) -> Any:
@@ -228,7 +228,7 @@ class StableFingerprint(Fingerprint):
         return None
 
 
-def _has_identity(kind: Any) -> bool:
+def _has_identity(kind: type) -> bool:
     if issubclass(kind, (*DEFINITION_TYPES, enum.Enum, Step, FloatBuffer)) or kind is object:
         return False
     return kind.__hash__ in (None, object.__hash__) or is_own_module(str(kind.__module__))

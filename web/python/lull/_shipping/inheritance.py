@@ -28,13 +28,13 @@ class Inheritance:
         main = vars(sys.modules["__main__"]).copy()
         self._names = {k: one for k, one in main.items() if issubclass(type(one), DEFINITION_TYPES)}
         self._defined = {id(one) for one in self._names.values()}
-        self._called: dict[tuple[str, str], Any] = {}
+        self._called: dict[tuple[str, str], object] = {}
         self._has_ended = False
         self._reported: dict[str, str] = {}
         self._recent: dict[object, Capture] = {}
         self._next_look_at = time.monotonic() - free_seconds / _LOOK_TIME_SHARE
 
-    def has_code(self, roots: list[Any]) -> bool:
+    def has_code(self, roots: list[object]) -> bool:
         """Whether a forked worker would find all of these functions and classes by their names."""
         return not self._has_ended and all(self._has_name(root) for root in roots if callable(root))
 
@@ -47,7 +47,9 @@ class Inheritance:
         changed = ((main.get(name, old), old) for name, old in self._names.items())
         self._has_ended |= any(new is not old and _redefines(new, old) for new, old in changed)
 
-    def capture(self, key: object, roots: list[Any], take: Callable[[], Capture]) -> Capture | None:
+    def capture(
+        self, key: object, roots: list[object], take: Callable[[], Capture]
+    ) -> Capture | None:
         """Returns what a call can reach with the inherited globals, from `take` or from a cache.
 
         Returns None if a process pool would refuse the call, since it sends code only by name.

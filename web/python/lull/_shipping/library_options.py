@@ -6,7 +6,6 @@ import contextlib
 import functools
 import operator
 import sys
-from typing import Any
 
 from lull._shipping.steps import Step
 
@@ -25,14 +24,14 @@ def options_step(setter: str) -> Step | None:
     return None
 
 
-def _print_options() -> tuple[list[Any], dict[str, Any]]:
+def _print_options() -> tuple[list[object], dict[str, object]]:
     options = sys.modules["numpy"].get_printoptions()
     # `sys.maxsize` is the usual way to print whole arrays, and is smaller on donors.
     return [], {**options, "threshold": min(options["threshold"], 2**31 - 1)}
 
 
-def _pandas_options() -> tuple[list[Any], dict[str, Any]]:
-    config, pairs = sys.modules["pandas._config.config"], list[Any]()
+def _pandas_options() -> tuple[list[object], dict[str, object]]:
+    config, pairs = sys.modules["pandas._config.config"], list[object]()
     for name, option in config._registered_options.items():
         # `get_option` would warn of each deprecated one.
         value = functools.reduce(operator.getitem, name.split("."), config._global_config)

@@ -23,7 +23,7 @@ def patched_names(libraries: set[str]) -> Iterator[str]:
     """Yields the libraries' variables and methods that now hold a mock or a user's function."""
     mock = getattr(sys.modules.get("unittest.mock"), "NonCallableMock", ())
     is_own = functools.cache(lambda module: module in sys.modules and is_own_module(module))
-    owners: list[tuple[str, Any]] = [
+    owners: list[tuple[str, object]] = [
         (name, module)
         for name, module in list(sys.modules.items())
         # Deeper modules are many, and their public classes are exported here.

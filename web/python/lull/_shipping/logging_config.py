@@ -9,7 +9,7 @@ from typing import Any
 from lull._base.errors import warn
 
 
-def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[str, Any]:
+def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[str, object]:
     """Returns the configuration of `logging` in the schema of `logging.config.dictConfig`.
 
     A passive export changes no handler, and a call fails if it logs to one that donors lack.
@@ -68,7 +68,7 @@ def _add_handler(config: dict[str, Any], handler: logging.Handler) -> str | None
     return key
 
 
-def _target_of(handler: logging.Handler) -> dict[str, Any] | None:
+def _target_of(handler: logging.Handler) -> dict[str, object] | None:
     if type(handler) is logging.FileHandler:
         _switch_to_appending(handler)
         file = {"filename": handler.baseFilename, "encoding": handler.encoding}

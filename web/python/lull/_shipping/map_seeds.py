@@ -22,7 +22,7 @@ from lull._shipping.unseeded import is_unseeded
 _GENERATORS_REMEMBERED = 1024
 
 # This maps a generator's id to the generator and the number of jobs that it was sent with.
-_generator_uses: dict[int, tuple[Any, int]] = {}
+_generator_uses: dict[int, tuple[object, int]] = {}
 
 
 class MapSeeds:
@@ -60,7 +60,7 @@ class MapSeeds:
             self.by_source[CAPTURED] = digest_of(self._reuse, *states)
         return Step("randomness", self.drawn, None if has_own_seed else self._reuse)
 
-    def add_unnamed(self, function: Any) -> None:
+    def add_unnamed(self, function: object) -> None:
         """Adds seeds for the default generators that the code does not name.
 
         A library that the code calls may draw from them.

@@ -7,7 +7,6 @@ import functools
 import inspect
 import types
 from collections.abc import Iterator, Mapping
-from typing import Any
 
 from lull._values.instances import has_type
 
@@ -47,7 +46,7 @@ def _dotted_name(node: ast.AST) -> str:
 
 
 def lasting_updates(
-    function: Any, tree: ast.AST, outer: Mapping[str, Any], is_entry_method: bool
+    function: types.FunctionType, tree: ast.AST, outer: Mapping[str, object], is_entry_method: bool
 ) -> Iterator[str]:
     """Yields the names of the objects that a function adds to, and that outlive its call.
 
@@ -66,7 +65,7 @@ def lasting_updates(
             yield name
 
 
-def method_behind(function: Any) -> Any:
+def method_behind(function: object) -> object:
     """Returns the function that runs when a bound method or a callable object is called."""
     if isinstance(function, functools.partial):
         return method_behind(function.func)

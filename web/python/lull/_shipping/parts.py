@@ -15,7 +15,7 @@ _BUILTIN_MEMBERS = (
 )
 
 
-def parts_of(value: Any) -> Iterator[tuple[str, Any]]:
+def parts_of(value: Any) -> Iterator[tuple[str, object]]:
     """Yields the accessor, such as `.lock` or `['pool']`, and the value of each direct part."""
     kind = type(value)
     if issubclass(kind, (str, bytes, int, float, types.ModuleType)):
@@ -31,9 +31,9 @@ def parts_of(value: Any) -> Iterator[tuple[str, Any]]:
         yield from ((f".{k}", getattr(value, k)) for k in _BUILTIN_MEMBERS if k in vars(kind))
 
 
-def walk_parts(root: Any) -> Iterator[tuple[tuple[str, ...], Any]]:
+def walk_parts(root: object) -> Iterator[tuple[tuple[str, ...], object]]:
     """Yields the shortest path of accessors and the value for `root` and everything in it."""
-    queue: list[tuple[tuple[str, ...], Any]] = [((), root)]
+    queue: list[tuple[tuple[str, ...], object]] = [((), root)]
     seen = {id(root)}
     for path, value in queue:
         yield path, value

@@ -34,7 +34,7 @@ def has_pickling_hooks(cls: type, is_own: Callable[[str], bool]) -> bool:
     return cls in copyreg.dispatch_table or any(not hooks.isdisjoint(vars(one)) for one in own)
 
 
-def reduce_passively(value: Any) -> tuple[Any, ...]:
+def reduce_passively(value: object) -> tuple[object, ...]:
     """Returns a `__reduce__` tuple that rebuilds an instance from its attributes and content."""
     cls: type = type(value)
     attributes, steps = attributes_of(value), []

@@ -28,7 +28,7 @@ class JobNeeds(NamedTuple):
     libraries: tuple[str, ...]
     uncertain: set[str]
     """The libraries that the code requires, but may never use."""
-    files: dict[str, Any]
+    files: dict[str, bytes]
     imported: tuple[str, ...]
     """The dotted names of the imported modules. Some of them occur only in the bundle's pickle."""
 

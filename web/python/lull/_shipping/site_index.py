@@ -5,12 +5,22 @@ from __future__ import annotations
 import contextlib
 import threading
 from collections.abc import Iterator
-from typing import Any, Callable, NamedTuple
+from typing import Callable, NamedTuple, TypedDict
 
 from lull._base.errors import notify
 from lull._shipping.specifiers import Requirement, canonical_name
 
 _SILENT_SECONDS = 3.0
+
+
+class ListedPackage(TypedDict):
+    """One package in the gateway's answer to GET /python-packages."""
+
+    name: str
+    version: str
+    compiled: bool
+    imports: list[str]
+    depends: list[str]
 
 
 class SiteRelease(NamedTuple):
@@ -30,7 +40,9 @@ class SiteIndex:
     /python-packages/{id}/requirements.
     """
 
-    def __init__(self, listing: list[Any], ask: Callable[[str], list[str] | None]) -> None:
+    def __init__(
+        self, listing: list[ListedPackage], ask: Callable[[str], list[str] | None]
+    ) -> None:
         self._releases = {
             canonical_name(one["name"]): SiteRelease(
                 one["version"],

@@ -35,7 +35,7 @@ class StaysLocal(UnsupportedValue):
     """
 
 
-def refuse_shared_state(value: Any) -> None:
+def refuse_shared_state(value: object) -> None:
     """Raises `UnsupportedValue` for multiprocessing's shared memory, queues, locks and the like."""
     # The package multiprocess is a copy of multiprocessing.
     kinds = type(value).__mro__
@@ -59,13 +59,13 @@ def default_reduction(value: Any) -> Any:
     return reduced
 
 
-def needs_processes(value: Any) -> bool:
+def needs_processes(value: object) -> bool:
     """Whether the value is a pool or the like, which donors cannot create either."""
     module = str(type(value.__self__ if type(value) is types.MethodType else value).__module__)
     return is_lull_module(module) or module.partition(".")[0] in ("multiprocessing", "concurrent")
 
 
-def placeholder_step(name: str, value: Any, error: Exception, is_passive: bool) -> Step:
+def placeholder_step(name: str, value: object, error: Exception, is_passive: bool) -> Step:
     """Returns the step that gives donors a placeholder for a value that cannot be sent.
 
     Its message omits the text of foreign errors, which may have secrets, or addresses that vary by
@@ -95,11 +95,11 @@ class TrialPickler(pickle.Pickler):
     a password. Containers, code and whatever `is_separate` accepts can have placeholders inside.
     """
 
-    def __init__(self, is_separate: Callable[[Any], bool]) -> None:
+    def __init__(self, is_separate: Callable[[object], bool]) -> None:
         super().__init__(types.SimpleNamespace(write=lambda _: None), PICKLE_PROTOCOL)
         self._is_separate = is_separate
 
-    def check(self, value: Any) -> None:
+    def check(self, value: object) -> None:
         if type(value).__module__ in _CONTAINER_MODULES or has_type(value, (dict, list, tuple)):
             return
         try:
@@ -110,13 +110,13 @@ class TrialPickler(pickle.Pickler):
             self.clear_memo()
             raise
 
-    def reducer_override(self, value: Any) -> Any:
+    def reducer_override(self, value: object) -> object:
         if self._skips(value):
             return NotImplemented if value is int else (int, ())
         refuse_shared_state(value)
         return reduce_wrapper(value) or NotImplemented
 
-    def _skips(self, value: Any) -> bool:
+    def _skips(self, value: object) -> bool:
         module = str(type(value).__module__)
         return (
             is_lull_module(module)

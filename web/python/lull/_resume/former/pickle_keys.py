@@ -6,7 +6,7 @@ import functools
 import re
 import sys
 import types
-from typing import Any, Callable, NamedTuple
+from typing import Callable, NamedTuple
 
 from lull._base.digests import content_digest, digest_of, files_digest
 from lull._options.inputs import Inputs
@@ -46,7 +46,7 @@ class FormerKeys:
         self._versions: dict[object, tuple[str, Callable[[FileState], str]]] = {}
 
     def of_call(
-        self, bundle: CallBundle, function: Any, item: bytes, is_reliable: bool
+        self, bundle: CallBundle, function: object, item: bytes, is_reliable: bool
     ) -> FormerIdentity:
         job, session = bundle.job, self._session
         # Plain arguments need only their function, as it was first sent.
