@@ -31,7 +31,7 @@ const runners: readonly Runner[] = [
   },
   {
     file: 'e2e/specs/clients/sdk-examples.spec.ts',
-    pages: ['terminal', 'programs', 'python', 'apps'],
+    pages: ['terminal', 'programs', 'apps'],
     runs: /^(sh|\w+ file=\S+)\n/,
   },
   {

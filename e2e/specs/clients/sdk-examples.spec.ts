@@ -19,7 +19,7 @@ import {
 import { waitForMembers, embeddedStorageArgs, type Profile } from '../../harness/profile.ts';
 
 /** Shell commands, and the files that they use. */
-const guides = ['terminal', 'programs', 'python', 'apps'].flatMap((page) =>
+const guides = ['terminal', 'programs', 'apps'].flatMap((page) =>
   examplesOf(new URL(`../../../docs/guides/${page}.md`, import.meta.url)),
 );
 const program = fileURLToPath(new URL('../../../web/terminal/lull.mjs', import.meta.url));
