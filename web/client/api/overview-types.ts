@@ -14,6 +14,7 @@ export interface Contributor {
   /** Two words derived from the identity. */
   readonly name: string;
   readonly items: number;
+  /** A lower bound once a sharded job has released results. */
   readonly parts: number;
   readonly tookMs: number;
 }

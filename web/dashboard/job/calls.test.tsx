@@ -56,6 +56,26 @@ test("a pool's table has no rows for results that were released before the page 
   await card.shows(/Took1analyse\(7\)six squared.*removed once their script has them/);
 });
 
+test("a sharded pool's page counts all its donors after their records are released", async () => {
+  const net = await TestNetwork.open('sharded pool', {
+    groups: 3,
+    size: 2,
+    script: tripleIn(2_000),
+  });
+  const job = await net.map(120, { open: true, transient: true });
+  await net.eventually(() => job.progress.committed === 120);
+  const { contributors } = await net.settle(job.overview());
+  await net.settle(job.close());
+  await net.settle(job.release([[0, 120]]));
+  await net.clock.advance(240_000);
+
+  const page = openPage(net, await net.join('viewer', false), `/jobs/${job.id}`);
+  await page.expand('Run details');
+  const card = page.part('region', 'Throughput and peers');
+  for (const { name, items } of contributors) await card.shows(new RegExp(`${name}\\D*${items}`));
+  expect(card.text).not.toContain('not known');
+});
+
 test("a job's page and the list count what the submitter has computed", async () => {
   const script = (index: number) => (index < 2 ? { ms: 100, value: 0 } : 'hang');
   const net = await TestNetwork.open('both sides', { groups: 1, size: 2, script });

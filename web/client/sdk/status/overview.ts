@@ -1,10 +1,13 @@
 // Implements job.overview(): decided ranges from the ledger, and claimed ranges from the queue.
 import type { IdentityId } from '../../../kernel/lib/ids.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
+import { groupBy } from '../../../kernel/lib/collections/group-by.ts';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { DecidedSpan, JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { Contributions } from '../../../kernel/protocol/contracts/usage.ts';
 import type { Findings } from '../../../kernel/protocol/jobs/votes.ts';
 import { queueClient } from '../../../kernel/clients/queue.ts';
 import { usageClient } from '../../../kernel/clients/usage.ts';
@@ -47,6 +50,35 @@ async function withdrawnSpans(bus: Bus, { id: job, withdrawn }: JobSummary): Pro
   return ranges.map((range) => ({ range, state: 'withdrawn', by: '' }));
 }
 
+type Attribution = Pick<Contributions, 'contributors'> & { readonly unread: number };
+
+/**
+ * A pool releases its bundles with its results, and then only its statement names their donors.
+ * Asking for that involves other peers, so it waits until the donors have no work.
+ */
+async function completeFromStatement(
+  bus: Bus,
+  summary: JobSummary,
+  read: Attribution,
+): Promise<Attribution> {
+  const isAtRest = hasEnded(summary) || undecidedCount(summary) <= 0;
+  if (read.unread === 0 || !summary.release?.received?.length || !isAtRest) return read;
+  const reply = await usageClient.listStatements(bus, { of: summary.id }, { timeoutMs: 60_000 });
+  const statement = reply.ok ? reply.value.body.statements[0] : undefined;
+  if (statement === undefined || (statement.unread ?? 0) >= read.unread) return read;
+  const parts = new Map(read.contributors.map((one) => [one.identity, one.parts]));
+  return {
+    contributors: [...groupBy(statement.lines, ({ giver }) => giver)].map(([identity, lines]) => ({
+      identity,
+      items: lines.reduce((sum, { used }) => sum + (used.calls ?? 0), 0),
+      // A statement does not count parts.
+      parts: parts.get(identity) ?? 1,
+      tookMs: lines.reduce((sum, { used }) => sum + (used.cpuMs ?? 0), 0),
+    })),
+    unread: statement.unread ?? 0,
+  };
+}
+
 export async function overviewOf(
   bus: Bus,
   summary: JobSummary,
@@ -56,10 +88,8 @@ export async function overviewOf(
   const { id: job, items } = summary;
   const waitMs = hasEnded(summary) ? bundleWaitMs.ended : bundleWaitMs.running;
   const reply = await usageClient.getContributions(bus, { job, waitMs }, { timeoutMs: 60_000 });
-  const { contributors, authors, convicted, checks, unread } = valueOf(
-    reply,
-    'The ledger did not respond',
-  ).body;
+  const { authors, convicted, checks, ...read } = valueOf(reply, 'The ledger did not respond').body;
+  const { contributors, unread } = await completeFromStatement(bus, summary, read);
   const inRoot = await reader.spans(0, items);
   // Only the root ledger knows which calls have raised or were withdrawn.
   const decided = overlaySpans(

@@ -56,7 +56,8 @@ export function JobDonorTable({
       ) : null}
       {unattributed === undefined ? null : (
         <p className="mute sm">
-          The donors of {plural(unattributed, 'item')} are not known here yet.
+          The donors of {plural(unattributed, 'item')} are not known here, so these figures are too
+          low.
         </p>
       )}
     </div>

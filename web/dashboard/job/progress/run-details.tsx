@@ -27,7 +27,9 @@ export function RunDetails({ overview, children }: { overview: Overview; childre
       <summary>
         Run details{' '}
         <span className="mute">
-          <Donors contributors={overview.contributors} />
+          {overview.unattributed === undefined ? (
+            <Donors contributors={overview.contributors} />
+          ) : null}
         </span>
       </summary>
       {isOpen ? <div className="job-middle bare">{children}</div> : null}
