@@ -74,6 +74,12 @@ test("a sharded pool's page counts all its donors after their records are releas
   const card = page.part('region', 'Throughput and peers');
   for (const { name, items } of contributors) await card.shows(new RegExp(`${name}\\D*${items}`));
   expect(card.text).not.toContain('not known');
+
+  const timeline = page.part('region', 'Timeline');
+  await timeline.fill('Timeline lanes', 'donor');
+  await timeline.shows('they are removed with their results');
+  await net.clock.advance(60_000);
+  expect(timeline.text).not.toMatch(/computing \d/);
 });
 
 test("a job's page and the list count what the submitter has computed", async () => {

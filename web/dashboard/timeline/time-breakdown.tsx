@@ -8,10 +8,18 @@ import { stateLabels } from './state-labels.ts';
 const refreshMs = 1_500;
 
 /** The shares of the donors' time, which are also the timeline's legend, and the job's advice. */
-export function TimeBreakdown({ job }: { job: Pick<Job, 'timing'> }) {
+export function TimeBreakdown({
+  job,
+  isReleased,
+}: {
+  job: Pick<Job, 'timing'>;
+  isReleased: boolean;
+}) {
   const load = useCallback(() => job.timing(), [job]);
   const timing = usePolled(load, refreshMs).value;
   if (timing === null || sumOf(timing.ms) === 0) return null;
+  // What remains of a sharded pool is mostly its first seconds, which are not typical of it.
+  if (isReleased && !timing.complete) return null;
   const { ms, advice } = timing;
   const shares = timeUses
     .map((use) => ({ use, share: ms[use] / sumOf(ms) }))

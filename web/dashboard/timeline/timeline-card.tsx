@@ -3,7 +3,8 @@ import type { Job } from '../../client/api/types.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
-import { useDeps } from '../shell/deps.ts';
+import { hasReleasedResults } from '../job/calls.ts';
+import { useDeps, useJobSummary } from '../shell/deps.ts';
 import { count, duration, formatSignificant, plural } from '../../data/text/format.ts';
 import type { Timeline, TimelineView } from '../sources/timeline-reader.ts';
 import { TaskStream } from './task-stream.tsx';
@@ -33,6 +34,7 @@ export function TimelineCard({
     return summary === undefined ? null : read(summary, viewOf(choice));
   }, [snapshots, read, job, choice]);
   const { value: timeline, error } = usePolled(fetchTimeline, refreshMs);
+  const isReleased = hasReleasedResults(useJobSummary(job.id)) && timeline?.groups.length !== 0;
   return (
     <section className="card stack timeline" aria-label="Timeline">
       <div className="between">
@@ -67,11 +69,11 @@ export function TimelineCard({
           ) : (
             <>
               <SpeedUp timeline={timeline} ended={ended} />
-              <TimeBreakdown job={job} />
+              <TimeBreakdown job={job} isReleased={isReleased} />
             </>
           )}
           {timeline.tasks.length > 0 ? <TaskStream timeline={timeline} openGroup={choose} /> : null}
-          <Caveats timeline={timeline} ended={ended} />
+          <Caveats timeline={timeline} ended={ended} isReleased={isReleased} />
         </>
       )}
     </section>
@@ -109,12 +111,18 @@ function SpeedUp({
 function Caveats({
   timeline: { axis, elapsedMs, tasks, groups, loading },
   ended,
+  isReleased,
 }: {
   timeline: Timeline;
   ended: boolean;
+  /** Whether the job has released bundles with its results. */
+  isReleased: boolean;
 }) {
   const caveats = [
-    loading > 0 && `Waiting for the records of ${plural(loading, 'shard')}.`,
+    loading > 0 &&
+      (isReleased
+        ? `The records of ${plural(loading, 'shard')} are missing, because they are removed with their results.`
+        : `Waiting for the records of ${plural(loading, 'shard')}.`),
     axis.end - axis.start < elapsedMs &&
       `The timeline shows the last ${duration(axis.end - axis.start)}.`,
     ended && tasks.length + loading === 0 && 'No work is on record.',
