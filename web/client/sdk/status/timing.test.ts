@@ -63,6 +63,21 @@ test('large input is named', async () => {
   expect(advice).toMatch(/^Transfers took/);
 });
 
+test('a stall is no transfer if there is next to no data', async () => {
+  const net = await TestNetwork.open('stall', { groups: 1, size: 2, viewers: 2 });
+  await net.kill(net.tabs.slice(1));
+  const sandbox = scriptedSandbox(net.clock, takes(1_000));
+  const open: typeof sandbox.open = (job, host) =>
+    sandbox.open(job, {
+      ...host,
+      event: (event) =>
+        void net.clock.after(event.type === 'ready' ? 0 : 4_000, () => host.event(event)),
+    });
+  await net.join('overloaded', true, { sandbox: { ...sandbox, open } });
+  const { share } = await timingOf(net, await net.map(1));
+  expect(share('transfer')).toBeLessThan(0.05);
+});
+
 test.each([
   ['short items', 100, 300, false],
   ['an item that is suspended', 30_000, 1, true],

@@ -1,7 +1,7 @@
 // Records what this tab's time goes to besides computing, job by job, and attaches that to the job's
 // next result. So it costs no events of its own, and what follows a donor's last result is not reported.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { subtract, takeLast } from '../../lib/collections/range-list.ts';
+import { countItems, subtract, takeLast } from '../../lib/collections/range-list.ts';
 import { makePeerId, type JobId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
 import { computeTimeByDonor } from '../../protocol/checkpoints/checkpoint.ts';
@@ -12,6 +12,9 @@ import type { Run, RunResult } from './run.ts';
 const jobsMax = 16;
 /** A run always spends a little on passing items and results between page and sandbox. */
 const overheadShareMin = 0.1;
+/** Even on a slow machine with a poor link, passing them takes no longer than this. */
+const transferMsPerItemMax = 10;
+const transferBytesPerMsMin = 10;
 
 export type TimedBlob = CollectedBlob & { readonly phases: Phase[] };
 
@@ -175,7 +178,10 @@ export class PhaseRecorder {
     if (result.saved !== undefined || isCheck(run))
       return [...phases, ...as('saved', takeLast(subtract(held, lost), ms))];
     if (ms < overheadShareMin * result.workerMs || run.hasCrashed) return phases;
-    return [...phases, { kind: this.capacity().rests ? 'paused' : 'transfer', start: readyAt, ms }];
+    if (this.capacity().rests) return [...phases, { kind: 'paused', start: readyAt, ms }];
+    // An overloaded machine stalls runs too. What the data cannot explain has no known cause.
+    const transferMs = Math.min(ms, transferMsMaxOf(result.blobs));
+    return [...phases, { kind: 'transfer', start: readyAt, ms: transferMs }];
   }
 
   get #now(): number {
@@ -219,3 +225,12 @@ const msIn = (phases: readonly Phase[], kind: Phase['kind']): number =>
 
 const tookMsOf = (blobs: readonly CollectedBlob[]): number =>
   blobs.reduce((sum, { tookMs }) => sum + tookMs, 0);
+
+function transferMsMaxOf(blobs: readonly CollectedBlob[]): number {
+  const items = countItems(blobs.map(({ range }) => range));
+  const size = blobs.reduce(
+    (sum, { used, bytes }) => sum + (used.inputBytes ?? 0) + bytes.length,
+    0,
+  );
+  return Math.round(items * transferMsPerItemMax + size / transferBytesPerMsMin);
+}
