@@ -126,7 +126,10 @@ export class JobUsage {
 
   async findings(until: number, runs: readonly ObservedRun[]): Promise<Finding[]> {
     const { detector, overdue } = await this.sample(until);
-    return [...detector.findings(), ...overdue.observe(runs, this.platform.clock.now())];
+    // Among the few donors of one group, an ordinary one looks slow beside a fast one.
+    const knowsOthers = await this.shards.hasSampledMostGroups();
+    const findings = detector.findings().filter(({ than }) => knowsOthers || than !== 'elsewhere');
+    return [...findings, ...overdue.observe(runs, this.platform.clock.now())];
   }
 
   /** Brings the series up to date, and saves their histories. */

@@ -2,7 +2,7 @@
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { subtract, union } from '../../lib/collections/range-list.ts';
-import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
+import type { EventId, GroupId, IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
 import { slowTransferMsMax } from '../../limits.ts';
@@ -41,6 +41,7 @@ export class ShardUsage {
   readonly #tally: DeliveryFold<ContributionTally>;
   readonly #requested = new Set<EventId>();
   readonly #arrived: ComputedPart[][] = [];
+  readonly #sampledGroups = new Set<GroupId>();
   readonly #sampling = new Semaphore(4);
 
   constructor(
@@ -105,8 +106,9 @@ export class ShardUsage {
       if (this.platform.clock.now() >= until || this.#requested.has(delivery.event)) return;
       this.#requested.add(delivery.event);
       const contents = await this.#open(delivery);
-      if (contents === undefined) this.#requested.delete(delivery.event);
-      else this.#arrived.push(contents.parts);
+      if (contents === undefined) return void this.#requested.delete(delivery.event);
+      this.#arrived.push(contents.parts);
+      this.#sampledGroups.add(delivery.group);
     };
     const reads = (await this.#deliveries())
       .slice(-lookBackDeliveries)
@@ -117,6 +119,14 @@ export class ShardUsage {
       Promise.all(reads).then(() => undefined),
     );
     return this.#arrived.splice(0).flat();
+  }
+
+  /** Whether `takeDeliveredParts` has seen most of the groups behind the last deliveries, if any. */
+  async hasSampledMostGroups(): Promise<boolean> {
+    const latest = (await this.#deliveries()).slice(-lookBackDeliveries);
+    const groups = [...new Set(latest.map(({ group }) => group))];
+    const sampled = groups.filter((group) => this.#sampledGroups.has(group));
+    return groups.length === 0 || sampled.length > groups.length / 2;
   }
 
   #readerOf({ parts, missing }: BundleContents): MeasurementReader {

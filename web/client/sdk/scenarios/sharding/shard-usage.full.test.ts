@@ -1,5 +1,6 @@
 // Statements, overviews and findings of a job whose donors' events are in bundles.
 import { expect, test } from 'vitest';
+import { ledgerClient } from '../../../../kernel/clients/ledger.ts';
 import { unwrap } from '../../../../kernel/lib/outcome.ts';
 import { ledgerContract } from '../../../../kernel/protocol/contracts/ledger.ts';
 import { schedulerContract } from '../../../../kernel/protocol/contracts/scheduler.ts';
@@ -118,4 +119,23 @@ test('a slow donor is noticed by the submitter in another group', async () => {
   expect(await net.settle(jobFindings(net.tabs[0]!.kernel.bus, jobId(job.id), true))).toMatchObject(
     [{ donor, measure: 'time' }],
   );
+});
+
+test('an ordinary donor is not blamed where only it and a fast one are on record', async () => {
+  const script = (index: number, tab: string) => ({
+    ms: tab === 'tab 1' ? 500 : 3_000,
+    value: index,
+  });
+  const net = await TestNetwork.open('partial', { groups: 3, size: 3, script });
+  const job = await net.map(240, { open: true, transient: true });
+  await net.settle(job.close());
+  const results = await net.settle(job.results());
+  const atHome = new Set<string>(net.tabs.slice(0, 3).map(({ kernel }) => kernel.self.identity));
+  const elsewhere = results.filter(({ by }) => !atHome.has(by[0]!));
+  await net.settle(job.release(elsewhere.map(({ index }) => [index, index + 1])));
+  await net.clock.advance(240_000);
+  const { bus } = (await net.join('viewer', false)).kernel;
+  await net.settle(ledgerClient.findJob(bus, { job: jobId(job.id) }));
+  const findings = await net.settle(jobFindings(bus, jobId(job.id), true));
+  expect(findings.filter(({ than }) => than === 'elsewhere')).toEqual([]);
 });
