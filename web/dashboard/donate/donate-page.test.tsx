@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { namesClient } from '../../kernel/clients/names.ts';
 import { leaseMs } from '../../kernel/limits.ts';
 import { FakeOperatorClient } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
@@ -309,4 +310,12 @@ test('a slider shows a limit that a script has set between its steps', async () 
   await card.shows('Maximum storage12 MB');
   await card.fill(/^Maximum storage/, '1');
   await card.shows('Maximum storage128 MB');
+});
+
+test('the history names a submitter as they have chosen', async () => {
+  const net = await TestNetwork.open('chosen', { groups: 1, size: 2, script: tripleIn(200) });
+  const [submitter, donor] = net.tabs as [Tab, Tab];
+  await net.settle(namesClient.setOwnName(submitter.kernel.bus, { name: '<i>Ada', at: 1 }));
+  await net.settle((await net.map(2)).done);
+  await openPage(net, donor, '/').part('region', 'Donation history').shows('“<i>Ada”');
 });

@@ -1,13 +1,12 @@
 // The Donate page: what this tab is doing, its running parts, its history and its limits.
 import { useState } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { CauseCard } from './cause-card.tsx';
 import { LocalAppsCard } from './local-apps-card.tsx';
 import { ComputeAnywayButton } from '../job/actions/compute-anyway.tsx';
 import { canComputeAnyway } from '../job/status/waiting-reason.ts';
-import { SegmentedBar, EmptyState, Skeleton } from '../components/widgets.tsx';
+import { SegmentedBar, EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { useCommand, useDeps, useNow, useSnapshot } from '../shell/deps.ts';
@@ -304,11 +303,13 @@ function RunningTable() {
                   ) : null}
                 </td>
                 <td className="mute nowrap wide">
-                  {job === undefined
-                    ? ''
-                    : job.manifest.submitter === own
-                      ? 'you'
-                      : nameOf(job.manifest.submitter)}
+                  {job === undefined ? (
+                    ''
+                  ) : job.manifest.submitter === own ? (
+                    'you'
+                  ) : (
+                    <PeerName identity={job.manifest.submitter} />
+                  )}
                 </td>
                 <td className="nowrap wide">{formatItemRange(run.range)}</td>
                 <td>

@@ -1,8 +1,7 @@
 // The donation history: one receipt per job, and a download of all of them.
 import { useState } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { save } from '../downloads/save-blob.ts';
-import { EmptyState, Skeleton } from '../components/widgets.tsx';
+import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
@@ -70,7 +69,7 @@ export function HistoryCard() {
                     <Link to={`/jobs/${receipt.job}`}>{receipt.name}</Link>
                   </td>
                   <td className="mute nowrap wide">
-                    {receipt.submitter === self ? 'you' : nameOf(receipt.submitter)}
+                    {receipt.submitter === self ? 'you' : <PeerName identity={receipt.submitter} />}
                   </td>
                   <td className="num wide">{count(receipt.parts)}</td>
                   <td className="num">{duration(receipt.cpuMs)}</td>

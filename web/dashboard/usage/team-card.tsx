@@ -1,8 +1,7 @@
 import { useCallback, useState } from 'react';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
 import { usePolled } from '../shell/use-polled.ts';
-import { Skeleton } from '../components/widgets.tsx';
+import { PeerName, Skeleton } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
@@ -117,8 +116,7 @@ function TeamTotals({ team, self }: { team: Team; self: string }) {
             {(all ? members : members.slice(0, membersShown)).map((member) => (
               <tr key={member.identity}>
                 <td>
-                  {nameOf(member.identity)}{' '}
-                  {member.identity === self ? <span className="mute">(you)</span> : null}
+                  <PeerName identity={member.identity} self={self} />
                 </td>
                 <td className="num">{count(member.items)}</td>
                 <td className="num">{count(member.parts)}</td>

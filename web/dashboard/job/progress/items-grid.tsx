@@ -7,7 +7,7 @@ import {
   type KeyboardEvent,
   type PointerEvent,
 } from 'react';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import { useLabelOf } from '../../shell/use-label-of.ts';
 import type { Span } from '../../../client/api/types.ts';
 import { gridCellsOf, tallyCells, type GridCell, type CellState } from './grid-cells.ts';
 import { count, formatItemRange as itemsText, plural } from '../../../data/text/format.ts';
@@ -59,6 +59,7 @@ export const ItemsGrid = memo(function ItemsGrid({
   items: number;
   spans: readonly Span[];
 }) {
+  const labelOf = useLabelOf();
   const host = useRef<HTMLDivElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
   const [width, setWidth] = useState(0);
@@ -141,7 +142,7 @@ export const ItemsGrid = memo(function ItemsGrid({
             ? cells.length < end - first
               ? `Each cell covers up to ${plural(Math.ceil((end - first) / cells.length), 'item')}.`
               : ''
-            : describeCell(shown, first)}
+            : describeCell(shown, first, labelOf)}
         </span>
         {zoom === null ? null : (
           <button type="button" className="link" onClick={() => setZoom(null)}>
@@ -153,8 +154,12 @@ export const ItemsGrid = memo(function ItemsGrid({
   );
 });
 
-const describeCell = ({ range, state, by }: GridCell, first: number) =>
-  `${itemsText([first + range[0], first + range[1]])} · ${stateLabels[state]}${by === '' ? '' : ` · ${nameOf(by)}`}`;
+const describeCell = (
+  { range, state, by }: GridCell,
+  first: number,
+  labelOf: (identity: string) => string,
+) =>
+  `${itemsText([first + range[0], first + range[1]])} · ${stateLabels[state]}${by === '' ? '' : ` · ${labelOf(by)}`}`;
 
 /** The spans within [first, end), relative to `first`. */
 function shifted(spans: readonly Span[], first: number, end: number): readonly Span[] {
