@@ -10,7 +10,7 @@ import { fetchSiteId } from '../../client/node/site-identity.ts';
 import { parseSiteUrl } from '../../client/node/site.ts';
 import { hasLoopbackStun, withPublicStun } from '../../client/node/store/public-stun.ts';
 import { isDiskFull } from '../../client/node/store/store-folder.ts';
-import type { StoreEvent } from '../../client/node/store/store-messages.ts';
+import type { ChosenName, StoreEvent } from '../../client/node/store/store-messages.ts';
 import { isRunning, runStoreProcess } from '../../client/node/store/store-process.ts';
 import {
   diskFull,
@@ -35,6 +35,7 @@ interface StoreOptions {
   /** Whether to say nothing when the store has joined. */
   readonly isQuiet?: boolean;
   readonly onJoined?: (identity: string) => void;
+  readonly onNames?: (names: readonly ChosenName[]) => void;
   readonly onState?: (state: StoreStatus['state']) => void;
 }
 
@@ -69,6 +70,7 @@ export async function superviseStore(
     isQuiet = false,
     onLocked,
     onJoined,
+    onNames,
     onState,
   }: StoreOptions,
   context: CommandContext,
@@ -104,6 +106,7 @@ export async function superviseStore(
     if (event.kind === 'opened') void onLocked();
     else if (event.kind === 'status') update(event.status);
     else if (event.kind === 'warning') report(event.message);
+    else if (event.kind === 'names') onNames?.(event.names);
     else {
       onJoined?.(event.identity);
       if (!isQuiet)

@@ -32,6 +32,23 @@ test('names who joins and leaves, but not who reloads', () => {
   ]);
 });
 
+test('uses a chosen name once it is known, without its control characters', () => {
+  const { lines, roster } = open();
+  const friend = visitorWith({ host: 'a.test', origin: 'https://a.test', 'user-agent': android });
+  const names = [{ identity: friend.identity, name: 'Ada\u001B[2J\u009B\u202E\nL' }];
+  const leave = roster.onVisit(friend);
+  roster.onNames(names);
+  roster.onNames(names);
+  leave();
+  vi.advanceTimersByTime(20_000);
+  roster.onVisit(friend);
+  expect(lines.slice(1)).toEqual([
+    `${nameOf(friend.identity)} is now called “Ada [2J L”.`,
+    '“Ada [2J L” left. Nobody is here.',
+    '“Ada [2J L” joined, with Chrome on Android. 1 here.',
+  ]);
+});
+
 test.each([
   [{ host: 'localhost:18787' }, 0],
   [{ host: 'localhost:18787', origin: 'http://localhost:18787' }, 0],

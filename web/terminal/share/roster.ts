@@ -1,7 +1,9 @@
 // Tells the user of `lull share` who joins and leaves from other machines.
 import type { Visitor } from '../../../signaling/directory/directory.ts';
+import type { ChosenName } from '../../client/node/store/store-messages.ts';
 import { browserNameOf } from '../../kernel/lib/identity/browser-name.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { sanitizeDisplayName } from '../../kernel/lib/identity/sanitize-display-name.ts';
 
 /**
  * A visitor counts as gone only after this long, so that a reload or a short loss of the connection
@@ -30,6 +32,7 @@ interface Presence {
 export class Roster {
   /** The visitors who are present, by identity. */
   readonly #present = new Map<string, Presence>();
+  #names = new Map<string, string>();
 
   constructor(private readonly print: (line: string) => void) {}
 
@@ -45,20 +48,37 @@ export class Roster {
     presence.sockets++;
     if (!this.#present.has(identity)) {
       this.#present.set(identity, presence);
-      this.#announce(`${nameOf(identity)} joined, ${describe(headers)}.`);
+      this.#announce(`${this.#labelOf(identity)} joined, ${describe(headers)}.`);
     }
     return () => {
       if (--presence.sockets > 0) return;
       presence.leaving = setTimeout(() => {
         this.#present.delete(identity);
-        this.#announce(`${nameOf(identity)} left.`);
+        this.#announce(`${this.#labelOf(identity)} left.`);
       }, leftAfterMs).unref();
     };
   }
 
+  /** The server cannot read names, so they come from the store, often after their visitors. */
+  onNames(names: readonly ChosenName[]): void {
+    const before = [...this.#present.keys()].map((one) => [one, this.#labelOf(one)] as const);
+    this.#names = new Map(names.map(({ identity, name }) => [identity, sanitizeDisplayName(name)]));
+    for (const [identity, label] of before)
+      if (label !== this.#labelOf(identity))
+        this.#printWithTime(`${label} is now called ${this.#labelOf(identity)}.`);
+  }
+
+  #labelOf(identity: string): string {
+    const name = this.#names.get(identity);
+    return name ? `“${name}”` : nameOf(identity);
+  }
+
   #announce(event: string): void {
-    const time = new Date().toTimeString().slice(0, 5);
-    this.print(`${time} ${event} ${this.#present.size || 'Nobody is'} here.`);
+    this.#printWithTime(`${event} ${this.#present.size || 'Nobody is'} here.`);
+  }
+
+  #printWithTime(text: string): void {
+    this.print(`${new Date().toTimeString().slice(0, 5)} ${text}`);
   }
 }
 

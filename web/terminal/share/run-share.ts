@@ -84,6 +84,7 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
         isQuiet: true,
         onLocked: () => recordOperatorFolder(folder, operator),
         onJoined: (identity) => storeIdentities.add(identity),
+        onNames: (names) => roster.onNames(names),
         onState: (state) => (storeStates.private = state),
       },
       { ...context, signal },

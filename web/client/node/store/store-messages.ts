@@ -19,10 +19,17 @@ export type StoreTask =
   /** Is refused if a store is using the folder. */
   | { readonly kind: 'probe'; readonly folder: string };
 
+export interface ChosenName {
+  readonly identity: string;
+  readonly name: string;
+}
+
 export type StoreEvent =
   /** The whole database has been read. */
   | { readonly kind: 'opened' }
   | { readonly kind: 'joined'; readonly name: string; readonly identity: string }
+  /** These are all the display names that the store has learned. */
+  | { readonly kind: 'names'; readonly names: readonly ChosenName[] }
   | { readonly kind: 'status'; readonly status: StoreStatus }
   | { readonly kind: 'warning'; readonly message: string };
 

@@ -9,6 +9,7 @@ import type { OutdatedCause } from '../../../kernel/lib/jobs/activity.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { manifestsMax } from '../../../kernel/limits.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { namesContract } from '../../../kernel/protocol/contracts/names.ts';
 import { resourcesClient } from '../../../kernel/clients/resources.ts';
 import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
@@ -94,6 +95,7 @@ export class StoreNode {
           );
       },
     );
+    bus.watch(namesContract, 'names', ({ names }) => this.emit({ kind: 'names', names }));
     return peer.lull.self;
   }
 
