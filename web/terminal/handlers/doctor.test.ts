@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
+import manifest from '../../../package.json' with { type: 'json' };
 import { issueCertificate } from '../../../signaling/lan/issue-certificate.ts';
 import { serverUnderTest } from '../../../signaling/testing/server-under-test.ts';
 import type { OpenedSite } from '../../client/node/open-site.ts';
@@ -118,6 +119,16 @@ test('checks what it can of an older site, whose silent STUN server no relay mak
     stun: like(/^failed.*cannot connect.*Open that UDP port/),
     relay: like(/^warning/),
     donors: like(/^skipped/),
+  });
+});
+
+test('a newer build of the same release is told apart, and its remedy replaces this one', async () => {
+  const responses = {
+    '/config.json': { siteVersion: 'v', iceServers: [], protocol: '9999' },
+    '/health': { version: manifest.version },
+  };
+  expect(await findings(await behind(await startSite(), { responses }))).toMatchObject({
+    version: like(/^warning.*another build of Lull.*a newer protocol.*--force-reinstall/),
   });
 });
 
