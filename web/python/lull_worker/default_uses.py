@@ -15,7 +15,7 @@ _STATE_READERS = {"random": "getstate", "numpy.random": "get_state"}
 
 
 class DefaultUse:
-    """One call's use of one generator, which `begin` finds in a fresh state."""
+    """Tracks how a call uses one default generator, which must be freshly seeded at `begin`."""
 
     def __init__(self, source: str) -> None:
         self.source, self._generator = source, default_generators()[source]
@@ -33,7 +33,10 @@ class DefaultUse:
         self._fresh, self._mark = generator_state(self._generator), Seedings.mark(self._generator)
         self._has_drawn = self._has_read = False
         self._is_explicit: bool | None = None
-        """How the call has last seeded it. This is None while the fresh stream goes on."""
+        """Whether the call's last seeding was explicit.
+
+        It is None while the fresh stream goes on.
+        """
 
     def before_seeding(self) -> None:
         if self._is_explicit is None and not self._is_fresh():
@@ -49,7 +52,7 @@ class DefaultUse:
         self._has_drawn = self._is_explicit = True
 
     def end(self) -> tuple[bool, bytes | None]:
-        """Returns whether the call has used the fresh state, and the final one if it has seeded."""
+        """Returns whether the call used the fresh state, and the final state if it seeded."""
         self.before_seeding()
         has_used = self._has_drawn or self._has_read
         # NumPy's generator can also be seeded through its own method, which has no hook.

@@ -13,9 +13,10 @@ from lull._random.indexed import base_seed
 
 
 class IndexStreams:
-    """`salt` separates jobs that capture the same generator; with None its state is ignored.
+    """Seeds every generator for each item, from the generator's first state and the item's index.
 
-    So is the state of a generator that `is_overridden` by the job's seed.
+    `salt` separates jobs that capture the same generator. If it is None, the first state is
+    ignored. So is the state of a generator that `is_overridden` by the job's seed.
     """
 
     def __init__(

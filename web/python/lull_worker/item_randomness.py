@@ -1,4 +1,4 @@
-"""All that happens to random generators around an item: its streams, and the checks on them."""
+"""Sets up the random streams of each item on a donor, and checks how the item uses them."""
 
 from __future__ import annotations
 
@@ -40,7 +40,11 @@ _ENTROPY_DIFFERENCE = "It uses os.urandom, secrets or uuid4, whose values no don
 
 
 class ItemRandomness:
-    """Created before the job's module runs. `seeded` and `checked` describe the job."""
+    """Manages all random generators of a job on a donor.
+
+    It must be created before the job's module runs. `seeded` and `checked` say whether the job has
+    a seed, and whether its results are checked.
+    """
 
     def __init__(self, loader: Loader, seeded: bool, checked: bool) -> None:
         self._loader, self._seeded, self._is_repeatable = loader, seeded, seeded or checked
@@ -55,7 +59,7 @@ class ItemRandomness:
         self._saved: list[Any] = []
         """The generators whose states a checkpoint has, in an order that all donors share."""
         self._uses: dict[int, DefaultUse] = {}
-        """By a default generator's id, for local workers without streams."""
+        """Maps a default generator's id to its use, if the job helps workers without streams."""
         self._seeded_by_user: set[int] = set()
         self._checks: tuple[OneTimeSeeds, KeptGenerators] | None = None
         hook_standard_generators(self.entropy, self)
@@ -83,7 +87,7 @@ class ItemRandomness:
             self._uses = {id(one): DefaultUse(name) for name, one in default_generators().items()}
 
     def discover(self, roots: list[Any], engine: dict[str, Any]) -> None:
-        """Called whenever code or variables have been loaded."""
+        """Finds the generators in `roots`. It must run whenever code or variables are loaded."""
         loader, calls, self._is_in_call = self._loader, self._calls, False
         defaults = list(default_generators().values())
         self._found, indexed = find_generators(roots, {id(one) for one in defaults})
@@ -103,17 +107,17 @@ class ItemRandomness:
         self._checks = OneTimeSeeds(roots, self._saved, engine), kept
 
     def managed_ids(self) -> Set[int]:
-        """The ids of the generators whose states Lull sets for each call."""
+        """Returns the ids of the generators whose states Lull sets for each call."""
         placed = (one for *_, one in self._calls.generators)
         ids = (id(one) for one in (*default_generators().values(), *placed))
         return {*ids, *self._calls.indexed.origins}
 
     def saved_ids(self) -> set[int]:
-        """The ids of the generators that every checkpoint includes."""
+        """Returns the ids of the generators that every checkpoint includes."""
         return {*(id(one) for one in self._saved), *self._calls.indexed.origins}
 
     def begin_item(self, index: int, context: CallContext | None) -> None:
-        """Without a `context`, the item's streams follow from its index."""
+        """Seeds the generators for an item, from its `context` or else from its index."""
         calls, self._has_keys, self._is_in_call = self._calls, context is not None, False
         calls.end_call()
         calls.draws.take()
@@ -135,7 +139,7 @@ class ItemRandomness:
             self._checks[0].begin_item()
 
     def begin_row(self, row: int) -> None:
-        """Called for each call of a chunk."""
+        """Seeds the generators for the next call of a chunk, if that call has keys of its own."""
         if self._checks and 0 < row < self._calls.rows:
             self._checks[0].end_item()
             self._is_in_call = False
@@ -229,5 +233,8 @@ class ItemRandomness:
             note_difference(_ENTROPY_DIFFERENCE)
 
     def _is_overridden(self, generator: Any) -> bool:
-        """The others already follow from the job's seed, and must keep their numbers."""
+        """Whether the job's seed replaces a generator's state.
+
+        Unseeded generators already follow from the job's seed, and must keep their numbers.
+        """
         return self._seeded and not self._seedings.is_unseeded(generator)

@@ -1,4 +1,4 @@
-"""Which spellings of a name are equal, as on the caller's file system."""
+"""Decides which spellings of a file's name are equal, as the caller's file system does."""
 
 from __future__ import annotations
 
@@ -9,8 +9,10 @@ from typing import Callable
 
 
 class NameRules:
+    """Compares paths, ignoring case or Unicode form if the caller's file system does."""
+
     fold_file_system: Callable[[bool, bool], None]
-    """`foldNames` of file-journal.ts."""
+    """The function `foldNames` of file-journal.ts, which applies the rules to the donor's files."""
     _ignored: Collection[str] = ()
 
     def ignore(self, differences: Collection[str]) -> None:
@@ -18,7 +20,7 @@ class NameRules:
         self.fold_file_system("case" in differences, "form" in differences)
 
     def below(self, path: str, top: str) -> str | None:
-        """The rest of the path, with slashes. None if it is not within `top`."""
+        """Returns the path relative to `top`, with slashes, or None if it is not within `top`."""
         names, start = path.split(os.sep), top.rstrip(os.sep)
         depth = start.count(os.sep) + 1
         is_within = self._folded(os.sep.join(names[:depth])) == self._folded(start)

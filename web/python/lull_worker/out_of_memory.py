@@ -4,7 +4,7 @@ from __future__ import annotations
 
 
 def is_out_of_memory(error: BaseException | None) -> bool:
-    """Also if a library has wrapped the MemoryError in an exception of its own."""
+    """Whether an error is a MemoryError, even one that a library has wrapped in its own."""
     seen = set()
     while error is not None and id(error) not in seen:
         if isinstance(error, MemoryError):

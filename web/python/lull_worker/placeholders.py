@@ -26,7 +26,11 @@ _is_unpickling = False
 
 
 class UnsentValueError(BaseException):
-    """Not an Exception: a handler would take a path that the script does not take locally."""
+    """The code has used a value that could not be sent to donors.
+
+    This is not an `Exception`, because a handler would take a path that the script does not take
+    locally.
+    """
 
 
 def refuse_use(message: str) -> NoReturn:
@@ -37,7 +41,7 @@ def refuse_use(message: str) -> NoReturn:
 
 
 def raise_swallowed_use() -> None:
-    """For code with a bare `except`."""
+    """Raises an `UnsentValueError` again that the code has swallowed, as with a bare `except`."""
     if _unreported_uses:
         raise _unreported_uses.pop()
 
@@ -51,7 +55,10 @@ def _use_placeholder(placeholder: Any, /, *_args: Any, **_kwargs: Any) -> NoRetu
 
 
 class _Placeholder:
-    """While it is unpickled, containers may hash it, and wrappers may look for its metadata."""
+    """Stands in for a value that was not sent, and raises an `UnsentValueError` on any use.
+
+    Only while it is unpickled may containers hash it, and wrappers look for its metadata.
+    """
 
     __slots__ = ("__weakref__", "_message")
 
@@ -91,11 +98,13 @@ def _while_unpickling() -> Iterator[None]:
 
 
 def _stand_in_for_backend(parallel: Any) -> None:
-    """A nested loop that names Lull's backend runs in place, as one that names loky does."""
+    """Makes a nested joblib loop that names Lull's backend run in place, as it does with loky."""
     parallel.BACKENDS.setdefault("lull", lambda **_: parallel.SequentialBackend(nesting_level=0))
 
 
 class DonorLoader(Loader):
+    """Loads a job's code on a donor, with placeholders for the values and modules that it lacks."""
+
     def __init__(self) -> None:
         super().__init__()
         when_imported("joblib.parallel", _stand_in_for_backend)
@@ -119,19 +128,23 @@ class DonorLoader(Loader):
             withheld_variables[os.fsencode(name)] = message
 
     def library(self, name: str) -> Any:
-        """Browsers lack some standard modules, and compiled packages that libraries import."""
+        """Imports a library, with placeholders for the modules that browsers lack.
+
+        They lack some standard modules, and compiled packages that libraries import.
+        """
         try:
             return super().library(name)
         except ImportError as error:
             top, missing = name.partition(".")[0], error.name or name
             message = f"Donors cannot import {missing}. Use it outside the function."
-            # Declared by lull/_shipping/requirements.py.
+            # lull/_shipping/requirements.py declares this variable.
             unavailable = getattr(sys.modules.get("job"), "_unavailable", ())
             if top in (*sys.stdlib_module_names, "test", *unavailable):
                 return _CallablePlaceholder(message)
             if missing.partition(".")[0] == top or missing in sys.modules:
                 raise
-            # Only now, because a library with a fallback must see the ImportError.
+            # The stand-in comes only now, because a library with a fallback must see the
+            # ImportError.
             sys.modules[missing] = _module_of_placeholders(missing, message)
             try:
                 return self.library(name)

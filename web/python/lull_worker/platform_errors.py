@@ -21,7 +21,7 @@ from lull_worker.call_files import UNREPORTED_FOLDERS
 from lull_worker.notices import is_user_code, is_user_frame, note_difference
 
 _PLATFORM_TOOL_ID = 3
-# The checks of files ask the submitter whether these would have happened there too.
+# The checks of files ask the submitter whether these errors would have happened there too.
 _ERRORS_OF_PATHS = (FileNotFoundError, FileExistsError, IsADirectoryError, NotADirectoryError)
 _PATH_MODULES = ("genericpath", "posixpath", "os", "glob", "pathlib", "lull_worker")
 _PLATFORM_WORDS = re.compile(
@@ -33,7 +33,7 @@ _FLOAT_OVERFLOW = re.compile(r"range error|out of range|not representable|float"
 _PLATFORM_MODULES = ("os", "signal", "time", "select", "socket", "threading", "mmap", "hashlib")
 # Lull's own hooks have names such as `missing_attribute`.
 _MODULE_GETATTR = re.compile(r"__getattr__|\w*attribute")
-# These answer otherwise here, without any exception.
+# These functions give other answers on donors, without any exception.
 _QUESTIONS = {
     ("builtins", "hash"): "hash() gives other numbers on donors.",
     ("importlib.util", "find_spec"): "A call looks for a module, and donors have other ones.",
@@ -46,7 +46,10 @@ _FLOAT_ERRORS = "A call wants NumPy's floating-point errors raised, which donors
 
 
 def watch_platform_errors() -> None:
-    """The events stay on, since each switch would discard Python's specialized bytecode."""
+    """Installs the hooks that notice limits of the platform, for the life of the interpreter.
+
+    The events stay on, since each switch would discard Python's specialized bytecode.
+    """
     monitoring = vars(sys)["monitoring"]
     monitoring.use_tool_id(_PLATFORM_TOOL_ID, "lull")
     monitoring.register_callback(_PLATFORM_TOOL_ID, monitoring.events.RAISE, _on_raise)
@@ -60,7 +63,10 @@ def watch_platform_errors() -> None:
 
 
 def check_float_errors() -> None:
-    """WebAssembly has no floating-point flags, so NumPy neither raises nor warns."""
+    """Notes a difference if the settings ask NumPy to raise floating-point errors.
+
+    WebAssembly has no floating-point flags, so NumPy neither raises nor warns.
+    """
     if "numpy" not in sys.modules:
         return
     is_warning_an_error = any(
@@ -128,7 +134,10 @@ def _is_missing_from_library(frame: FrameType, error: AttributeError) -> bool:
 
 
 def _is_system_path(path: Any) -> bool:
-    """The journal of files does not report these, since libraries look for their settings there."""
+    """Whether a path is in a folder of the system, where libraries look for their settings.
+
+    For that reason, the journal of files does not report such paths.
+    """
     if not isinstance(path, (str, bytes, os.PathLike)):
         return False
     path, cwd = os.path.abspath(os.fsdecode(path)), os.getcwd()
@@ -143,14 +152,18 @@ def _is_for_user(frame: FrameType | None) -> bool:
 
 
 def _text_of(error: BaseException) -> str:
-    """Unlike `str`, this runs none of the user's code."""
+    """Returns an error's message. Unlike `str`, this runs none of the user's code."""
     path = vars(OSError)["filename"].__get__(error) if isinstance(error, OSError) else None
     parts = (*vars(BaseException)["args"].__get__(error), path)
     return ": ".join(one for one in parts if type(one) is str)
 
 
 def _on_call(code: CodeType, _offset: int, function: Any, first_argument: Any) -> Any:
-    """Runs once for each call site. The hash of an object affects only the order of sets."""
+    """Notes a difference if the user's code calls a function that answers otherwise on donors.
+
+    It runs once for each call site. `__hash__` and `__eq__` are exempt, since the hash of an object
+    affects only the order of sets.
+    """
     if is_user_code(code) and code.co_name not in ("__hash__", "__eq__"):
         for one in (function, first_argument):
             is_function = type(one) in (BuiltinFunctionType, FunctionType)
@@ -167,7 +180,7 @@ def _raise_for_missing_attributes(module: Any) -> None:
 
 
 def _watch_error_state(config: Any) -> None:
-    """`np.seterr` and `np.errstate` both go through this function."""
+    """Hooks the function behind `np.seterr` and `np.errstate`, to notice requests for errors."""
     make_state = config._make_extobj
 
     def make_noted_state(**settings: Any) -> Any:

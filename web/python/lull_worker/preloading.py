@@ -11,12 +11,16 @@ from lull._base.generators import default_generators
 from lull._random.draws import Draws
 from lull._random.entropy import Entropy
 
-# For the examples in four docstrings, and for the key that `renew_authentication_key` replaces.
+# These imports draw entropy harmlessly: SciPy for the examples in four docstrings, and
+# multiprocessing for the key that `renew_authentication_key` replaces.
 _HARMLESS_DRAWS = {"scipy.stats": 4, "multiprocessing": 1}
 
 
 class _FailedImport:
-    """Repeats the error, because a second attempt would trip over what the first has left."""
+    """An import finder that raises the error of a module's failed import again.
+
+    A second attempt would trip over what the first has left.
+    """
 
     def __init__(self, name: str, error: Exception) -> None:
         self._name, self._error = name, error
@@ -38,7 +42,11 @@ def _import_once(name: str) -> None:
 
 
 def import_for_reuse(modules: Iterable[str], entropy: Entropy) -> bool:
-    """False if they have drawn other random numbers, or may have kept a generator."""
+    """Imports the modules, and returns whether other jobs may reuse them.
+
+    They may not if the imports drew random numbers other than the harmless ones, or may have kept a
+    generator.
+    """
     draws = Draws(entropy)
     draws.watch(default_generators().items())
     # Not even a docstring may show one job's numbers to the next.

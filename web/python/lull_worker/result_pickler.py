@@ -16,7 +16,7 @@ from lull._values.result_pickles import BUILDER_ID, PICKLE_PROTOCOL, UNSTABLE_PI
 
 
 def dump_result(value: Any, numbers: Mapping[int, int]) -> bytes:
-    """`numbers` maps the id of each object that was sent with the job to its number."""
+    """Pickles a result. `numbers` maps the id of each object sent with the job to its number."""
     output = io.BytesIO()
     try:
         _ResultPickler(output, numbers).dump(value)
@@ -26,6 +26,8 @@ def dump_result(value: Any, numbers: Mapping[int, int]) -> bytes:
 
 
 class _ResultPickler(pickle.Pickler):
+    """Pickles a result, and refers by number to the functions, classes and sentinels of the job."""
+
     def __init__(self, output: io.BytesIO, numbers: Mapping[int, int]) -> None:
         super().__init__(output, PICKLE_PROTOCOL)
         self._numbers = numbers

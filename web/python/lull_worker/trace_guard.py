@@ -21,10 +21,12 @@ from lull_worker.platform_errors import check_float_errors
 
 
 class TraceGuard:
-    """`managed_ids` returns the ids of the generators that Lull seeds for each call.
+    """Compares the state before and after each call on a donor, and fails a call that changed it.
 
-    A changed variable fails all calls until the code has been loaded anew. A changed setting and
-    a registration cannot be undone, so they fail all later calls of the interpreter.
+    `managed_ids` returns the ids of the generators that Lull seeds for each call.
+
+    A changed variable fails all calls until the code has been loaded anew. A changed setting and a
+    registration cannot be undone, so they fail all later calls of the interpreter.
     """
 
     def __init__(self, files: CallFiles | None, managed_ids: Callable[[], Set[int]]) -> None:
@@ -39,7 +41,7 @@ class TraceGuard:
         """A sentence about the variable that a call has changed, if any."""
 
     def on_load(self) -> None:
-        """Must be called when code or variables have been loaded."""
+        """Forgets the cached digests. It must be called when code or variables have been loaded."""
         self._reader.forget()
 
     def begin(self, function: Any, arguments: Any) -> None:
@@ -92,7 +94,10 @@ class TraceGuard:
         return "the state of its function" if before.function != after.function else ""
 
     def _watch_imports(self) -> None:
-        """The user's modules that the call imports count from the state that this leaves."""
+        """Reads the state of each user's module that the call imports, as soon as it has loaded.
+
+        Only changes after that count as traces.
+        """
         bootstrap = vars(importlib)["_bootstrap"]
         load = bootstrap._load_unlocked
 

@@ -1,1 +1,1 @@
-"""Errors and small helpers that every stage uses."""
+"""This package holds the errors and the small helpers that every stage uses."""

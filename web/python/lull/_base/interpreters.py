@@ -10,7 +10,10 @@ from typing import Any, Callable
 def start_python(
     function: Callable[..., Any], args: list[Any], path: list[str], **options: Any
 ) -> subprocess.Popen[bytes]:
-    """Its standard input and output are pipes. `options` are those of Popen."""
+    """Starts a Python process that calls `function(*args)`, with `path` as its `sys.path`.
+
+    The process's standard input and output are pipes. `options` are passed to `Popen`.
+    """
     if hasattr(sys, "frozen"):
         raise OSError("sys.executable would start the application again.")
     call = f"import {function.__module__} as m; m.{function.__name__}(*{args!a})"

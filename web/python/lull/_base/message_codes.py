@@ -7,7 +7,7 @@ from __future__ import annotations
 
 
 def kind_of_note(note: str) -> str:
-    """For a gateway that sends no `noteKinds`."""
+    """Classifies a note of a job by its text, for a gateway that sends no `noteKinds`."""
     if note.startswith(("The job expires ", "The job expired ")):
         return "expiry"
     return "sole-copy" if note.startswith("Only the gateway has this job") else "input"

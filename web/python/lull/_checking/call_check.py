@@ -18,10 +18,12 @@ from lull._traces.watch import Watch
 
 
 class Verdict(NamedTuple):
+    """The outcome of comparing a donor's run of a call with a local run."""
+
     difference: str
-    """A sentence about the first difference, or ""."""
+    """A sentence about the first difference, or "" if there is none."""
     has_compared: bool
-    """It is False if the call produced nothing that could be compared."""
+    """Whether the call produced anything that could be compared."""
     omissions: set[str]
     """The reasons why parts of the result were not compared."""
 
@@ -29,7 +31,10 @@ class Verdict(NamedTuple):
 def compare_call(
     donated_value: Any, effects: Effects, value: Any, watch: Watch, outputs: Sequence[str]
 ) -> Verdict:
-    """`value` and `watch` come from the local run, which must just have ended."""
+    """Compares a donor's result and files, or else its printed text, with those of a local run.
+
+    `value` and `watch` come from the local run, which must just have ended.
+    """
     try:
         result = Comparison(donated_value, value, tolerance=ORDERED)
         donated_files = _donated_files(effects, outputs)
@@ -46,7 +51,7 @@ def compare_call(
 
 
 def _donated_files(effects: Effects, outputs: Sequence[str]) -> dict[str, tuple[bytes, bool]]:
-    """Returns the content of each path, and whether it is to be appended."""
+    """Returns the content of each file that a donor wrote, and whether it is to be appended."""
     files, folders = {}, [os.path.realpath(output) for output in outputs]
     for index, below, data, is_appended in effects.written:
         if data is not None:

@@ -22,24 +22,31 @@ _PLATFORM_IN_TEXT = re.compile(r"0x[\da-fA-F]+|,\s+dtype=u?int(32|64)|(?<=int)(3
 
 
 class Tolerance(NamedTuple):
+    """The rules for how far a donor's result may differ from this machine's."""
+
     relative: float
     absolute: float
     is_lenient: bool
-    """Whether it omits what is large or often differs harmlessly, such as the order of a list."""
+    """Whether to skip parts that are large or often differ harmlessly, such as a list's order."""
     excuses_order: bool = True
+    """Whether a lenient comparison accepts the same elements in another order."""
     omits_blobs: bool = True
     """Whether a lenient comparison omits bytes and long text."""
 
 
-# Both are wide enough for float32, and the second for solvers that stop one step sooner.
+# Both tolerances are wide enough for float32, and LENIENT for solvers that stop one step sooner.
 THOROUGH = Tolerance(1e-5, 1e-12, is_lenient=False)
 LENIENT = Tolerance(1e-4, 1e-7, is_lenient=True)
-# Where a false alarm costs only the help of donors.
+# This tolerance is used where a false alarm costs only the help of donors.
 ORDERED = Tolerance(1e-5, 1e-12, is_lenient=True, excuses_order=False, omits_blobs=False)
 
 
 class Comparison:
-    """`again` is the result of a second local run. Parts in which it differs are not compared."""
+    """Finds the first difference between a donor's result and this machine's.
+
+    `again` is the result of a second local run. Parts in which the two local runs differ are not
+    compared.
+    """
 
     def __init__(self, remote: Any, local: Any, again: Any = ..., tolerance: Tolerance = LENIENT):
         self._tolerance = tolerance
@@ -47,13 +54,13 @@ class Comparison:
         self._seen: dict[tuple[int, int], Any] = {}
         values = [remote, local, local if again is ... else again]
         self.omissions: dict[str, str] = {}
-        """By reason, the first part that was not compared, such as `result['sums'][2]`."""
+        """Maps each reason for skipping a part to the first such part, as in `result[2]`."""
         self.has_compared = False
-        """It stays False if the result holds nothing but None and omitted parts."""
+        """Whether the result holds anything besides None and the parts that were skipped."""
         if tolerance.is_lenient:
             values = [snapshot(one, omits_blobs=tolerance.omits_blobs) for one in values]
         self.difference = self._walk(values)
-        """A sentence about the first one, or None."""
+        """A sentence about the first difference, or None if the results agree."""
 
     def _walk(self, values: list[Any], path: str = "result") -> str | None:
         if (pair := (id(values[0]), id(values[1]))) in self._seen:
@@ -85,7 +92,7 @@ class Comparison:
         return difference
 
     def _excuse(self, remote: Any, local: Any) -> str | None:
-        """Why a difference may be harmless."""
+        """Returns the reason why a difference may be harmless, or None if there is none."""
         kind = type(local) if type(local) is type(remote) else None
         # Sets, ties and the files of a folder come in another order on donors.
         is_reordered = False
@@ -141,7 +148,7 @@ class Comparison:
 
 
 def _is_alike(one: Any, other: Any) -> bool:
-    """Whether they are equal, apart from the contents of a list or a dictionary."""
+    """Whether two values are equal, ignoring the elements of a list and a dictionary's values."""
     if type(one) is type(other) is dict:
         return bool(one.keys() == other.keys())
     if type(one) is type(other) is list:

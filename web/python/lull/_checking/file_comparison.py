@@ -18,7 +18,10 @@ _PNG_REMARKS = (b"tEXt", b"iTXt", b"zTXt", b"tIME")
 
 
 def content_difference(name: str, remote: bytes, local: bytes) -> str:
-    """Numbers in text and in NumPy's files may differ by rounding, and a PNG in its compression."""
+    """Returns a sentence about how a donor's file differs from the local one, or "" if they agree.
+
+    Numbers in text and in NumPy's files may differ by rounding, and a PNG in its compression.
+    """
     if remote == local:
         return ""
     is_bounded = len(remote) <= 2 * len(local) + 1000
@@ -49,7 +52,10 @@ def _text_difference(name: str, remote: bytes, local: bytes) -> str:
 
 
 def _arrays_agree(remote: bytes, local: bytes) -> bool:
-    """The headers must be equal, so the donor's is never parsed."""
+    """Whether two `.npy` files hold nearly the same numbers.
+
+    Their headers must be equal, so the donor's header is never parsed.
+    """
     header, numpy = _NUMERIC_NPY_HEADER.match(local), sys.modules.get("numpy")
     if not (header and numpy and len(remote) == len(local) and remote.startswith(header[0])):
         return False
@@ -64,7 +70,10 @@ def _arrays_agree(remote: bytes, local: bytes) -> bool:
 
 
 def _archives_agree(remote: bytes, local: bytes) -> bool:
-    """No member is inflated beyond the size of its local counterpart."""
+    """Whether two `.npz` files hold nearly the same arrays.
+
+    No member of the donor's archive is inflated beyond the size of its local counterpart.
+    """
     if len(remote) > 2 * len(local):
         return False
     with zipfile.ZipFile(io.BytesIO(remote)) as there, zipfile.ZipFile(io.BytesIO(local)) as here:
@@ -95,7 +104,7 @@ def _pictures_agree(remote: bytes, local: bytes) -> bool:
 
 
 def _png_parts(data: bytes) -> tuple[list[bytes], bytes]:
-    """Returns the chunks that say how to show the pixels, and the compressed pixels."""
+    """Splits a PNG into the chunks that say how to show its pixels, and the compressed pixels."""
     start = len(_PNG_SIGNATURE)
     layout, pixels = [data[:start]], []
     while start < len(data):

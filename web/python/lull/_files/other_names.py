@@ -17,7 +17,7 @@ _SPELLING_PROBES_MAX = 32
 
 
 def links_along(paths: Iterable[str], cwd: str) -> dict[str, str]:
-    """The real target of each link on these absolute paths, in the order of resolution."""
+    """Maps each link on these absolute paths to its real target, in the order of resolution."""
     links, realpath = {}, functools.cache(os.path.realpath)
     for path in paths:
         folder, *names = pathlib.Path(path).parts
@@ -39,7 +39,7 @@ def links_in(folders: Iterable[str]) -> Iterator[str]:
 
 
 def ignored_differences(paths: list[str]) -> list[str]:
-    """Which of "case" and Unicode "form" the file systems of these paths ignore in names."""
+    """Returns which of "case" and Unicode "form" the file systems of these paths ignore."""
     ignored = []
     for difference, respell in (("case", _other_case), ("form", _other_form)):
         pairs = ((p, os.path.join(os.path.dirname(p), respell(os.path.basename(p)))) for p in paths)
@@ -50,7 +50,7 @@ def ignored_differences(paths: list[str]) -> list[str]:
 
 
 def _other_case(name: str) -> str:
-    """Of ASCII letters only, on which all file systems agree."""
+    """Swaps the case of a name's ASCII letters, the only ones on which all file systems agree."""
     return os.fsdecode(os.fsencode(name).swapcase())
 
 

@@ -1,4 +1,4 @@
-"""A call on its way, and its future."""
+"""Defines a call that is on its way to donors, its future, and the group that it belongs to."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lull._shipping.call_bundle import CallBundle, Invocation
 
 
 class CallGroup:
-    """The calls of one request, which the script gives up together."""
+    """The calls of one request, which the script abandons together after Ctrl-C or an error."""
 
     def __init__(self, abandon: Callable[[list[CallIdentity]], None]) -> None:
         self._abandon = abandon
@@ -26,12 +26,12 @@ class CallGroup:
         self.identities: list[CallIdentity] = []
         self.is_interrupted = False
         self.has_just_raised = False
-        """Whether the last result that the script took from its iterator was an error."""
+        """Whether the last result that the script took from the group's iterator was an error."""
         self.cancel: Callable[[], None] = lambda: cancel_futures(list(unfinished))
 
     @contextlib.contextmanager
     def blocking(self) -> Iterator[None]:
-        """Ctrl-C cancels the calls, since the pool may live on, as in a notebook."""
+        """Cancels the calls if Ctrl-C ends the block, as the pool may live on in a notebook."""
         try:
             yield
         except KeyboardInterrupt:
@@ -44,13 +44,16 @@ class CallGroup:
         self._abandon(self.identities)
 
     def on_raise(self) -> None:
-        """One call's error costs the script the results of the others."""
+        """Abandons a group of several calls, as one error costs the script all their results."""
         if len(self.identities) > 1:
             self._abandon(self.identities)
 
 
 class CallFuture(concurrent.futures.Future[Any]):
-    """Can be cancelled until its result arrives, since its effects arrive with that."""
+    """The future of a call that goes to donors.
+
+    It can be cancelled until its result arrives, because the call's effects arrive with the result.
+    """
 
     def __init__(self, group: CallGroup, on_settled: Callable[[CallFuture], None]) -> None:
         super().__init__()
@@ -74,7 +77,10 @@ class CallFuture(concurrent.futures.Future[Any]):
         return super().result(0)
 
     def claim(self) -> bool:
-        """Whether the caller may set the outcome. Otherwise it wakes `wait` and `as_completed`."""
+        """Takes the sole right to set this future's outcome, and returns whether that succeeded.
+
+        If the future was cancelled, this wakes `wait` and `as_completed` instead.
+        """
         return self._claimed.acquire(blocking=False) and self.set_running_or_notify_cancel()
 
     def fail(self, error: BaseException) -> None:
@@ -82,14 +88,14 @@ class CallFuture(concurrent.futures.Future[Any]):
             self.resolve(None, error)
 
     def resolve(self, value: Any, error: BaseException | None) -> None:
-        """It must have been claimed."""
+        """Sets the result or the error of a future that the caller has claimed."""
         try:
             if error is None:
                 self.set_result(value)
             else:
                 self.set_exception(error)
         finally:
-            # After its callbacks, because shutdown waits for them too.
+            # The future is settled only after its callbacks, because shutdown waits for them too.
             self._on_settled(self)
 
 
@@ -106,20 +112,22 @@ def fail_all(futures: Iterable[CallFuture], error: BaseException) -> None:
 
 
 class CallThread(threading.Thread):
-    """One that runs the callbacks of futures, and so must never wait for all of them."""
+    """A thread that runs the callbacks of futures, and so must never wait for all futures."""
 
 
 class JobCall:
-    """What an open job needs of a call. If the job ends early, `future` gets the error."""
+    """The part of a call that an open job needs. If the job ends early, `future` gets the error."""
 
     future: CallFuture
     item: SplitItem
-    """It is empty once a large one has been sent."""
+    """The encoded call. A large one is replaced by an empty item once it has been sent."""
     on_result: Callable[[Any, str, dict[str, Any]], None]
     sent_bytes = 0
 
 
 class Call(Expected, JobCall):
+    """A pool's call, or chunk of calls, that has been encoded for donors."""
+
     on_draws: Callable[[Sequence[str]], None] | None = None
 
     def __init__(

@@ -18,7 +18,7 @@ from lull._transport.gateway import current_gateway
 
 
 class WorkerSetup(NamedTuple):
-    """The parameters of a process pool."""
+    """The parameters with which a process pool starts its workers."""
 
     initializer: Callable[..., Any] | None = None
     initargs: Iterable[Any] = ()
@@ -26,13 +26,15 @@ class WorkerSetup(NamedTuple):
     """An interpreter is replaced after this many calls or chunks."""
     processes: int | None = None
     context: Any = None
-    """One of multiprocessing's."""
+    """The `multiprocessing` context that starts local workers, if the user has chosen one."""
 
 
 NO_SETUP = WorkerSetup()
 
 
 class CallEncoder:
+    """Encodes a pool's calls as items, and holds the bundle of code that they share."""
+
     def __init__(self, options: Options, setup: WorkerSetup) -> None:
         if (start := setup.initializer) is not None and not callable(start):
             raise TypeError("initializer must be a callable")
@@ -42,7 +44,7 @@ class CallEncoder:
         self.seed = None if options.seed is None else Seed(options.seed)
 
         self.encoding = threading.RLock()
-        """Guards the bundles."""
+        """The lock that guards the bundles."""
         self._bundle: CallBundle | None = None
         # The key of a saved result covers the modules that only calls import.
         self.is_passive = options.is_local and not options.resume
@@ -50,9 +52,12 @@ class CallEncoder:
         self.splitter = ItemSplitter(lambda: options.is_local or gateway.has("itemPieces"))
 
     def inherit(self) -> Inheritance | None:
-        """First called when a process pool would fork."""
+        """Returns the record of the globals that forked workers keep, if the front end forks.
+
+        The first call creates it, and so must come when a process pool would fork.
+        """
         if self._inheritance is None and self.options.front_end.inherits_globals:
-            # With local processes, that time delays calls that could already run.
+            # With local processes, time spent on warnings delays calls that could already run.
             self._inheritance = Inheritance(0.1 if self.options.is_local else 1)
         return self._inheritance
 
@@ -65,6 +70,6 @@ class CallEncoder:
         return bundle, *added
 
     def renew(self) -> None:
-        """Later calls get the current values of globals."""
+        """Drops the current bundle, so that later calls get the current values of globals."""
         with self.encoding:
             self._bundle = None

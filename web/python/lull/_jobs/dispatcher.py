@@ -45,7 +45,10 @@ _INTERRUPT_POLL_SECONDS = 0.5
 
 
 class Dispatcher(CallEncoder):
-    """Its thread lives only while calls are unsettled, and may keep the script from exiting."""
+    """Sends a pool's calls to donors in batches, and settles their futures as results arrive.
+
+    Its thread lives only while calls are unsettled, and may keep the script from exiting.
+    """
 
     def __init__(self, options: Options, setup: WorkerSetup = NO_SETUP) -> None:
         super().__init__(options, setup)
@@ -54,18 +57,19 @@ class Dispatcher(CallEncoder):
         self._files = self._session.files
         self._files.announce()
 
-        # Guards the rest.
+        # This lock guards the attributes below.
         self._lock = threading.RLock()
         self._changed = InterruptSafeCondition(self._lock)
         self._unsettled: set[CallFuture] = set()
         self._holds, self._last_call_at = 0, 0.0
         self._is_closed = self._has_failure = False
-        # Not Thread.join, after whose interruption Python before 3.13 exits without the thread.
+        # This event replaces Thread.join: once that is interrupted, Python before 3.13 exits
+        # without waiting for the thread.
         self._finished: threading.Event | None = None
         self._queue: collections.deque[Call] = collections.deque()
         self._queued_bytes = 0
         self._has_cancelled = self._has_reported_failure = False
-        # Makes checking a call's files and writing its outputs one step.
+        # This lock makes checking a call's files and writing its outputs one step.
         self._applying = threading.Lock()
         self._activity: Activity | None = None
         self._began_at = time.monotonic()
@@ -97,13 +101,13 @@ class Dispatcher(CallEncoder):
                 self._enqueue(call)
 
     def wait_for_room(self) -> None:
-        """Bounds the memory that calls take before they are sent."""
+        """Blocks while the queue is full, which bounds the memory that unsent calls take."""
         with self._changed:
             self._changed.wait_for(lambda: self._queued_bytes < 2 * BATCH_BYTES_MAX)
 
     @contextlib.contextmanager
     def batching(self) -> Iterator[None]:
-        """The calls made inside travel together, unless that takes long."""
+        """Holds back the calls made in the block to send them together, unless that takes long."""
         with self._changed:
             self._holds += 1
         try:
@@ -122,7 +126,7 @@ class Dispatcher(CallEncoder):
         self.leave()
 
     def leave(self) -> None:
-        """The script may be leaving the pool by an exception, and may then try again."""
+        """Prepares for a retry if the script is leaving the pool by Ctrl-C or an exception."""
         if is_interrupted() or isinstance(sys.exc_info()[1], Exception):
             resume_suggestion.on_interruption()
             if is_interrupted() or self._has_failure:
@@ -130,7 +134,7 @@ class Dispatcher(CallEncoder):
 
     @contextlib.contextmanager
     def blocking(self) -> Iterator[None]:
-        """Surrounds a wait for all calls, which Ctrl-C cancels."""
+        """Cancels all calls if Ctrl-C ends the block, in which the script waits for them."""
         try:
             yield
         except KeyboardInterrupt:
@@ -150,7 +154,7 @@ class Dispatcher(CallEncoder):
         self._close_idle_jobs()
 
     def end(self) -> None:
-        """Follows a loop or a graph, however that has ended."""
+        """Cancels what is left of a joblib loop or a Dask graph, however that has ended."""
         self.cancel_all()
         self.wait()
 
@@ -168,7 +172,7 @@ class Dispatcher(CallEncoder):
         if call.bundle is self._bundle and is_load_failure(line):
             # Later calls must not inherit the function that donors cannot load.
             self.renew()
-        # After an interrupt, a retry may have taken its place in the journal.
+        # After an interrupt, a retry may have taken this call's place in the journal.
         if not call.future.cancelled():
             self._settle(activity, call, self.receiver.receive(call, job_id, line))
 
@@ -245,7 +249,7 @@ class Dispatcher(CallEncoder):
             with activity.display:
                 while work := self._next_work(activity):
                     work()
-                    # It would keep its batch's results alive.
+                    # The variable would keep the results of its batch alive.
                     del work
             if activity.current is not None:
                 job_registry.park(activity.current)
@@ -256,7 +260,10 @@ class Dispatcher(CallEncoder):
             activity.finished.set()
 
     def _abort(self, activity: Activity, error: BaseException) -> None:
-        """Its thread has died. Later calls get a new one."""
+        """Fails all unsettled calls after the dispatcher's thread has died.
+
+        Later calls get a new thread.
+        """
         with self._changed:
             if self._activity is not activity:
                 raise error
@@ -321,7 +328,7 @@ class Dispatcher(CallEncoder):
                 self._sample(self.receiver.check, batch)
             job = activity.current
             if batch := list(self._replay(activity, batch)):
-                # They must not queue behind an interrupted map.
+                # The new calls must not queue behind an interrupted map.
                 if job and self._has_cancelled and job.cancelled_share > 0.5:
                     job.close()
                 job = self._send_batch(batch, job, activity.display.notify)
@@ -364,5 +371,8 @@ class Dispatcher(CallEncoder):
 
 
 def _weight(call: Call) -> int:
-    """Of a call that waits to be sent. One that may be refused counts in full."""
+    """Returns the bytes that a queued call adds to a batch.
+
+    A call that is so large that it may be refused counts in full, with the pieces that it shares.
+    """
     return call.item.size if call.item.size > BATCH_BYTES_MAX else call.item.weight

@@ -1,4 +1,4 @@
-"""A request whose calls all go to donors."""
+"""Submits the calls of a request to donors, for pools without `local=True`."""
 
 from __future__ import annotations
 
@@ -15,6 +15,8 @@ from lull._shipping.call_bundle import Invocation
 
 
 class DonorRequest(Request):
+    """A request whose calls all go to donors, through a dispatcher."""
+
     def __init__(self, dispatcher: Any, *inputs: Iterable[Any]) -> None:
         super().__init__(dispatcher, *inputs)
         self._dispatcher = dispatcher
@@ -29,12 +31,15 @@ class DonorRequest(Request):
 
     @contextlib.contextmanager
     def mapping(self) -> Iterator[None]:
-        """Surrounds submitting all calls of a map, whose results the script takes in order."""
+        """Batches the calls of a map that the block submits, and cancels them on Ctrl-C.
+
+        The script takes the results of these calls in order.
+        """
         with self._dispatcher.batching(), self.calls.blocking():
             yield
 
     def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
-        """`position` tells equal calls apart if their order may vary."""
+        """Encodes and queues a call. `position` tells equal calls apart if their order may vary."""
         if self.calls.is_interrupted:
             raise LullError("The calls were cancelled by an interrupt.", "job-ended")
         dispatcher = self._dispatcher

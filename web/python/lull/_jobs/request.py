@@ -1,4 +1,4 @@
-"""The calls that a script makes in one step: a map, a graph, or a single call."""
+"""Gives the calls of one request their variables, random streams and identities for `resume=`."""
 
 from __future__ import annotations
 
@@ -46,7 +46,11 @@ _SHARED_BYTES_MIN = 256
 
 
 class Request:
-    """Its calls see the script's variables and seeds as they are now. A map has `inputs`."""
+    """The calls that a script makes in one step: a map, a graph, or a single call.
+
+    They see the script's variables and seeds as these are when the request is created. Only a map
+    has `inputs`.
+    """
 
     def __init__(self, encoder: CallEncoder, *inputs: Iterable[Any]) -> None:
         self._encoder, self._receiver = encoder, encoder.receiver
@@ -118,7 +122,7 @@ class Request:
             current = [*mapped.values(), *(rng for v in variables for rng, _ in v.now.generators)]
             if current and ENTROPY not in seeds:
                 seeds = {CAPTURED: captured_seed(current[:_GENERATORS_NAMED_MAX]), **seeds}
-            # Those in a collection come last, since they usually keep their own numbers.
+            # Generators in a collection come last, since they usually keep their own numbers.
             groups = sorted((variable.seen.generators for variable in variables), key=len)
             states = [bundle.variables.generator_states.get(key, "") for key in mapped]
             states += [state for group in groups for _, state in group]
@@ -137,7 +141,7 @@ class Request:
 
 
 class Prepared(NamedTuple):
-    """What the calls of one capture have in common."""
+    """The data that a request's calls share if they reach the same code and variables."""
 
     bundle: CallBundle
     capture: Capture
@@ -148,13 +152,16 @@ class Prepared(NamedTuple):
     version: CodeVersion | None
 
     def pack(self, streams: StreamKeys) -> bytes:
-        """The last two fields of a `CallContext`."""
+        """Encodes `generators` and `streams`, the last two fields of a call's `CallContext`."""
         return pack(self.generators) + pack(list(streams.for_context))
 
 
 class StreamKeys(NamedTuple):
+    """The keys from which the random streams of one call or chunk are derived."""
+
     for_context: PackedKeys
     seeded: dict[str, bytes]
+    """The keys of the random sources that have a seed, by source."""
     undo: Undo
     on_draws: Callable[[Sequence[str]], None] | None
 

@@ -1,1 +1,1 @@
-"""Parses what the user asks for."""
+"""Parses and validates the options that the user passes to a front end."""

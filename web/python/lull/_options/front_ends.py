@@ -1,4 +1,4 @@
-"""How each front end differs from the others. Released programs depend on all of this."""
+"""Describes how the front ends differ from each other. Released programs depend on all of it."""
 
 from __future__ import annotations
 
@@ -6,26 +6,35 @@ from typing import NamedTuple
 
 
 class FrontEnd(NamedTuple):
+    """The defaults and traits of one interface, such as `lull.map`, `Pool` or joblib's backend."""
+
     is_pool: bool = True
-    """Its calls may take a day, print here, raise their own exceptions, and show no bar unasked."""
+    """Whether calls behave as in a process pool.
+
+    Such calls may take a day, print on this machine, raise their own exceptions, and show a
+    progress bar only on request.
+    """
     implies_outputs: bool = False
-    """It treats files as if it had `outputs=`."""
+    """Whether files are treated as if `outputs=` had been given."""
     inherits_globals: bool = False
-    """It replaces forked processes, which keep the globals that they started with."""
+    """Whether the front end replaces forked workers, which keep the globals they started with."""
     shares_jobs: bool = False
-    """A later use gets the same interpreters."""
+    """Whether a later use of the front end gets the same jobs, and so the same interpreters."""
     is_daemon: bool = False
-    """The script may exit without its results."""
+    """Whether the script may exit without waiting for the results of its calls."""
     shares_memory_maps: bool = True
-    """Otherwise a call gets a copy."""
+    """Whether a call shares a memory-mapped array with the script, instead of getting a copy."""
     watches_arguments: bool = False
-    """The script may expect threads, which share their arguments with it."""
+    """Whether calls are watched for changes to their arguments.
+
+    The script may expect threads, which would share those arguments with it.
+    """
     catches_errors: bool = False
-    """Each item has its own outcome, even in a chunk."""
+    """Whether each item has its own result or error, even within a chunk."""
     maps_large_arrays: bool = False
-    """Its local workers share large arguments with the script, through memory maps."""
+    """Whether local workers share large arguments with the script, through memory maps."""
     seed_remedy: str = " With --seed, each call has numbers of its own, and donors can help."
-    """What a user of `python -m lull` can do if a seeded generator keeps calls from donors."""
+    """The advice for a user of `python -m lull` whose seeded generator keeps calls from donors."""
 
 
 MAP = FrontEnd(is_pool=False)

@@ -1,4 +1,4 @@
-"""The options of all front ends. No later stage sees the user's dictionary."""
+"""Parses the options of all front ends, so that no later stage sees the user's dictionary."""
 
 from __future__ import annotations
 
@@ -31,10 +31,13 @@ _CALL_MS_DEFAULT = 24 * 3_600_000
 
 
 class Options:
-    """A misspelt name may be meant as a parameter of `owner`."""
+    """The validated options of one pool or map.
+
+    `owner` is the class that was given them. Its parameters are suggested for a misspelt name too.
+    """
 
     is_launched = False
-    """They come from the flags of `python -m lull`."""
+    """Whether the options come from the flags of `python -m lull`."""
 
     def __init__(self, front_end: FrontEnd, raw: dict[str, Any], owner: type | None = None) -> None:
         _refuse_unknown_names(front_end, raw, owner)
@@ -50,43 +53,53 @@ class Options:
         self.resume: str | os.PathLike[str] | None = raw.get("resume")
         self.seed = None if raw.get("seed") is None else str(raw["seed"])
         self.has_streams: bool = raw.get("streams", True)
-        """Each call gets its own stream from every generator that it reaches."""
+        """Whether each call gets its own stream from every random generator that it reaches."""
         self.unpickles = bool(raw.get("unpickle"))
         self.has_bar = bool(raw.get("progress"))
         self.shows_links = self.has_bar or raw.get("progress") is None
-        # Not the default of outputs=: the check runs the function here, so it must be asked for.
+        # Unlike outputs=, this is not strict by default: the check runs the function on this
+        # machine, so the user must ask for it.
         self.fails_on_mismatch = bool(raw.get("strict"))
         self.cross_checks: bool = raw.get("cross_check", self.fails_on_mismatch)
         self.verifies_donors: bool = raw.get("cross_check", True)
-        """With `local=True`, where that runs nothing twice."""
+        """Whether `local=True` checks a sample of donors' results.
+
+        That check is on by default, because it runs no call twice on this machine.
+        """
         own = (*_CLIENT_OPTIONS, "args", "packages", "shared", "streams")
         self.forwarded = {name: value for name, value in raw.items() if name not in own}
-        """The SDK's options, which the gateway validates."""
+        """The options that are passed on to the SDK. The gateway validates them."""
         self.limits: dict[str, int] = raw.get("limits") or {}
         if front_end.is_pool:
             self.forwarded["limits"] = {"itemMs": _CALL_MS_DEFAULT, **self.limits}
             # A job's seed goes by an item's index, which depends on how calls are batched.
             self.forwarded.pop("seed", None)
         self.semantics = sorted(p for p in self.forwarded.items() if p[0] not in SCHEDULING_OPTIONS)
-        """Those of them that may change a result."""
+        """The forwarded options that may change a result, as pairs of a name and a value."""
         if not self.has_streams:
             self.semantics.append(("streams", False))
         self._validate()
 
     @property
     def is_explicit(self) -> bool:
-        """Whether a local pool has all of Lull's layers. An unchanged program gets only a few."""
+        """Whether a local pool gets all that `local=True` adds, such as recovery from crashes.
+
+        An unchanged program under `python -m lull` gets only a few of these additions.
+        """
         return self.has_streams or not self.is_launched
 
     @functools.cached_property
     def donor_view(self) -> str:
-        """It is equal for two pools if donors would fare the same with their calls."""
+        """A key that is equal for two pools if donors would treat their calls alike."""
         files = self.files.shared, self.files.outputs, self.files.mirrors
         wheels = list(self.packages) if isinstance(self.packages, dict) else self.packages
         return ascii([files, self.semantics, self.limits, self.unpickles, wheels])
 
     def for_worker(self) -> Options:
-        """A local worker encodes calls with these, and so has no files to read or to list."""
+        """Returns the options with which a local worker encodes calls for donors.
+
+        They name no files, so the worker has none to read or to list.
+        """
         raw = {"local": True, "mirror": self.files.mirrors, "streams": self.has_streams}
         return Options(self.front_end, raw)
 

@@ -1,1 +1,1 @@
-"""What the user sees while calls run."""
+"""Shows progress, links and advice to the user while calls run."""

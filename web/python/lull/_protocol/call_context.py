@@ -1,4 +1,4 @@
-"""What a pool's call brings besides its function and arguments."""
+"""Defines what a pool's call brings to a donor besides its function and arguments."""
 
 from __future__ import annotations
 
@@ -11,39 +11,55 @@ from lull._protocol.effects import has_only
 
 ENTROPY, CAPTURED = "entropy", "captured"
 RANDOM_SOURCES = ("random", "numpy.random", ENTROPY, CAPTURED)
-"""The default generators, the system's entropy, and the generators in the code's variables."""
+"""The sources of a call's random numbers.
+
+They are the two default generators, the system's entropy, and the generators in the code's
+variables.
+"""
 STREAM_KEY_BYTES = 8
 UNNAMED_FOLLOW = "unnamed"
-"""In the digests that a local worker sends, this precedes the generators that follow the entropy.
-A donor then leaves any generator alone that is not listed."""
+"""A separator in the list of generators' digests that a local worker sends.
+
+The generators after it are seeded from the call's entropy key. If a list has this separator, a
+donor leaves alone every generator that is not listed.
+"""
 UNKNOWN_REPETITION = -1
-"""The generators in collections cannot be given the states that the call needs."""
+"""The repetition of a call whose generators in collections cannot be given the states it needs."""
 ITEM_TASK = "lull:task"
-"""The only key of an argument that stands for a task of `lull.map`. It has `index` and `args`."""
+"""The only key of a dictionary that stands for the `task` argument of an item of `lull.map`.
+
+Its value holds the task's `index` and `args`.
+"""
 
 PackedKeys = tuple[list[bytes], int]
-"""For each source, a key for each call of the chunk. A source without any follows the entropy.
+"""The stream keys of a chunk, and its repetition.
 
-The number is the chunk's repetition. If a further entry follows the sources, it has each call's.
+The list has an entry for each of `RANDOM_SOURCES`, which joins the keys of the chunk's calls. A
+source whose entry is empty uses the entropy's keys. If a further entry follows the sources, it has
+the repetition of each call.
 """
 
 
 class RowKeys(NamedTuple):
-    """What the streams of one call of a chunk follow from."""
+    """The keys from which the random streams of one call in a chunk are derived."""
 
     own: dict[str, bytes]
     """The keys of the sources that the script has seeded."""
     entropy: bytes
-    """If this is empty, the other sources continue the streams of the call before."""
+    """The key of all other sources. If it is empty, they continue the previous call's streams."""
     repetition: int
-    """Tells it from the earlier calls that may have drawn from the same `generators[n]`."""
+    """A number that tells the call from earlier ones that may have used the same `generators[n]`.
+    """
 
     def of(self, source: str) -> bytes:
         return self.own.get(source, self.entropy)
 
 
 def keyed_rows(packed: PackedKeys) -> int:
-    """Unseeded calls of a chunk need no keys of their own, and continue the first's streams."""
+    """Returns how many calls of a chunk have keys of their own.
+
+    Unseeded calls need none, and continue the streams of the chunk's first call.
+    """
     return max(len(keys) for keys in packed[0]) // STREAM_KEY_BYTES
 
 
@@ -58,10 +74,16 @@ def row_keys(packed: PackedKeys, row: int) -> RowKeys:
 
 
 class CallContext(NamedTuple):
+    """The code, variables and random keys that travel with a pool's call."""
+
     code: bytes
-    """A packed list of increments."""
+    """The code that the job does not have yet, as a packed list of increments."""
     changes: list[bytes]
-    """Each is a pickled list of values, followed by their slots and the caches they outdate."""
+    """The variables whose values differ from the job's.
+
+    Each entry is a pickled list of values, followed by their slots and the caches that they
+    outdate.
+    """
     generators: list[str]
     """The digests of the captured generators. Their positions tell their streams apart."""
     streams: PackedKeys
@@ -88,6 +110,7 @@ def has_item_task(args: Sequence[Any]) -> bool:
 
 
 def with_item_task(function: Any, args: Sequence[Any], create: Callable[[int, Any], Any]) -> Any:
+    """Wraps the function so that a real task from `create` replaces an `ITEM_TASK` argument."""
     if has_item_task(args):
         return lambda item, task: function(item, create(*task[ITEM_TASK]))
     return function

@@ -1,4 +1,4 @@
-"""The state of the generator behind `random` or `numpy.random`, as it travels."""
+"""Encodes and validates the states of the generators behind `random` and `numpy.random`."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from lull._values.registry import require_type
 DEFAULT_SOURCES = ("random", "numpy.random")
 TWISTER_WORDS = 624
 FROM_ENTROPY = b""
-"""Stands for any state that follows from `seed()` without an argument."""
+"""The packed state that stands for any outcome of `seed()` without an argument."""
 
-# A Mersenne Twister's words and position, and the second of a pair of normal variates, if any.
+# A state has the Mersenne Twister's words and position, and a cached normal variate, if any.
 _TWISTER_STATE = struct.Struct(f"<{TWISTER_WORDS + 1}I?d")
 
 
@@ -26,7 +26,10 @@ def pack_default_state(state: Any) -> bytes:
 
 
 def unpack_default_state(source: str, data: bytes) -> Any:
-    """Raises a ValueError for a state that could crash a generator, or make it loop forever."""
+    """Decodes a packed state into the form that the generator of `source` accepts.
+
+    Raises a ValueError for a state that could crash a generator, or make it loop forever.
+    """
     if len(data) != _TWISTER_STATE.size:
         raise ValueError("A generator's state is malformed.")
     *words, position, has_variate, variate = _TWISTER_STATE.unpack(data)
@@ -39,7 +42,7 @@ def unpack_default_state(source: str, data: bytes) -> Any:
 
 
 def check_default_states(pairs: object) -> None:
-    """Raises unless these are the sources and states of a donor's `Effects.seeded`."""
+    """Raises unless `pairs` holds valid sources and states, as a donor's `Effects.seeded` must."""
     if len(checked := require_type(pairs, tuple, list)) > len(DEFAULT_SOURCES):
         raise ValueError("There are too many generators.")
     for pair in checked:

@@ -14,7 +14,7 @@ _CODE_TYPES = (type, types.FunctionType, types.ModuleType)
 _SHARED_FROM = ("random.", "numpy.random.", "pyodide.", "_pyodide.")
 
 _being_copied: list[Any] = []
-"""The shared objects of the copy that is under way."""
+"""The objects that the copy which is being unpickled shares with the original `args`."""
 
 
 def _shared_object(index: int) -> Any:
@@ -22,7 +22,11 @@ def _shared_object(index: int) -> Any:
 
 
 class _ArgsPickler(pickle.Pickler):
-    """Unlike `persistent_id`, `reducer_override` is not called for numbers, lists and the like."""
+    """Pickles a job's `args`, with references in place of the objects that all copies share.
+
+    It uses `reducer_override`, which unlike `persistent_id` is not called for numbers, lists and
+    the like.
+    """
 
     def __init__(self, file: io.BytesIO, is_kept: Callable[[Any], bool]) -> None:
         super().__init__(file, pickle.HIGHEST_PROTOCOL)
@@ -43,8 +47,12 @@ class _ArgsPickler(pickle.Pickler):
 
 
 class JobArgs:
+    """Makes deep copies of a job's `args`.
+
+    The objects that were `loaded` with the code keep their identity, as do instances of `kept`.
+    """
+
     def __init__(self, args: Any, loaded: Iterable[Any] = (), kept: tuple[type, ...] = ()) -> None:
-        """The objects `loaded` with the code keep their identity, as do instances of `kept`."""
         self._args, self._kept = args, kept
         self._loaded = {id(one) for one in loaded}
         self._pickle: bytes | None = None

@@ -1,4 +1,4 @@
-"""What takes the place of a value in a chunk that goes on after an error."""
+"""Defines how a chunk reports the error of one of its calls."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ from typing import NamedTuple
 
 
 class RowFailure(NamedTuple):
+    """The error that takes the place of a call's value, in a chunk that goes on after errors."""
+
     name: str
     message: str
     stack: str

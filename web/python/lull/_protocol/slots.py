@@ -10,13 +10,16 @@ UNSET = object()
 
 
 class Slot(NamedTuple):
+    """The address of a global, a closure's cell or an attribute, in a form that can be pickled."""
+
     holder: Any
-    """A function, a class or an enum's member. For a global, it may be the name of its module."""
+    """The function, class or enum member that has the variable, or the name of a global's module.
+    """
     kind: Literal["global", "cell", "attribute"]
     name: str
 
     def place(self) -> tuple[Any, str]:
-        """A dictionary and a key, or an object and an attribute."""
+        """Returns where the value is stored: a dictionary and a key, or an object and a name."""
         holder, kind, name = self
         if kind == "cell":
             return holder.__closure__[holder.__code__.co_freevars.index(name)], "cell_contents"
@@ -25,7 +28,7 @@ class Slot(NamedTuple):
         return holder, name
 
     def key(self) -> tuple[int, str]:
-        """The same for all slots of one variable."""
+        """Returns a key that is equal for all slots that address the same variable."""
         owner, name = self.place()
         return id(owner), name
 
@@ -36,7 +39,7 @@ def read_place(owner: Any, name: Any) -> Any:
     try:
         return getattr(owner, name, UNSET)
     except ValueError:
-        # An empty cell.
+        # Reading an empty cell raises this error.
         return UNSET
 
 

@@ -32,31 +32,43 @@ REPLACEMENT_NOTICE = (
 
 
 class CallStreams:
-    """`announce` is called once, when the replacement of a seeded generator first matters."""
+    """Gives each call its own stream from every random generator that it can reach.
+
+    `announce` is called once, when the replacement of a seeded generator first matters.
+    """
 
     def __init__(self, entropy: Entropy, announce: Callable[[], None] | None) -> None:
         self._entropy, self.announce = entropy, announce
         self.indexed, self.draws = IndexedGenerators(), Draws(entropy)
         self.notes_draws = False
         self.keys_entropy = True
-        """Otherwise, generators that a call creates without a seed get the system's entropy."""
+        """Whether generators that a call creates without a seed follow its key.
+
+        Otherwise they get the system's entropy.
+        """
         self.seeded_tests: dict[str, Callable[[], bool]] = {}
-        """By source: whether the default generator was seeded before the first call."""
+        """Maps a source to a test of whether its generator was seeded before the first call."""
         self._shared: list[Any] = []
         self._loaded: dict[int, tuple[Any, str, Callable[[], bool]]] = {}
-        """By id: a generator, the digest of the state with which it arrived, and its test."""
+        """Maps an id to its generator, the digest of its first state, and its `seeded_test`."""
         self._suspects = Draws(Entropy())
-        """Watches the generators that were seeded, until that has been announced."""
+        """Watches for draws from generators that may be seeded, until `announce` is called."""
         self._chunk: PackedKeys = [], 0
         self.rows = 0
         """The number of the chunk's calls that have keys of their own."""
         self.keys: RowKeys | None = None
         """The keys of the call that is running."""
         self.generators: list[tuple[str, int, Any]] = []
-        """Each generator after its source and position, which depend only on the call."""
+        """The running call's generators, each as a source, a position and the generator.
+
+        The source and the position depend only on the call.
+        """
 
     def load(self, shared: list[Any], digests: Mapping[int, str]) -> None:
-        """Takes the generators before anything seeds them, and the script's digests by id."""
+        """Registers the generators that calls share, and must run before anything seeds them.
+
+        `digests` maps a generator's id to the digest that it has in the script.
+        """
         self._shared = shared
         for generator in shared:
             _, digest, test = self._loaded.get(key := id(generator), (None, "", None))
@@ -64,7 +76,7 @@ class CallStreams:
             self._loaded[key] = generator, digest, test or seeded_test(generator)
 
     def select(self, digests: list[str]) -> None:
-        """Places the generators by the digests of a `CallContext`."""
+        """Gives each generator its source and position, from the digests of a `CallContext`."""
         end = digests.index(UNNAMED_FOLLOW) if UNNAMED_FOLLOW in digests else len(digests)
         places = reversed(list(enumerate(digests[:end])))
         named, unnamed = (
@@ -84,7 +96,10 @@ class CallStreams:
         self.generators = [*defaults, *captured, *others]
 
     def current_digests(self) -> list[str]:
-        """With these, `select` places copies of the generators, made now, as they are here."""
+        """Returns digests with which `select` gives copies of the generators the same positions.
+
+        The copies must be made from the generators' present states.
+        """
         places: dict[str, list[str]] = {CAPTURED: [], ENTROPY: []}
         for source, position, generator in self.generators:
             if (digests := places.get(source)) is not None:
@@ -97,7 +112,7 @@ class CallStreams:
         self.end_call()
         self.select(digests)
         self._chunk, self.rows = chunk, keyed_rows(chunk)
-        # A call may copy such a generator, or read its state, and never draw from it.
+        # A call may copy a captured generator, or read its state, and never draw from it.
         if self.announce and any(self._was_seeded(*e) for e in self.generators if e[0] == CAPTURED):
             self._announce()
         self.begin_row(0)
@@ -133,7 +148,7 @@ class CallStreams:
             self.draws.add("numpy.random", generator)
 
     def on_seeding(self, generator: Any) -> None:
-        """The call is about to seed this generator."""
+        """Stops watching a generator for draws, because the call is about to seed it."""
         self.draws.release(generator)
         self._suspects.release(generator)
 

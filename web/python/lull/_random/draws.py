@@ -12,12 +12,14 @@ from lull._random.states import same_state
 
 
 class Draws:
+    """Detects draws from generators, by comparing their states before and after a call."""
+
     def __init__(self, entropy: Entropy) -> None:
         self._entropy, self._sources = entropy, set[str]()
         self._watched: dict[int, tuple[str, Any, Any]] = {}
 
     def watch(self, generators: Iterable[tuple[str, Any]]) -> None:
-        """Each generator comes after its source, and has just been given its stream."""
+        """Starts to watch pairs of a source and a generator that has just been given its stream."""
         self._watched = {}
         for source, generator in generators:
             self.add(source, generator)
@@ -26,7 +28,10 @@ class Draws:
         self._watched[id(generator)] = source, generator, generator_state(generator)
 
     def release(self, generator: Any) -> None:
-        """The generator is about to be seeded, so its later numbers are not from that stream."""
+        """Notes whether a generator has been drawn from, and stops watching it.
+
+        This must precede a seeding, after which its numbers no longer come from the call's stream.
+        """
         source, _, state = self._watched.pop(id(generator), ("", None, None))
         if source and not same_state(generator_state(generator), state):
             self._sources.add(source)
@@ -38,6 +43,7 @@ class Draws:
             self._sources.add(ENTROPY)
 
     def take(self) -> list[str]:
+        """Returns the sources that have been drawn from, and forgets them."""
         self.release_all()
         sources, self._sources = self._sources, set()
         return sorted(sources)

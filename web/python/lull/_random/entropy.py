@@ -11,15 +11,18 @@ from typing import Callable
 
 
 class Entropy:
-    """Create it only once. Its owner passes `seed` and `random_bits` to the generators."""
+    """A replacement for the system's entropy, whose bytes are derived from a call's key.
+
+    Create it only once. Its owner passes `seed` and `random_bits` to the generators.
+    """
 
     def __init__(self) -> None:
         self.key: bytes | None = None
-        """Without one, the system's own source serves."""
+        """The key of the running call. Without a key, bytes come from the system."""
         self.draws = self.other_draws = 0
-        """The position in the key's stream, and the number of draws beside it, as by imports."""
+        """The position in the key's stream, and the number of draws outside it, as by imports."""
         self.only_seeds = False
-        """The key serves only to seed generators, and not those that an import creates."""
+        """Whether the key only seeds generators, and none of those that an import creates."""
         self.on_system_draw: Callable[[types.FrameType], None] | None = None
         self.system = os.urandom
 
@@ -40,7 +43,7 @@ class Entropy:
         return self.system(size)
 
     def seed(self) -> bytes | None:
-        """The seed of a `random.Random` that was given none."""
+        """Returns the seed for a `random.Random` that was given none, or None without a key."""
         if not _is_inside_import():
             self.draws += 1
         elif not self.only_seeds:
@@ -66,14 +69,18 @@ class Entropy:
 
 
 def task_random() -> float:
-    """A call's `task.random()`, which follows its key even where `os.urandom` does not."""
+    """Implements `task.random()`, which follows the call's key even where `os.urandom` does not."""
     owner = getattr(os.urandom, "__self__", None)
     follows_key = isinstance(owner, Entropy) and not owner.only_seeds
     return (random.SystemRandom() if follows_key else random.Random()).random()
 
 
 def _is_inside_import() -> bool:
-    """A module loads in whichever call needs it first, which differs from worker to worker."""
+    """Whether this thread is importing a module.
+
+    Draws by imports are kept apart, because a module loads in whichever call needs it first, which
+    differs from worker to worker.
+    """
     frame: types.FrameType | None = sys._getframe()
     # A fork inherits the script's frames, which may be those of an import too.
     while frame and frame.f_code.co_name != "_bootstrap":

@@ -1,4 +1,4 @@
-"""Generators in a collection, as in `generators[item]`, where each belongs to one item.
+"""Manages generators in a collection, as in `generators[item]`, where each belongs to one item.
 
 Such a generator is not replaced, so the first map draws what a loop draws. A loop would also have
 advanced it, so each later repetition seeds it anew from its original state.
@@ -19,14 +19,16 @@ _WATCHED = 32
 
 
 class IndexedGenerators:
+    """Tracks the states of the generators in collections, and which item has drawn from each."""
+
     def __init__(self) -> None:
         self.repetition = 0
         self.origins: dict[int, tuple[Any, Any]] = {}
-        """By id: a generator, and the state in which it was first found."""
+        """Maps an id to its generator and the state in which that was first found."""
         self._starts: list[tuple[Any, Any]] = []
-        """Each generator, with the state in which the next item is to find it."""
+        """Pairs each generator with the state in which the next item must find it."""
         self._owners: dict[int, int] = {}
-        """By a generator's id: the item that has drawn from it."""
+        """Maps a generator's id to the item that has drawn from it."""
 
     def load(self, generators: list[Any], keeps_owners: bool = True) -> None:
         self.set_repetition(0)
@@ -66,11 +68,11 @@ class IndexedGenerators:
         return used, self.claim(used, item)
 
     def claim(self, generators: list[Any], item: int) -> bool:
-        """Returns whether another item has drawn from one of them."""
+        """Records that an item has used the generators, and returns whether another has too."""
         return bool({self._owners.setdefault(id(one), item) for one in generators} - {item})
 
     def changed_states(self, limit: int | None = None) -> dict[int, Any]:
-        """The states of the generators that have been drawn from, by position."""
+        """Returns the states of the generators that have been drawn from, by position."""
         pairs = [(generator_state(one), start) for one, start in self._starts[:limit]]
         return {at: now for at, (now, start) in enumerate(pairs) if not same_state(now, start)}
 
@@ -80,6 +82,9 @@ class IndexedGenerators:
 
 
 def base_seed(generator: Any, salt: int | None) -> int:
-    """A seed that follows from the generator's state and the salt. Without a salt, it is random."""
+    """Derives a seed from the generator's state and the salt.
+
+    Without a salt, the seed is random.
+    """
     key = os.urandom(16) if salt is None else Encoder({}).encode((generator_state(generator), salt))
     return int.from_bytes(hashlib.sha256(key).digest()[:16], "little")

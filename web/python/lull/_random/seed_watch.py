@@ -1,4 +1,4 @@
-"""Knows whether somebody has seeded a local worker's default generators."""
+"""Tracks whether a local worker's default generators have been seeded."""
 
 from __future__ import annotations
 
@@ -16,14 +16,17 @@ from lull._random.states import seeded_test
 
 
 class SeedWatch:
-    """Its hooks stay, so `seed_watch` creates it only once."""
+    """Observes each seeding of the default generators in this process.
+
+    Its hooks cannot be removed, so `seed_watch` creates only one instance.
+    """
 
     def __init__(self) -> None:
         self.entropy = Entropy()
         self.on_seeding: Callable[[Any], None] = lambda _: None
         self.on_numpy_import: Callable[[], None] = lambda: None
         self.tests = {"random": seeded_test(default_generators()["random"])}
-        """By source: tells whether its generator is seeded. Each seeding replaces the function."""
+        """Maps a source to a test of whether its generator is seeded. Each seeding replaces it."""
         self._numpy_mark = object()
         hook_standard_generators(self.entropy, self)
         when_imported("numpy.random", self._watch_numpy)
@@ -48,7 +51,10 @@ class SeedWatch:
             self._mark_numpy(generator, is_seeded=False)
 
     def _mark_numpy(self, generator: Any, is_seeded: bool) -> None:
-        """Seeding drops the generator's seed sequence. Only an unseeded one needs a new one."""
+        """Remembers the seed sequence of NumPy's generator, so that a later seeding shows.
+
+        Seeding drops the seed sequence. Only an unseeded generator needs a new one.
+        """
         bits = generator._bit_generator
         self._numpy_mark = bits._seed_seq if is_seeded else seed_sequence_of(generator)
 
@@ -58,7 +64,7 @@ class SeedWatch:
         self.on_numpy_import()
 
     def _leave_key(self) -> None:
-        """A process that a call forks must not share its numbers."""
+        """Reseeds a process that a call has forked, which must not share the call's numbers."""
         if self.entropy.key:
             self.entropy.begin(None)
             random.seed()

@@ -16,20 +16,29 @@ _HASH_MODULUS = 2**61 - 1
 
 
 class SeedingListener(Protocol):
+    """The callbacks that run before and after each seeding of a hooked generator."""
+
     def before_seeding(self, generator: Any, caller: FrameType | None) -> None:
-        """`caller` is the frame that has chosen a seed. It is None for entropy or a whole state."""
+        """Runs before a generator is seeded.
+
+        `caller` is the frame that chose the seed. It is None if the generator takes entropy or a
+        whole state.
+        """
 
     def after_seeding(self, generator: Any, is_explicit: bool) -> None:
-        """The seeding `is_explicit` unless the generator has taken entropy."""
+        """Runs after a seeding, which `is_explicit` unless the generator has taken entropy."""
 
 
 def hook_standard_generators(entropy: Entropy, listener: SeedingListener) -> None:
-    """Covers every `random.Random`, for the rest of the process."""
+    """Reports each seeding of any `random.Random` to the listener, for the rest of the process."""
     standard: Any = random.Random
     compiled = standard.__base__
 
     class Observed:
-        """`Random` calls these through `super()`, even in a method that was bound earlier."""
+        """A base class for `Random`, which calls these methods through `super()`.
+
+        So they also run for a method of `Random` that was bound before the hook was installed.
+        """
 
         __slots__ = ()
 
@@ -51,7 +60,10 @@ def hook_standard_generators(entropy: Entropy, listener: SeedingListener) -> Non
 
 
 def hook_numpy_generators(module: Any, entropy: Entropy, listener: SeedingListener) -> None:
-    """`module` is `numpy.random`. The listener hears only of its own two functions."""
+    """Reports calls of `seed` and `set_state` in `module`, which is `numpy.random`.
+
+    The listener does not hear of the generators' own methods. Unseeded generators get `entropy`.
+    """
     default, original_seed, original_set_state = module.mtrand._rand, module.seed, module.set_state
     # A wheel of the user's may have other internals.
     if hasattr(module, "bit_generator"):
@@ -77,7 +89,10 @@ def hook_numpy_generators(module: Any, entropy: Entropy, listener: SeedingListen
 
 
 def _portable_seed(seed: Any) -> Any:
-    """A float seeds by its hash, so a 32-bit Python takes the unsigned hash of a 64-bit one."""
+    """Returns a seed that gives the same numbers on a 32-bit Python as on a 64-bit one.
+
+    A float seeds by its hash, so it is replaced by the unsigned hash that it has in 64 bits.
+    """
     if sys.maxsize > 2**32 or not isinstance(seed, float) or math.isnan(seed):
         return seed
     if math.isinf(seed):

@@ -25,7 +25,10 @@ def same_state(a: Any, b: Any) -> bool:
 
 
 def seeded_test(generator: Any) -> Callable[[], bool]:
-    """Returns a slow function that tells whether the generator is seeded now. In doubt, it is."""
+    """Returns a slow function that tells whether the generator was seeded when this was called.
+
+    In doubt, the generator counts as seeded.
+    """
     state = generator_state(generator)
     if isinstance(generator, random.Random):
         return functools.cache(lambda: not is_fresh_from_system(state))
@@ -44,7 +47,10 @@ def seeded_test(generator: Any) -> Callable[[], bool]:
 
 
 def system_entropy_of(bit_generator: Any) -> int | None:
-    """What NumPy took from the system to create it. Its legacy `seed` discards that."""
+    """Returns the entropy that NumPy took from the system to create a bit generator, if any.
+
+    NumPy's legacy `seed` discards that entropy.
+    """
     entropy = getattr(getattr(bit_generator, "_seed_seq", None), "entropy", None)
     return entropy if type(entropy) is int and entropy >= _SYSTEM_ENTROPY_MIN else None
 
@@ -56,15 +62,16 @@ def is_fresh_from_system(state: Any) -> bool:
 
 
 def _has_random_key(words: Sequence[int]) -> bool:
-    """Recovers the key by undoing both passes of the Mersenne Twister's `init_by_array`.
+    """Whether a Mersenne Twister with these words was initialised from the system's entropy.
 
-    The system's entropy fills all its words, whereas a seed is short and is repeated.
+    This recovers the key by undoing both passes of `init_by_array`. The system's entropy fills all
+    words of the key, whereas a seed is short and is repeated.
     """
 
     def mixed(word: int, factor: int) -> int:
         return (word ^ word >> 30) * factor
 
-    # NumPy expands an integer seed as the first of those passes begins.
+    # NumPy expands an integer seed as the first pass of `init_by_array` begins.
     if words[0] != 2**31 or words[1] == (mixed(words[0], 1812433253) + 1) % 2**32:
         return False
     initial, first_pass, key = 19650218, 0, set()
@@ -76,7 +83,10 @@ def _has_random_key(words: Sequence[int]) -> bool:
 
 
 def _follows_from(entropy: int, words: Any) -> bool:
-    """Whether draws lead to these words of a state. `set_state` leaves no other sign."""
+    """Whether drawing from a Mersenne Twister that began with `entropy` leads to these words.
+
+    A call of `set_state` leaves no other sign.
+    """
     twister = sys.modules["numpy.random"].MT19937
     replay, target = twister(entropy), twister(0)
     if (replay.state["state"]["key"] == words).all():

@@ -1,4 +1,4 @@
-"""The outcomes of a closed job's items in their order, from donors and from the journal."""
+"""Delivers the outcomes of a closed job's items in order, from donors and from the journal."""
 
 from __future__ import annotations
 
@@ -16,17 +16,22 @@ _IN_JOURNAL: list[Any] = [None]
 
 
 class ItemStream:
+    """Reads the outcomes of one `lull.map`, and writes the files that they bring."""
+
     def __init__(self, receiver: Receiver, decoder: ResultDecoder) -> None:
         self._receiver, self._decoder, self._gateway = receiver, decoder, receiver.session.gateway
         self.needs_donors = True
         self._plain = Expected("", decoder)
         self._expected: dict[int, Expected] = {}
-        """The items that are resumable or compared."""
+        """The items that are resumable or cross-checked, by index."""
         self.arrived: dict[int, Outcome] = {}
-        """With `resume=`. Their files wait in the journal."""
+        """The outcomes received so far with `resume=`, by index.
+
+        Their files wait in the journal.
+        """
 
     def look_up(self, identify: Callable[[int], CallIdentity], count: int) -> None:
-        """Those of the first `count` items that have a saved result arrive at once."""
+        """Looks up the first `count` items in the journal, and adds saved results to `arrived`."""
         indexes = range(len(self._expected), count)
         new = [Expected("", self._decoder, identity=identify(at)) for at in indexes]
         self._receiver.look_up(new, self._receiver.session.files.workspace)
@@ -52,7 +57,7 @@ class ItemStream:
             outcome = outcome._replace(effects=outcome.effects._replace(written=written))
         self._receiver.write(item, outcome)
         if index in self.arrived:
-            # Another reading must not write them again.
+            # A second reading of the results must not write the files again.
             self.arrived[index] = outcome._replace(effects=NO_EFFECTS)
 
     def _streamed(self, job: str) -> Iterator[Outcome]:
@@ -71,7 +76,7 @@ class ItemStream:
                 return
 
     def _reordered(self, job: str) -> Iterator[Outcome]:
-        """Results are saved as they finish, but delivered in order, as their files require."""
+        """Saves results as they finish, but yields them in order, as their files require."""
         query = "form=encoded&order=completed&acknowledge=off&attached=on"
         arrived, turn, ending = self.arrived, 0, None
         try:

@@ -1,4 +1,4 @@
-"""The way of every result, from a donor or from the journal: decode, compare, save, write."""
+"""Decodes, compares, saves and writes each result that comes from a donor or from the journal."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from lull._shipping.session import Session
 
 @dataclasses.dataclass(eq=False)
 class Expected:
-    """A call or an item whose result is to come."""
+    """A call or an item whose result has yet to be received."""
 
     name: str
     decoder: ResultDecoder
@@ -31,16 +31,19 @@ class Expected:
     identity: CallIdentity | None = None
     saved: SavedCall | None = None
     compare: Callable[[Any], Exception | None] | None = None
-    """It is set if this machine computes it too."""
+    """The function that checks a donor's value, if this machine computes the call too."""
     workspace: Workspace = dataclasses.field(init=False)
-    """The files that it was sent with."""
+    """The snapshot of the shared files that the call was sent with."""
 
     @property
     def is_saved(self) -> bool:
         return bool(self.saved and self.saved.is_saved)
 
     def compared(self, outcome: Outcome) -> Outcome:
-        """Only the last call of a chunk is recomputed."""
+        """Returns the outcome, with an error if the cross-check finds that its value differs.
+
+        Only the last call of a chunk is recomputed.
+        """
         # The files that a saved call has read may be its own outputs by now.
         is_unrepeatable = self.is_saved and outcome.effects.read and outcome.effects.written
         if self.compare is None or outcome.error is not None or is_unrepeatable:
@@ -50,9 +53,11 @@ class Expected:
 
 
 class Receiver:
+    """Takes the results of one pool or map through the cross-check, the journal and the disk."""
+
     def __init__(self, session: Session) -> None:
         self.session, options = session, session.options
-        # Its folder must exist before the files are listed, as it will in the next run.
+        # The folder of `resume=` must exist before files are listed, as it will in the next run.
         self.saved = SavedResults(options.resume, session) if options.resume else None
         self.reused = ReusedResults()
         if self.saved is None and not options.is_local:
@@ -66,7 +71,10 @@ class Receiver:
         )
 
     def look_up(self, calls: Sequence[Expected], workspace: Workspace) -> None:
-        """Notes which are saved. All come first, so that a refusal precedes any write."""
+        """Finds out which calls have a saved result.
+
+        All calls are looked up before any is replayed, so that a refusal precedes any write.
+        """
         for call in calls:
             call.workspace = workspace
             if self.saved and call.identity:
@@ -81,16 +89,19 @@ class Receiver:
         return outcome
 
     def replay_order(self, call: Expected) -> tuple[Any, ...]:
-        """Results are replayed as they arrived, since each may have updated another's file."""
+        """Returns a sort key that puts saved results in the order in which they arrived.
+
+        They are replayed in that order, since each may have updated another's file.
+        """
         return (0, call.saved.position) if call.saved and call.is_saved else (1,)
 
     def replay(self, call: Expected) -> Outcome | None:
-        """Returns None if the call must be computed."""
+        """Returns a call's saved outcome, or None if the call must be computed."""
         if not call.is_saved:
             return None
         outcome, files = self.reload(call), self.session.files
         used = outcome.effects, call.workspace
-        # After a conflict, a pool looks it up again with the new files.
+        # After a conflict, a pool looks the call up again with the new files.
         if outcome.error is None and (files.effects.accepts(*used) or files.detect_conflict(*used)):
             self.reused.add(outcome.job, self.replay_order(call))
             return outcome
@@ -102,13 +113,16 @@ class Receiver:
         streams = {"stdout": b"", "stderr": b""}
         for stream, data in call.saved.printed:
             streams[stream] += data
-        # A local process has printed these, whereas a donor's are in its line.
+        # These logs are from a local process, whereas a donor's logs are in the result's line.
         logs = {"index": 0, "logs": streams["stderr"].decode(errors="replace").splitlines()}
         effects = outcome.effects._replace(stdout=streams["stdout"])
         return outcome._replace(line={**logs, **outcome.line}, effects=effects)
 
     def write(self, call: Expected, outcome: Outcome) -> None:
-        """If another process may get this result too, a journal keeps it from appending again."""
+        """Writes the files that a call's outcome brings.
+
+        If another process may get this result too, a journal keeps it from appending again.
+        """
         subject = f"{call.name}()" if call.name else "The code"
         if call.saved:
             call.saved.write(outcome.effects, subject)
@@ -118,7 +132,7 @@ class Receiver:
             self.session.files.effects.apply(outcome.effects, call.workspace, subject)
 
     def abandon(self, calls: list[CallIdentity] | None = None) -> None:
-        """The script has lost their results to Ctrl-C or an error, and may try again."""
+        """Lets a retry take the place of calls whose results were lost to Ctrl-C or an error."""
         if self.saved:
             self.saved.rewind(calls)
 
@@ -132,7 +146,7 @@ class Receiver:
 
 
 def _obstacle(options: Options) -> str | None:
-    """Why this machine cannot repeat what donors do."""
+    """Returns the reason why this machine cannot repeat what donors do, or None if it can."""
     if isinstance(shared := options.files.shared, dict) and any(
         isinstance(source, bytes) or os.path.abspath(name) != os.path.abspath(source)
         for name, source in shared.items()

@@ -12,15 +12,19 @@ from lull._values.decoder import ENCODED_VALUE, Decoder
 
 
 class Outcome(NamedTuple):
+    """The value or error of one call or item, with its effects and the job that computed it."""
+
     job: str
     line: dict[str, Any]
-    """Of the result stream, without its value."""
+    """The line of the result stream that brought the outcome, without its value."""
     value: Any = None
     error: BaseException | None = None
     effects: Effects = NO_EFFECTS
 
 
 class ResultDecoder(Decoder):
+    """Turns the lines of a job's result stream into outcomes."""
+
     def __init__(self, bundle: Bundle | None, trusts_donors: Callable[[], bool] | None) -> None:
         super().__init__(bundle.objects if bundle else {}, trusts_donors)
         self._file_aliases = bundle.file_aliases if bundle else {}
@@ -31,7 +35,10 @@ class ResultDecoder(Decoder):
         return decoder
 
     def outcome(self, job: str, line: dict[str, Any], name: str, chunk_size: int | None) -> Outcome:
-        """As `lull.map` takes it. An ImportError says that another form may be readable."""
+        """Decodes a line into the outcome of an item of `lull.map`.
+
+        If the outcome's error is an ImportError, the result may be readable in another form.
+        """
         outcome = Outcome(job, {**line, "value": None})
         if "error" in line:
             return outcome._replace(error=ItemError(line["index"], self.failure(line["error"])))
@@ -49,7 +56,7 @@ class ResultDecoder(Decoder):
         return split_effects(value)
 
     def failure(self, error: dict[str, Any]) -> dict[str, Any]:
-        """The argument of `ItemError`."""
+        """Turns a donor's description of an error into the printable fields of an `ItemError`."""
         texts = {key: printable(error.get(key, "")) for key in ("name", "message")}
         return {
             **texts,

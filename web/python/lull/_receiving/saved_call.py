@@ -1,4 +1,4 @@
-"""`resume=` for one call, wherever it runs: look it up, then replay it, or observe and save it.
+"""Implements `resume=` for one call: looks it up, then replays it, or observes and saves it.
 
 A local process writes the user's files itself, so each write is permitted and logged before it
 happens, and is undone if the call does not end. Without `local=True`, a donor's result brings its
@@ -32,6 +32,8 @@ from lull._resume.value_pickles import dump_value, load_value
 
 
 class ResumableCall(Protocol):
+    """The attributes of a call that are needed to save and to replay its result."""
+
     name: str
     decoder: ResultDecoder
     chunk_size: int | None
@@ -39,7 +41,10 @@ class ResumableCall(Protocol):
 
 
 class SavedCall:
-    """`workspace` has the files that donors get. With `local=True` it is None."""
+    """Connects one call with its record in the journal, wherever the call runs.
+
+    `workspace` has the files that donors get. With `local=True` it is None.
+    """
 
     def __init__(
         self,
@@ -59,14 +64,17 @@ class SavedCall:
         self._changes: dict[str, str] | None = None
         """The `changes` of the record that was loaded."""
         self.printed: list[Any] = []
-        """Pairs of a stream's name and its data."""
+        """The output of the call, as pairs of a stream's name and the data written to it."""
         self.drawn: Collection[str] = ()
         self.is_saved = False
         self.position: tuple[Any, ...] = ()
-        """Sorts saved results by their age."""
+        """The record's position in the journal, which sorts saved results by their age."""
 
     def look_up(self) -> None:
-        """Sets `is_saved`. Raises if the call can be neither replayed nor run."""
+        """Looks for a valid saved result, and sets `is_saved`.
+
+        Raises if the call can be neither replayed nor run.
+        """
         call, entry, folder, reason = self._call, self._entry, self._folder, ""
         with folder.lock:
             self._ledger.recover()
@@ -104,7 +112,7 @@ class SavedCall:
         )
 
     def write(self, effects: Effects, subject: str) -> None:
-        """Writes the files of a result that has arrived or was loaded, and no append twice."""
+        """Writes the files of a result that has arrived or was loaded, but repeats no append."""
         files, workspace = self._saved.session.files.effects, self._workspace
         with self._folder.lock:
             if self._changes is not None:
@@ -125,7 +133,10 @@ class SavedCall:
                 raise
 
     def receive(self, outcome: Outcome, line: dict[str, Any], is_valid: bool) -> None:
-        """Takes each result that arrives, since a failed call may have filled a cache too."""
+        """Notes what a donor's call has used, and saves its result if that is valid.
+
+        It must get every outcome, since a failed call may have filled a cache too.
+        """
         assert self._files
         call, entry, effects, files = self._call, self._entry, outcome.effects, self._files
         is_checked = files.workspace.rules.is_checked
@@ -146,7 +157,7 @@ class SavedCall:
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:
-        """Undoes a local call's writes, unless it gets as far as returning or raising."""
+        """Surrounds a local call, and undoes its writes unless it gets to return or raise."""
         try:
             with self._folder.lock:
                 self._ledger.begin(self._trace)
@@ -173,7 +184,7 @@ class SavedCall:
             self._inputs.begin_in(process)
 
     def permit(self, use: tuple[str, str]) -> str:
-        """Takes a `FileUse`. Returns why not, if it is refused."""
+        """Records a local call's `FileUse`. Returns the reason if it is refused, or else ""."""
         kind, name = use
         try:
             with self._folder.lock:
@@ -198,8 +209,8 @@ class SavedCall:
                 self._note_write(path, is_appended)
 
     def save_local(self, value: Any, error: BaseException | None) -> bool:
-        """Returns whether the call has succeeded."""
-        # The call may have caught it.
+        """Saves the outcome of a local call, and returns whether the call has succeeded."""
+        # The call may have caught the error that reported the refusal.
         if self._refusal:
             raise LullError(self._refusal, "refused")
         rows = value if self._rows and error is None else ()
@@ -220,7 +231,10 @@ class SavedCall:
         return self._files.workspace if self._files else self._saved.workspace
 
     def _prepare_to_run(self, stale: ResultRecord | None, reason: str) -> str:
-        """Raises if that would repeat a change. Returns why the call runs, if that is known."""
+        """Returns the reason why the call must run, if that is known.
+
+        Raises if running it would repeat a change to a file.
+        """
         call, entry, folder, changes = self._call, self._entry, self._folder, list[str]()
         if call.obstacle:
             reason = f"it uses {call.obstacle}"
@@ -244,7 +258,10 @@ class SavedCall:
         return decoder.outcome(record.job, record.line or {}, self._name, self._rows)
 
     def _damage_of(self, record: ResultRecord) -> str:
-        """A local call must know now whether a donor's result is valid. Others learn it later."""
+        """Returns the reason why a saved result is invalid, or "" if it is valid.
+
+        A local call must know now whether a donor's result is valid. Other calls learn it later.
+        """
         is_valid = record.line is None or record.numbers in self._folder.journal
         if is_valid and record.line and not self._files:
             outcome, files = self.load(), self._saved.session.files.effects
@@ -253,7 +270,10 @@ class SavedCall:
         return "" if is_valid else "a saved result is no longer valid"
 
     def _for_replay(self, effects: Effects) -> Effects:
-        """What a call found missing or listed may hold its own and later outputs by now."""
+        """Returns a saved call's effects without the observations that outputs have outdated.
+
+        What the call found missing or listed may hold its own and later outputs by now.
+        """
         ledger, former, workspace = self._ledger, self._folder.former, self._workspace
 
         def is_written(path: str) -> bool:
@@ -272,7 +292,10 @@ class SavedCall:
         self._ledger.note_write(self._trace, self._ledger.name_of(path), is_append)
 
     def _plan(self, effects: Effects) -> BeginAppend:
-        """Logs the files that a donor's result replaces. Each append is logged as it begins."""
+        """Logs the files that a donor's result replaces.
+
+        Returns the function that logs each append as it begins.
+        """
         workspace, former = self._workspace, self._folder.former
         plan = functools.partial(self._ledger.plan, self._trace, self._entry.key, self._author)
         read = set(real_paths_of(effects.read, workspace).values())
@@ -291,7 +314,7 @@ class SavedCall:
         return begin_append
 
     def _commit(self, pickled: bytes | None) -> list[FileChange]:
-        """Without `pickled`, only the changes of the local call are saved."""
+        """Saves a local call's changes to files, and its result unless `pickled` is None."""
         entry, history, name = self._entry, self._folder.history, self._call.name
         with self._folder.lock:
             entry.choose_key(self.drawn)

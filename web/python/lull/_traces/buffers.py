@@ -38,7 +38,7 @@ def atom_digest(value: Any) -> bytes:
 
 
 def plain_digest(values: Any, mutable_ids: set[int] | None = None) -> bytes | None:
-    """Returns None unless the values are atoms, or small and shallow containers of atoms."""
+    """Digests atoms, or small and shallow containers of atoms. Returns None for other values."""
     level = values
     for _ in range(_PLAIN_DEPTH_MAX):
         kinds = set(map(type, level))
@@ -65,7 +65,7 @@ def buffer_digest(source: Any) -> bytes:
 
 
 def array_digest(array: Any) -> bytes:
-    """Reads a NumPy array that holds no objects in C order, however it lies in memory."""
+    """Digests a NumPy array that holds no objects, in C order however it lies in memory."""
     numpy = sys.modules["numpy"]
     if not array.nbytes:
         return short_digest(b"")
@@ -84,5 +84,8 @@ def _strided_blocks(array: Any, length: int) -> Any:
 
 
 def _blocks_digest(blocks: Iterable[Any]) -> bytes:
-    """Nobody forges these, so a checksum will do. In WebAssembly a hash is several times slower."""
+    """Digests blocks of bytes by their lengths and checksums.
+
+    Nobody forges this data, so a checksum will do. In WebAssembly a hash is several times slower.
+    """
     return short_digest(b"".join(b"%d %d," % (len(one), zlib.crc32(one)) for one in blocks))

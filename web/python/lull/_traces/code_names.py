@@ -16,11 +16,13 @@ _MODULE_ACCESSORS = {"modules", "import_module", "__import__"}
 
 
 class CodeNames(NamedTuple):
+    """The names that a code object and the code nested in it refer to."""
+
     variables: frozenset[str]
     packages: frozenset[str]
-    """The top-level names that it imports. The empty name stands for a relative import."""
+    """The top-level packages that the code imports. An empty name stands for a relative import."""
     assigned_attributes: frozenset[tuple[str, str]]
-    """The two names in each assignment such as `math.tau = 6`."""
+    """The owner's name and the attribute's name of each assignment such as `math.tau = 6`."""
     reaches_any_variable: bool
     reaches_any_module: bool
 

@@ -1,4 +1,4 @@
-"""Says what an object holds, without running the user's code and without its caches."""
+"""Lists what an object holds, apart from its caches, without running the user's code."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ _CACHE_ATTRIBUTE = re.compile(
     r"_\w*cache\w*|_has_(sorted_indices|canonical_format)|_(fill_value|inverted_|mmap|ufunc)"
     r"|_(transform|vertex_to_simplex|vertex_neighbor_vertices)"
 )
-# What these stand for lives in another process.
+# The state behind the instances of these classes lives in another process.
 _REMOTE_CLASSES = {
     "multiprocessing.connection._ConnectionBase",
     "multiprocessing.managers.BaseProxy",
@@ -45,10 +45,14 @@ _REMOTE_CLASSES = {
 
 
 class UnreadableError(Exception):
+    """An object's state cannot be read, so nothing shows whether it has changed."""
+
     pass
 
 
 class Contents(NamedTuple):
+    """The values that make up an object's state."""
+
     parts: Sequence[Any]
     cached: Sequence[tuple[str, Any]] = ()
     """The names and values of the cached properties that have been computed."""
@@ -60,7 +64,10 @@ def qualified_name(cls: type) -> str:
 
 
 def without_private_mapping(value: Any) -> Any:
-    """loky gives workers a large array as a memory map, whose file no write can reach."""
+    """Returns a plain array in place of a memory map whose file no write can reach.
+
+    loky gives its workers each large array as such a map.
+    """
     numpy = loaded_namespace("numpy")
     is_private = type(value) is numpy.get("memmap") and value.mode in (None, "r", "c")
     return value.view(numpy["ndarray"]) if is_private else value
@@ -92,7 +99,7 @@ class InstanceLayout:
         self._read_base = next(filter(None, map(_base_reader, bases)), None)
 
     def contents(self, value: Any) -> Contents:
-        """Raises an exception if the value cannot be read."""
+        """Returns the contents of an instance, or raises if they cannot be read."""
         if issubclass(type(value), _STATELESS_CLASSES) or _is_standard_stream(value):
             return Contents(())
         if not self._names.isdisjoint(_REMOTE_CLASSES):
@@ -175,7 +182,7 @@ def _is_library_cache(name: Any, cached: Any = ()) -> bool:
 def _array_parts(value: Any) -> Sequence[Any]:
     ndarray = sys.modules["numpy"].ndarray
     plain = ndarray.view(value, ndarray)
-    # Reading such an array in C order would take far longer.
+    # Reading a transposed array in C order would take far longer.
     is_transposed = plain.flags.f_contiguous and not plain.flags.c_contiguous
     header = [str(plain.dtype), plain.shape, is_transposed]
     if plain.dtype.hasobject:
@@ -184,7 +191,10 @@ def _array_parts(value: Any) -> Sequence[Any]:
 
 
 def _frame_parts(value: Any) -> Sequence[Any]:
-    """Reading a frame may make pandas merge its blocks, so the columns are listed one by one."""
+    """Lists a DataFrame's axes, attributes and columns.
+
+    Reading a frame may make pandas merge its blocks, so the columns are listed one by one.
+    """
     manager = object.__getattribute__(value, "_mgr")
     columns = [manager.iget_values(at) for at in range(len(manager.axes[0]))]
     return [*manager.axes, object.__getattribute__(value, "_attrs"), *columns]
@@ -196,13 +206,19 @@ def _series_parts(value: Any) -> Sequence[Any]:
 
 
 def _neighbor_tree_parts(tree: Any) -> Sequence[Any]:
-    """Its integers are the statistics of its last query, or follow from its arrays."""
+    """Lists the state of a KDTree or BallTree of scikit-learn, without its integers.
+
+    Those are the statistics of its last query, or follow from its arrays.
+    """
     compiled: Any = next(base for base in type(tree).__mro__ if is_compiled_class(base))
     return [part for part in compiled.__getstate__(tree) if type(part) is not int]
 
 
 def _file_parts(file: Any) -> Sequence[Any]:
-    """A `Watch` notices writes. Asking a text file for its position would flush it."""
+    """Lists the name and position of a file that is open only for reading.
+
+    A `Watch` notices writes instead, since asking a text file for its position would flush it.
+    """
     if file.closed or not file.readable():
         return [file.closed]
     if file.writable() or not file.seekable():
@@ -287,7 +303,7 @@ _LIBRARY_READERS: dict[tuple[str, str], Callable[[Any], Sequence[Any]]] = {
     ("_multiprocessing", "SemLock"): _semaphore_parts,
     ("sklearn.neighbors", "KDTree"): _neighbor_tree_parts,
     ("sklearn.neighbors", "BallTree"): _neighbor_tree_parts,
-    # Newer Pythons cannot pickle it.
+    # Newer Pythons cannot pickle this iterator.
     ("itertools", "count"): lambda one: [repr(one)],
 }
 

@@ -29,14 +29,16 @@ _DESCRIPTORS_PROBED = 256
 
 
 class WrittenFile(NamedTuple):
+    """Describes how a call has written to one file in its outputs."""
+
     offset: int | None
-    """Its size before the call, if the call only appended to it."""
+    """The file's size before the call if the call only appended to it, and otherwise None."""
     appended: bytes = b""
-    """What the call appended through `open`. Other processes may have appended too."""
+    """The bytes that the call appended through `open`. Other processes may have appended too."""
 
 
 class ChangedPaths:
-    """Follows the paths that the call names. It ignores what the call creates and also removes."""
+    """Tracks the paths that a call changes, except those that it creates and also removes."""
 
     def __init__(self, outputs: Sequence[str]) -> None:
         self._outputs = [os.path.realpath(output) for output in outputs]
@@ -45,7 +47,7 @@ class ChangedPaths:
         self._appended: dict[str, bytearray] = {}
 
     def note(self, event: str, arguments: tuple[Any, ...]) -> None:
-        """Must be called before the event takes effect."""
+        """Records the state of the paths that an audit event names, before it takes effect."""
         if event == "open" and not arguments[2] & _WRITE_FLAGS:
             return
         for given in (arguments[at] for at in PATH_EVENTS[event]):
@@ -79,7 +81,7 @@ class ChangedPaths:
                 vars(owner)["open"] = plain_open
 
     def outside_outputs(self) -> str:
-        """Returns a path that the call has created or changed there, or ""."""
+        """Returns a path outside the outputs that the call has created or changed, or ""."""
         paths = (path for path in self._changed() if not self._is_output(path))
         return next((path for path in paths if os.path.lexists(path)), "")
 
@@ -87,9 +89,9 @@ class ChangedPaths:
         return next((path for path in self._changed() if not os.path.lexists(path)), "")
 
     def written(self) -> dict[str, WrittenFile]:
-        """Returns the files in the outputs, by their real paths."""
+        """Returns the files that the call has written in the outputs, by their real paths."""
         paths = [path for path in self._changed() if self._is_output(path)]
-        # A folder that was moved there has brought its files.
+        # A folder that was moved into the outputs has brought its files.
         for moved in [path for path in paths if path in self._offsets]:
             paths += [os.path.join(top, name) for top, _, names in os.walk(moved) for name in names]
         return {

@@ -15,12 +15,15 @@ _MAIN_MODULES = ("__main__", "__mp_main__")
 
 
 def canonical_module_name(name: Any) -> str:
-    """A spawned worker imports the script under another name."""
+    """Returns a module's name, which is always "__main__" for the script.
+
+    A spawned worker imports the script under another name.
+    """
     return "__main__" if type(name) is not str or name in _MAIN_MODULES else name
 
 
 def module_namespace(module: Any) -> dict[str, Any]:
-    """Unlike `vars`, this does not make a lazy module load."""
+    """Returns a module's variables. Unlike `vars`, this does not make a lazy module load."""
     if not issubclass(type(module), types.ModuleType):
         return {}
     namespace: dict[str, Any] = vars(types.ModuleType)["__dict__"].__get__(module)
@@ -62,7 +65,7 @@ def is_own_class(cls: type) -> bool:
 
 
 def is_compiled_class(cls: type) -> bool:
-    """The instances of such a class may hold more than their attributes."""
+    """Whether a class is implemented in C, so that instances may hold more than attributes."""
     heap_type, immutable_type = 1 << 9, 1 << 8
     if class_attribute(cls, "__flags__") & (heap_type | immutable_type) != heap_type:
         return True
@@ -75,7 +78,7 @@ def is_compiled_class(cls: type) -> bool:
 
 
 def libraries_at_work(frame: FrameType | None) -> set[str]:
-    """Returns the modules on the stack between a frame and the user's innermost one."""
+    """Returns the modules on the stack between a frame and the user's innermost frame."""
     names = set()
     while frame is not None and not is_own_namespace(frame.f_globals):
         names.add(str(frame.f_globals.get("__name__")))

@@ -14,7 +14,7 @@ from typing import Any, Callable
 from lull._traces.ownership import is_importing_library, loaded_namespace
 
 NoteTrace = Callable[[str], None]
-"""Takes a phrase that can follow "a call", such as "started a program"."""
+"""A callback for a trace. It takes a phrase that can follow "a call", as in "started a program"."""
 
 
 @contextlib.contextmanager
@@ -25,7 +25,7 @@ def replacing_attribute(owner: Any, name: str, value: Any) -> Iterator[None]:
     try:
         yield
     finally:
-        # The call may have replaced it too.
+        # The call may have replaced the attribute too.
         if vars(owner).get(name) is value:
             delattr(owner, name) if former is missing else setattr(owner, name, former)
 

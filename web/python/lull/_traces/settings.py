@@ -17,7 +17,7 @@ from typing import Any, Callable
 
 from lull._traces.ownership import is_own_namespace, loaded_namespace
 
-# scikit-learn and threadpoolctl set these when they are imported.
+# scikit-learn and threadpoolctl set these variables when they are imported.
 _OPENMP_VARIABLES = ("KMP_DUPLICATE_LIB_OK", "KMP_INIT_AT_FORK")
 _DECIMAL_SETTINGS = ("prec", "rounding", "Emin", "Emax", "capitals", "clamp")
 
@@ -28,7 +28,7 @@ _LIBRARY_SETTINGS: dict[str, tuple[str, Callable[[Any], Any]]] = {
     "scikit-learn's configuration": ("sklearn._config", lambda config: config.get_config()),
     "Matplotlib's rcParams": (
         "matplotlib",
-        # It selects a backend on first use.
+        # Matplotlib selects a backend on first use.
         lambda plots: [pair for pair in dict.items(plots.rcParams) if "backend" not in pair[0]],
     ),
     "pyplot's open figures": ("matplotlib._pylab_helpers", lambda plots: list(plots.Gcf.figs)),
@@ -39,7 +39,7 @@ _LIBRARY_SETTINGS: dict[str, tuple[str, Callable[[Any], Any]]] = {
 
 
 def current_settings() -> dict[str, Any]:
-    """Returns their values by a name that is fit for a message."""
+    """Returns the process's settings, each under a name that is fit for a message."""
     context = decimal.getcontext()
     settings = {
         "os.environ": sorted(one for one in os.environ.items() if one[0] not in _OPENMP_VARIABLES),
@@ -65,7 +65,10 @@ def current_settings() -> dict[str, Any]:
 
 
 def _setting_or_none(read: Callable[..., Any], *arguments: Any) -> Any:
-    """The folder may be gone, and another version of a library may have other internals."""
+    """Reads a setting, or returns None if that fails.
+
+    The working folder may be gone, and another version of a library may have other internals.
+    """
     try:
         return read(*arguments)
     except (AttributeError, OSError):
@@ -73,12 +76,18 @@ def _setting_or_none(read: Callable[..., Any], *arguments: Any) -> Any:
 
 
 def _float_error_actions(actions: dict[str, str]) -> dict[str, str]:
-    """Whether NumPy warns makes no difference to donors, where it never does."""
+    """Returns NumPy's actions for floating-point errors, without "ignore" and "warn".
+
+    Whether NumPy warns makes no difference to donors, where it never does.
+    """
     return {error: action for error, action in actions.items() if action not in ("ignore", "warn")}
 
 
 def _general_warning_filters() -> list[Any]:
-    """The filters that libraries add name a message, a module or a category of their own."""
+    """Returns the filters of warnings, without those that libraries add for themselves.
+
+    A library's filters name a message, a module or a category of its own.
+    """
     return [
         (action, message, category, module)
         for action, message, category, module, _ in warnings.filters
@@ -87,7 +96,10 @@ def _general_warning_filters() -> list[Any]:
 
 
 def _logging_settings() -> dict[str, Any]:
-    """A library configures its loggers when it is imported, so each of those has its own name."""
+    """Returns the configuration of logging, with a separate entry for each logger of a library.
+
+    Those are separate because a library configures its loggers when it is imported.
+    """
     general: list[Any] = [logging.root.manager.disable]
     settings: dict[str, Any] = {"the configuration of logging": general}
     for name, logger in sorted({"": logging.root, **logging.root.manager.loggerDict}.items()):

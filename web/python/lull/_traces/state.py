@@ -22,16 +22,19 @@ _unreadable_values = itertools.count()
 
 
 class State(NamedTuple):
-    """Compare the dictionaries with `changed_name`, since caches and imports add names to them."""
+    """The digests of everything that a call can see.
+
+    Compare its dictionaries with `changed_name`, since caches and imports add names to them.
+    """
 
     variables: dict[str, bytes]
-    """The globals, class attributes and functions that the function and its arguments reach."""
+    """The digests of the globals, class attributes and functions that the call can reach."""
     settings: dict[str, bytes]
     function: bytes
-    """It covers a closure, the arguments of a partial, and a bound object."""
+    """The function's digest, which covers a closure, a partial's arguments and a bound object."""
     arguments: bytes
     argument_ids: set[int]
-    """The mutable objects that the arguments reach."""
+    """The ids of the mutable objects that the arguments reach."""
     definitions: list[Any]
     """The user's functions, classes and sentinels, in an order that depends only on the state."""
     function_generators: bytes
@@ -39,9 +42,10 @@ class State(NamedTuple):
 
 
 class StateReader:
-    """Never runs the user's code. What it cannot read has another digest each time.
+    """Digests the state that a call can see, without ever running the user's code.
 
-    `ignored` has the ids of objects whose content is no part of the state.
+    A value that cannot be read gets another digest each time. `ignored` has the ids of objects
+    whose content is no part of the state.
     """
 
     def __init__(self, ignored: Container[int] = ()) -> None:
@@ -71,18 +75,18 @@ class StateReader:
         return [_digest_of(self._walk(value)) for value in values]
 
     def read_all(self) -> dict[str, bytes]:
-        """Returns the `variables` of all of the user's modules that are loaded."""
+        """Returns the digests of the variables in all of the user's modules that are loaded."""
         self._ignored.refresh()
         return _variable_digests(self._read_variables(map(module_variable, own_modules())))
 
     def fits(self, state: State, origin: Mapping[str, bytes]) -> bool:
-        """Whether a process has the same state, given its `read_all` and its `settings`."""
+        """Whether another process has `state`. `origin` has its `read_all` and its `settings`."""
         undefined = _variable_digests([(self._walk(()), StateVariable("", 0, ()))])[""]
         entries = {**state.variables, **state.settings}.items()
         return all(origin.get(name, undefined) == one for name, one in entries if " #" not in name)
 
     def forget(self) -> None:
-        """Until this is called, each variable keeps the digest of its first reading."""
+        """Clears the cache in which each variable keeps the digest of its first reading."""
         self._readings.clear()
         self._layouts.clear()
 
@@ -92,7 +96,7 @@ class StateReader:
     def _read_variables(
         self, first: Iterable[StateVariable], enters_caches: bool = True
     ) -> list[tuple[Reading, StateVariable]]:
-        """Reads them and all that they lead to, and sorts the result by name."""
+        """Reads these variables and all that they lead to, and sorts the result by name."""
         pending, found = list(first), {}
         for variable in pending:
             key = variable.name, variable.place
@@ -110,7 +114,7 @@ def argument_parts(args: Iterable[Any], kwargs: Mapping[str, Any] | None) -> lis
 
 
 def changed_name(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> str:
-    """Returns the name of an entry that differs, or "".
+    """Returns the name of an entry whose digest differs between two readings, or "".
 
     A name that only one side has counts only if both have listed its module or class.
     """
@@ -125,6 +129,8 @@ def changed_name(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> str
 
 
 class _IgnoredIds:
+    """The ids of the objects that are no state: the given ones, and the default generators."""
+
     def __init__(self, given: Container[int]) -> None:
         self._given = given
         self._defaults: set[int] = set()
@@ -145,7 +151,10 @@ def _digest_of(reading: Reading) -> bytes:
 
 
 def _variable_digests(readings: list[tuple[Reading, StateVariable]]) -> dict[str, bytes]:
-    """Several variables have one name if a class was defined twice, or a function was copied."""
+    """Returns one digest for each name among the variables that were read.
+
+    Several variables have one name if a class was defined twice, or a function was copied.
+    """
     digests = collections.defaultdict(set)
     for reading, variable in readings:
         if reading.digest is None:
@@ -159,7 +168,7 @@ def _variable_digests(readings: list[tuple[Reading, StateVariable]]) -> dict[str
 
 
 def _sentinel_sharing(readings: list[tuple[Reading, StateVariable]]) -> dict[str, set[bytes]]:
-    """All sentinels look alike, so an entry says which variables hold the same one."""
+    """Returns an entry that says which variables hold the same sentinel, since all look alike."""
     holders = [
         (variable.name, id(one))
         for reading, variable in readings
@@ -175,7 +184,7 @@ def _sentinel_sharing(readings: list[tuple[Reading, StateVariable]]) -> dict[str
 
 def _definitions_in(readings: list[Reading]) -> list[Any]:
     found = {id(one): one for reading in readings for one in reading.definitions}
-    # A set of them may have any order.
+    # Definitions that were found in a set may come in any order.
     return sorted(found.values(), key=_definition_name)
 
 

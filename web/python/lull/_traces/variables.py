@@ -19,7 +19,7 @@ from lull._traces.ownership import (
 )
 
 ALL_NAMES = "*"
-"""It ends the name of the variable that lists the names in a module or a class."""
+"""The suffix in the name of the variable that lists all names in a module or a class."""
 CACHE_WRAPPER: Any = type(functools.cache(len))
 
 # Python keeps these for itself. Some appear on first use, and others depend on the start method.
@@ -33,11 +33,13 @@ _BOOKKEEPING_NAMES = {
 
 
 class StateVariable(NamedTuple):
+    """A named place that holds state, such as a global, a class attribute or a cache's entry."""
+
     name: str
     place: Hashable
-    """It tells apart the variables of two classes or namespaces that have one name."""
+    """A key that tells apart the variables of two classes or namespaces that have one name."""
     values: tuple[Any, ...]
-    """The tuple is empty if the variable is not defined."""
+    """The values that the variable holds. The tuple is empty if the variable is not defined."""
     is_cache_entry: bool = False
 
 
@@ -109,7 +111,10 @@ def _is_cache_class(value: Any) -> bool:
 
 
 def _library_attribute(owner: Any, name: str) -> Iterator[StateVariable]:
-    """A library's variables count only where the user's code assigns them."""
+    """Yields the variable for an attribute of a module or class that the user's code assigns.
+
+    A library's variables count as state only in that case.
+    """
     if module_namespace(owner):
         yield _global_variable(module_namespace(owner), name)
     elif issubclass(type(owner), type):

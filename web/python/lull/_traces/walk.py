@@ -42,25 +42,35 @@ _CODE_ATTRIBUTES = (
 
 
 class MutableIds(set[int]):
-    """It keeps what the walk has visited alive, so that no temporary object's id is reused."""
+    """The ids of the mutable objects that a walk has met.
+
+    It keeps the visited objects alive, so that no temporary object's id is reused.
+    """
 
     def __init__(self) -> None:
         self.visited: list[Any] = []
 
 
 class Reading:
-    """What a walk from one value has found. `digest` is None if a part of it is unreadable."""
+    """The findings of a walk from one value.
+
+    `digest` is None if part of the value is unreadable.
+    """
 
     def __init__(self) -> None:
         self.digest: bytes | None = None
         self.generators: list[bytes] = []
-        """The digests of its random generators, which `digest` leaves out."""
+        """The digests of the random generators in the value, which `digest` leaves out."""
         self.variables: list[StateVariable] = []
         self.definitions: list[Any] = []
 
 
 class ValueWalk:
-    """`layouts` is a cache by the id of a class. `mutable_ids` collects those that it meets."""
+    """Traverses one value and all that it holds, to produce a `Reading`.
+
+    `layouts` is a cache by the id of a class. `mutable_ids` collects the ids of the mutable objects
+    that the walk meets.
+    """
 
     def __init__(
         self,
@@ -82,7 +92,7 @@ class ValueWalk:
         return self._reading
 
     def _digest(self, root: Any) -> bytes:
-        """Keeps its own stack, since data may be deeper than the recursion limit."""
+        """Digests a value with its own stack, as data may be deeper than the recursion limit."""
         stack: list[Any] = [self._visit(root)]
         digest: bytes | None = None
         while stack:
@@ -107,7 +117,7 @@ class ValueWalk:
         return short_digest(b"ignored") if id(value) in self._ignored else None
 
     def _visit(self, value: Any) -> Any:
-        """A coroutine that yields each part, is sent its digest, and returns that of the whole."""
+        """Yields each part of a value, is sent that part's digest, and returns the whole's."""
         kind, digests = type(unmapped := without_private_mapping(value)), []
         self._depths[id(value)] = len(self._depths)
         parts, cached = self._contents(unmapped)
@@ -172,7 +182,7 @@ class ValueWalk:
             # The closure of `singledispatch` has a cache.
             return [name, dict(vars(function)["registry"])]
         if not is_own_namespace(function.__globals__):
-            # Its closure may hold the user's values, but a library's own may hold its caches.
+            # A library function's closure may hold the user's values, or else the library's caches.
             is_for_user = "<locals>" in name or is_own_namespace({"__name__": function.__module__})
             is_hook = is_lull_module(str(function.__globals__.get("__name__")))
             return [name, *cells] if is_for_user and not is_hook else [name]
@@ -181,7 +191,7 @@ class ValueWalk:
         parts = (function.__code__, *attributes, *cells)
         if "<" in function.__qualname__:
             return [name, *parts]
-        # Its state outlives the call, even if it is one of the arguments.
+        # A named function's state outlives the call, even if the function is an argument.
         label = f"a default or closure of {short_name(name)}()"
         self._reading.variables.append(StateVariable(label, id(function), parts))
         return [name, *cells]
@@ -201,19 +211,28 @@ class ValueWalk:
         self._reading.variables += variables
 
     def _add_cache_entry(self, label: str, key: bytes, cache: Any, entry: Any) -> None:
-        """Its name has its key, so a new entry is a new variable, which is no change."""
+        """Records an entry of a cache as a variable.
+
+        The variable's name includes the key, so a new entry is a new variable, which is no change.
+        """
         name, place = f"{label} #{key[:6].hex()}", (id(cache), id(entry))
         self._reading.variables.append(StateVariable(name, place, (entry,), is_cache_entry=True))
 
 
 def _is_constant(value: Any) -> bool:
-    """A memoized recursion may have millions of such results, which need no digests."""
+    """Whether a cached result is immutable, and so needs no digest.
+
+    A memoized recursion may have millions of such results.
+    """
     parts = value if type(value) in (tuple, frozenset) else [value]
     return all(kind in ATOM_TYPES or issubclass(kind, numbers.Number) for kind in map(type, parts))
 
 
 def _may_be_mutable(kind: type) -> bool:
-    """A library hashes by value only what cannot change, such as a date or a NumPy dtype."""
+    """Whether the instances of a class may change.
+
+    A library hashes by value only what cannot change, such as a date or a NumPy dtype.
+    """
     if kind is object or issubclass(kind, _IMMUTABLE_TYPES):
         return False
     return is_own_class(kind) or kind.__hash__ in (None, object.__hash__)

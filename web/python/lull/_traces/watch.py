@@ -30,7 +30,7 @@ _EVENT_PHRASES = {
     **dict.fromkeys(("winreg.SetValue", "winreg.CreateKey"), "wrote to the registry"),
     "syslog.syslog": "wrote to the system's log",
 }
-# These run a program once, to learn about the machine, or keep a cache of their own on disk.
+# These modules run a program once, to learn about the machine, or keep their own cache on disk.
 _HOUSEKEEPING_MODULE = re.compile(
     r"platform|uuid|ctypes\.util|matplotlib\.font_manager|(.*\.)?loky\.backend\.context"
 )
@@ -39,11 +39,14 @@ _active_watches: list[Watch] = []
 
 
 class Watch:
-    """A context manager for one call. `outputs` are the absolute paths of its declared outputs."""
+    """A context manager that records the traces, written files and printed text of one call.
+
+    `outputs` are the absolute paths of the call's declared outputs.
+    """
 
     def __init__(self, outputs: Sequence[str]) -> None:
         self.trace = ""
-        """The first trace, as a phrase that can follow "a call"."""
+        """The first trace that the call has left, as a phrase that can follow "a call"."""
         self.unshared_path = ""
         """If the trace is a file that the outputs could declare, this is its path."""
         self.written: dict[str, WrittenFile] = {}
@@ -81,7 +84,10 @@ class Watch:
         self.trace = self.trace or phrase
 
     def _record_printed_text(self) -> None:
-        """The stream stays the same object, since a log handler or the call may keep it."""
+        """Hooks `sys.stdout.write`, to keep a copy of what the call prints.
+
+        The stream stays the same object, since a log handler or the call may keep it.
+        """
         if hasattr(sys.stdout, "__dict__"):
             write = sys.stdout.write
 
@@ -108,7 +114,10 @@ class Watch:
 
 @functools.cache
 def _install_audit_hook() -> None:
-    """Python cannot remove the hook, so it returns at once while no call is watched."""
+    """Installs the audit hook that passes events to the innermost active `Watch`.
+
+    Python cannot remove the hook, so it returns at once while no call is watched.
+    """
 
     def on_event(event: str, arguments: tuple[Any, ...]) -> None:
         if _active_watches and (event in PATH_EVENTS or event in _EVENT_PHRASES):

@@ -16,7 +16,7 @@ from lull._transport.runtimes import find_deno, find_node, runtime_install_comma
 
 _NPM_SCRIPT = "web/terminal/lull.mjs"
 _THIS_FILE = pathlib.Path(__file__).absolute()
-# A clone's folder lacks it.
+# This script exists only in the wheel, and not in a clone of the repository.
 _WHEEL_SCRIPT = _THIS_FILE.parent.parent / "_command/terminal/main.js"
 _LINUX_CERTIFICATE_FILES = (
     "/etc/ssl/certs/ca-certificates.crt",
@@ -25,20 +25,25 @@ _LINUX_CERTIFICATE_FILES = (
 
 
 class LullCommand(NamedTuple):
+    """The program and first arguments that start Lull's command line."""
+
     words: list[str]
     is_guess: bool = False
-    """Only running it shows whether Lull is installed."""
+    """Whether only running the command will show if Lull is installed."""
 
 
 def find_command() -> LullCommand | None:
-    """Raises if the wheel's command line has no runtime."""
+    """Returns the command that starts Lull's command line, or None if there is none.
+
+    Raises if the wheel's command line has no runtime.
+    """
     is_single_file = __name__ == PACKAGE
     for installed in find_programs("lull", path_folders()):
         # A wheel's `lull` would come back here, so a package accepts only npm's link or batch file.
         if is_single_file or os.path.realpath(installed).lower().endswith((".mjs", ".cmd")):
             return LullCommand([installed])
     node = find_node()
-    # npx finds these too, but takes longer to start than the gateway itself.
+    # npx finds this script too, but takes longer to start than the gateway itself.
     if node and (script := _npm_script()):
         return LullCommand([node, str(script)])
     if not is_single_file and _WHEEL_SCRIPT.is_file():
@@ -50,13 +55,17 @@ def find_command() -> LullCommand | None:
             "unreachable",
         )
     if npx := find_program("npx"):
-        # It must not look for this name in the registry.
+        # npx must not look for this name in the registry.
         return LullCommand([npx, "--no", "--offline", "lull"], is_guess=True)
     return None
 
 
 def command_environment() -> dict[str, str]:
-    """The command may be a script, which searches for Node in turn."""
+    """Returns the environment in which to run Lull's command line.
+
+    The command may be a script that searches for Node in turn, so the working folder is kept out of
+    that search.
+    """
     return {
         **_system_certificate_settings(),
         **os.environ,
@@ -67,16 +76,19 @@ def command_environment() -> dict[str, str]:
 
 
 def _system_certificate_settings() -> dict[str, str]:
-    """Unlike browsers, Node and Deno trust only their own lists of authorities by default."""
+    """Returns the environment variables that make Node and Deno trust the system's certificates.
+
+    Unlike browsers, they trust only their own lists of authorities by default.
+    """
     settings = {"NODE_USE_SYSTEM_CA": "1", "DENO_TLS_CA_STORE": "mozilla,system"}
-    # Node before 22.19 ignores that setting.
+    # Node before 22.19 ignores NODE_USE_SYSTEM_CA.
     files = (os.environ.get("SSL_CERT_FILE", ""), *_LINUX_CERTIFICATE_FILES)
     file = next(filter(os.path.isfile, files), None)
     return settings if file is None else {**settings, "NODE_EXTRA_CA_CERTS": file}
 
 
 def missing_command(site: str) -> str:
-    """`site` is an origin, or a placeholder for one."""
+    """Returns advice on installing the command line. `site` is an origin, or a placeholder."""
     return (
         "this copy of Lull has no command line. Install the one from your site, which has it:\n"
         f'  pip install "lull[deno] @ {site}/lull-0.5.0-py3-none-any.whl"\n'
@@ -85,7 +97,7 @@ def missing_command(site: str) -> str:
 
 
 def run_command() -> NoReturn:
-    """The wheel's `lull`."""
+    """Runs the command line with this process's arguments. This is the wheel's `lull` program."""
     try:
         command = find_command()
         # npx might find this very program.
@@ -97,16 +109,16 @@ def run_command() -> NoReturn:
     # Python jobs take their packages from this environment.
     environment = {"PYTHON": sys.executable, **command_environment()}
     if sys.platform == "win32":
-        # It cannot replace a process. Ctrl-C reaches both, and is for the command to handle.
+        # Windows cannot replace a process. Ctrl-C reaches both, and the command must handle it.
         signal.signal(signal.SIGINT, lambda *_: None)
         sys.exit(subprocess.call(words, env=environment))
     os.execve(words[0], words, environment)
 
 
 def _npm_script() -> pathlib.Path | None:
-    """In the npm project around the working folder, or around this file and its environment.
+    """Returns the npm package's script, if the working folder or this file is in a project with it.
 
-    Donors can write neither node_modules nor package.json.
+    The script can be trusted, because donors can write neither node_modules nor package.json.
     """
     for start in (pathlib.Path.cwd(), _THIS_FILE.parent):
         for folder in (start, *start.parents):

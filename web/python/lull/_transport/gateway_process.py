@@ -29,14 +29,15 @@ def advertised_gateway(folder: pathlib.Path | None = None) -> str | None:
 
 
 def start_gateway(site: str, is_named: bool, is_local: bool, certificate: str | None = None) -> str:
-    """Returns its address. It exits when this process closes its standard input.
+    """Starts a gateway for this process, and returns its address.
 
-    Unless the user has named the site, the gateway computes on this machine if none is running.
+    The gateway exits when this process closes the gateway's standard input. Unless the user has
+    named the site, the gateway computes on this machine if no site is running.
     """
     if not (command := find_command()):
         raise _start_failure(_missing_command_advice(site))
     print("lull: starting the gateway", file=sys.stderr)
-    # A settings folder of its own keeps its address from other programs, which may outlive it.
+    # Its own settings folder hides the gateway's address from programs that may outlive it.
     folder = pathlib.Path(tempfile.mkdtemp(prefix="lull-"))
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     identity = os.environ.get("LULL_IDENTITY") or str(config_folder() / "identity")
@@ -74,7 +75,10 @@ def start_gateway(site: str, is_named: bool, is_local: bool, certificate: str | 
 
 
 def _shielded_from_ctrl_c() -> dict[str, Any]:
-    """Options of Popen. After Ctrl-C, the gateway is still needed to cancel the job."""
+    """Returns the options of `Popen` that keep Ctrl-C from reaching the gateway.
+
+    After Ctrl-C, the gateway is still needed to cancel the job.
+    """
     if sys.platform == "win32":
         return {"creationflags": subprocess.CREATE_NEW_PROCESS_GROUP}
     return {"start_new_session": True}

@@ -12,7 +12,10 @@ def path_folders() -> list[str]:
 
 
 def find_programs(name: str, folders: Sequence[str]) -> Iterator[str]:
-    """On Windows, shutil.which would try the working folder first, and accept a lull.py."""
+    """Yields each executable with this name in the folders.
+
+    On Windows, `shutil.which` would try the working folder first, and accept a lull.py.
+    """
     names = (f"{name}.exe", f"{name}.cmd") if sys.platform == "win32" else (name,)
     paths = (os.path.join(folder, file) for file in names for folder in folders)
     return (path for path in paths if os.path.isfile(path) and os.access(path, os.X_OK))

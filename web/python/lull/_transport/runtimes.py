@@ -13,7 +13,7 @@ import sysconfig
 from lull._transport.programs import find_programs, path_folders
 
 _DENO_VERSION_MIN = (2, 9)
-# Deno is to load no settings of the working folder, and nothing from the network.
+# These flags keep Deno from loading the working folder's settings, or code from the network.
 _DENO_FLAGS = (
     "--allow-all",
     "--no-config",
@@ -25,7 +25,7 @@ _VERSION_TIMEOUT_SECONDS = 30
 
 
 def find_node() -> str | None:
-    """One that satisfies `engines` in package.json."""
+    """Returns the path of a Node that satisfies `engines` in package.json, or None."""
     for path in find_programs("node", _runtime_folders()):
         version = _runtime_version(path)
         if (20, 19) <= version < (21, 0) or version >= (22, 12):
@@ -34,7 +34,7 @@ def find_node() -> str | None:
 
 
 def find_deno() -> list[str] | None:
-    """The words that come before a script."""
+    """Returns the command that runs a script on a recent enough Deno, or None."""
     for path in find_programs("deno", _runtime_folders()):
         if _runtime_version(path) >= _DENO_VERSION_MIN:
             return [path, "run", *_DENO_FLAGS]
@@ -42,7 +42,7 @@ def find_deno() -> list[str] | None:
 
 
 def runtime_install_command() -> str:
-    # PyPI has no Deno for these two.
+    # PyPI has no Deno for Windows on ARM or for Alpine.
     if sysconfig.get_platform() == "win-arm64":
         return "winget install OpenJS.NodeJS.LTS"
     if os.path.exists("/etc/alpine-release"):
@@ -61,7 +61,10 @@ def runtime_install_command() -> str:
 
 
 def _runtime_folders() -> list[str]:
-    """The PATH, and where conda and pip put programs, since an environment may not be activated."""
+    """Returns the folders of the PATH, and those where conda and pip put programs.
+
+    The latter are needed because an environment may not be activated.
+    """
     user_scheme = f"{os.name}_user"
     if sys.platform == "darwin" and sysconfig.get_config_var("PYTHONFRAMEWORK"):
         user_scheme = "osx_framework_user"
@@ -74,7 +77,10 @@ def _runtime_folders() -> list[str]:
 
 
 def _runtime_version(program: str) -> tuple[int, ...]:
-    """Empty for a program that does not run, such as a version manager's unused shim."""
+    """Returns the major and minor version of Node or Deno.
+
+    The tuple is empty if the program does not run, such as a version manager's unused shim.
+    """
     try:
         output = subprocess.run(
             [program, "--version"],

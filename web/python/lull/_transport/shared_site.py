@@ -13,14 +13,19 @@ _CONNECT_TIMEOUT_SECONDS = 2
 
 
 class SharedSite(NamedTuple):
+    """The address and invite link of the site that `lull share` is serving."""
+
     origin: str
     link: Sensitive
     certificate: str | None
-    """The fingerprint of a self-signed one."""
+    """The fingerprint of the site's certificate, if that is self-signed."""
 
 
 def find_shared_site() -> SharedSite | None:
-    """A killed `lull share` leaves its file, so the file counts only while its port is open."""
+    """Returns the site that this user's `lull share` is serving, or None.
+
+    A killed `lull share` leaves its file, so the file counts only while its port is open.
+    """
     try:
         site = json.loads((config_folder() / "shared-site.json").read_bytes())
         url = urllib.parse.urlsplit(site["link"])

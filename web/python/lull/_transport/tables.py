@@ -18,7 +18,7 @@ _NO_TABLE_READER = (
 
 
 def read_table(description: dict[str, Any]) -> list[Any]:
-    """The rows of `Inputs.description`, as a donor's function gets them."""
+    """Returns the rows of the table in an `Inputs.description`, as a donor's function gets them."""
     request = dump_fields(description)
     if not (command := find_command()):
         raise LullError(_NO_TABLE_READER, "unreachable")

@@ -12,7 +12,7 @@ from typing import Any
 
 from lull_worker.notices import is_user_code, is_user_frame
 
-# How many references away from a variable a value is still found.
+# A value is still found if it is this many references away from a variable.
 _REACH = 4
 _NO_FALL_THROUGH = ("RETURN_VALUE", "RERAISE", "RAISE_VARARGS", "JUMP_FORWARD", "JUMP_BACKWARD")
 
@@ -26,7 +26,7 @@ def values_read_later(frame: FrameType | None) -> Iterator[Any]:
 
 
 def within_reach(values: list[Any]) -> Iterator[Any]:
-    """With their elements and attributes, and the variables that functions among them read."""
+    """Yields the values, their elements and attributes, and the variables their functions read."""
     for _ in range(_REACH):
         yield from values
         values = list({id(part): part for one in values for part in _referents_of(one)}.values())
@@ -49,7 +49,7 @@ def variable_in(frame: FrameType, name: str) -> Any:
 
 @functools.cache
 def steps_by_offset(code: CodeType) -> dict[int, tuple[Any, list[tuple[str, str]]]]:
-    """Each instruction, with its accesses of variables: "LOAD" or "STORE", and a name."""
+    """Maps each offset to its instruction and its accesses: "LOAD" or "STORE", and a name."""
 
     def accesses(step: Any) -> list[tuple[str, str]]:
         kinds = re.findall("(LOAD|STORE)_(?:FAST|DEREF|GLOBAL|NAME)", step.opname)
@@ -60,12 +60,12 @@ def steps_by_offset(code: CodeType) -> dict[int, tuple[Any, list[tuple[str, str]
 
 @functools.cache
 def _live_variables(code: CodeType, offset: int) -> set[str]:
-    """Those that some path from that instruction reads before it assigns them."""
+    """Returns the variables that some path from an instruction reads before it assigns them."""
     steps = steps_by_offset(code)
     following = dict(zip(steps, list(steps)[1:]))
     handlers = vars(dis.Bytecode(code))["exception_entries"]
     live: set[str] = set()
-    # By offset, what every path so far has assigned on its way there.
+    # This maps an offset to the variables that every path so far has assigned on its way there.
     seen: dict[int, set[str]] = {}
     paths: list[tuple[int, set[str]]] = [(max(at for at in steps if at <= offset), set())]
     while paths:

@@ -11,7 +11,7 @@ import itertools
 from types import BuiltinMethodType, MethodType
 from typing import Any, Callable
 
-# They are odd and have no pattern, so that every high bit varies.
+# These multipliers are odd and have no pattern, so that every high bit varies.
 _MULTIPLIERS = (0x1E3779B97F4A7C15, 0x3F58476D1CE4E5B9)
 _TRIAL_ARGUMENT_TYPES = (int, float, str, slice, range, type, type(None), type(...))
 
@@ -24,7 +24,10 @@ def keeps_low_bits(
     is_wrapped: Callable[[Any], object],
     bits: int,
 ) -> bool:
-    """Only the low `bits` of a wrapped argument are right. `keywords` name the last arguments."""
+    """Whether the low bits of a NumPy call's result are independent of its arguments' lost bits.
+
+    Only the low `bits` of a wrapped argument are right. `keywords` name the last arguments.
+    """
     owner = function.__self__ if type(function) in (BuiltinMethodType, MethodType) else None
     if isinstance(owner, (numpy.ndarray, numpy.generic, numpy.ufunc)):
         function, args = getattr(type(owner), function.__name__), [owner, *args]
@@ -56,7 +59,10 @@ def keeps_low_bits(
         return result
 
     def scrambler(multiplier: int, offset: int, step: int) -> Callable[[Any], Any]:
-        """Without a step, equal values stay equal. The opposite sign reverses their order."""
+        """Returns a function that makes up high bits for an array.
+
+        Without a step, equal values stay equal. The opposite sign reverses their order.
+        """
         return lambda wide: (
             multiplier
             * (
@@ -81,8 +87,8 @@ def keeps_low_bits(
 
 
 def _is_repeatable(function: Any) -> bool:
-    """Whether it is one of NumPy's functions or methods, other than those that draw numbers."""
-    # Lull has wrapped some of them.
+    """Whether a callable is one of NumPy's functions or methods, and draws no random numbers."""
+    # Lull has wrapped some of NumPy's functions.
     original = inspect.unwrap(function)
     owner = getattr(original, "__objclass__", original)
     module = str(getattr(owner, "__module__", type(owner).__module__))

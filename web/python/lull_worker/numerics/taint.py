@@ -1,5 +1,8 @@
 """Follows wrapped values through the user's code until their mask, and notices any other use.
 
+A value has wrapped if it overflowed a donor's 32-bit integer, so that only its low bits are right.
+A mask, such as `& 0xFFFF`, discards the other bits.
+
 NumPy has no hook for reading an array. So each instruction is mirrored, before it runs, on a shadow
 stack that knows which operands come from wrapped values. The opcodes are those of CPython 3.14.
 """
@@ -31,14 +34,14 @@ from lull_worker.numerics.later_reads import (
 from lull_worker.numerics.low_bits import keeps_low_bits
 from lull_worker.numerics.native import Native
 
-# These keep low bits right, or may be the mask. Any other call of NumPy is judged by a trial.
+# These operations keep low bits right, or may be the mask. A trial judges any other NumPy call.
 _TAINTING_OPERATORS = ("+", "-", "*", "**", "^", "|", "<<", ">>", "&", "%")
 _TAINTING_UFUNCS = re.compile("add|subtract|multiply|bitwise_(and|x?or)|.*_shift|remainder")
 _TAINTING_NAMES = (
     *("asarray", "astype", "copy", "flat", "flatten", "ravel", "reshape", "sum", "T"),
     *("enumerate", "reversed", "zip"),
 )
-# These do not look at the elements. No checkpoint is saved while a mask is due.
+# These names do not look at an array's elements. No checkpoint is saved while a mask is due.
 _BLIND_NAMES = (
     *("dtype", "ndim", "shape", "size", "len", "isinstance", "type", "checkpoint"),
     *("empty_like", "ones_like", "zeros_like", "itemsize", "nbytes"),
@@ -47,25 +50,33 @@ _TAINTING_OPCODES = ("GET_ITER", "UNARY_INVERT", "UNARY_NEGATIVE", "UNPACK_SEQUE
 _BLIND_OPCODES = re.compile("POP_TOP|IS_OP|POP_JUMP_IF.*NONE")
 _RESULTLESS_OPCODES = re.compile("STORE|POP|DELETE|JUMP|NOP|NOT_|EXTENDED|LIST|DICT|MAP|SET_[AU]")
 _MASKING_UFUNCS = {"&": "bitwise_and", "%": "remainder"}
-# CPython has one object for each, so its identity cannot carry a taint.
+# CPython has one object for each of these integers, so its identity cannot carry a taint.
 _SHARED_INTEGERS = range(-5, 257)
 _CONTAINERS = (tuple, list, dict)
-# One that CPython does not reserve.
+# CPython does not reserve this tool id of `sys.monitoring`.
 _MONITORING_TOOL = 4
 # A shadow stack holds real values where they can be had without effects, else this or a `Tainted`.
 _CLEAN = object()
 
 
 class Tainted(NamedTuple):
+    """The shadow of a value that was computed from wrapped integers."""
+
     bits: int
-    """How many low bits are right."""
+    """The number of the value's low bits that are right."""
     sources: frozenset[int]
-    """The ids of the wrapped arrays that it comes from."""
+    """The ids of the wrapped arrays that the value comes from."""
     is_converted: bool = False
-    """Whether it may be a Python int, because `int()` or `item()` was on its way."""
+    """Whether the value may be a Python int, because it has passed through `int()` or `item()`."""
 
 
 class TaintTracker:
+    """Mirrors the user's bytecode, and calls `on_use` if it uses a wrapped value before its mask.
+
+    `wrap_in(value, key)` is None unless `value[key]` has wrapped elements. `try_mask(ufunc_name,
+    operand, taint, frame)` tells whether an operation is the mask.
+    """
+
     def __init__(
         self,
         native: Native,
@@ -73,10 +84,6 @@ class TaintTracker:
         on_use: Callable[[], None],
         try_mask: Callable[[str, Any, Tainted, FrameType], bool],
     ) -> None:
-        """`wrap_in(value, key)` is None unless `value[key]` has wrapped elements.
-
-        `try_mask(ufunc_name, operand, taint, frame)` tells whether an operation is the mask.
-        """
         self._native, self._numpy = native, native.numpy
         self._wrap_in, self._on_use, self._try_mask = wrap_in, on_use, try_mask
         self._monitoring = vars(sys)["monitoring"]
@@ -94,17 +101,17 @@ class TaintTracker:
     def stop(self) -> None:
         self._monitoring.set_events(_MONITORING_TOOL, 0)
         self._stacks: dict[FrameType, list[Any]] = {}
-        # By id: values that were computed from wrapped ones, which masking those does not change.
+        # This holds, by id, values computed from wrapped ones. Masking those does not change them.
         self._copies: dict[int, tuple[Any, Tainted]] = {}
-        # Shadows of the variables whose values appear at the next instruction of that code.
+        # These are the shadows of variables whose values appear at their code's next instruction.
         self._assigned: dict[CodeType, dict[str, Any]] = {}
-        # The same for an attribute or an element: how to get it, its owner, its key and its shadow.
+        # A pending store to an attribute or element has a getter, an owner, a key and a shadow.
         self._stored: list[tuple[Any, ...]] = []
         # What NumPy does inside a call that has passed its trial is neither a mask nor a use.
         self._is_call_tried = False
 
     def of_operation(self, frame: Any, *operands: Any) -> Tainted | None:
-        """The taint of what the frame's running instruction computes."""
+        """Returns the taint of the value that the frame's running instruction computes."""
         if self._is_call_tried:
             return None
         return self._taint_of(self._derive(*self._stacks.get(frame, [])[-1:], *operands))
@@ -150,18 +157,21 @@ class TaintTracker:
         return _CLEAN
 
     def _keep(self, *shadows: Any) -> None:
-        """A real value is recognised wherever it is kept, but the trail of a shadow would end."""
+        """Counts it as a use if a tainted shadow is stored where it cannot be followed.
+
+        A real value is recognised wherever it is kept, but the trail of a shadow would end.
+        """
         self._use(*(one for one in shadows if type(one) is Tainted))
 
     def _mark(self, value: Any, shadow: Any) -> None:
         if type(value) is int and type(shadow) is Tainted:
-            # Without a conversion, it is a count, such as the index from `enumerate(x)`.
+            # Without a conversion, the int is a count, such as the index from `enumerate(x)`.
             if not shadow.is_converted:
                 return
             if value in _SHARED_INTEGERS:
                 return self._on_use()
         if type(shadow) is Tainted and shadow != self._wrap_in(value, ...):
-            # Those that only this table and `getrefcount` refer to have been dropped by the code.
+            # The code has dropped the values that only this table and `getrefcount` refer to.
             kept = self._copies.items()
             self._copies = {key: copy for key, copy in kept if sys.getrefcount(copy[0]) > 2}
             self._copies[id(value)] = value, shadow
@@ -206,12 +216,12 @@ class TaintTracker:
         elif name == "FOR_ITER":
             stack.append(self._derive(*stack[-1:]))
         elif name == "POP_ITER":
-            # With the element that the last FOR_ITER did not produce.
+            # This also drops the element that the last FOR_ITER did not produce.
             del stack[-2:]
         elif name == "LOAD_ATTR":
             [owner] = _pop_operands(stack, 1)
             if effect and self._taint_of(owner) and step.argval not in _TAINTING_NAMES:
-                # The call of this method decides.
+                # Whether this is a use is decided when the method is called.
                 stack += [_CLEAN, owner]
             else:
                 stack += [self._attribute(owner, step.argval), *[None] * effect]
@@ -225,7 +235,11 @@ class TaintTracker:
             stack += [self._result(step, operands, frame)] * results
 
     def _real_operands(self, frame: FrameType, shadows: list[Any]) -> list[Any]:
-        """NumPy's values get the taint of their shadows. Of any other, a tainted shadow stays."""
+        """Returns the real operands behind the shadows on top of a frame's stack.
+
+        NumPy's values get the taint of their shadows. For any other value, a tainted shadow is
+        returned in its place.
+        """
         values = self._native.operands(frame, len(shadows))
         for at, (value, shadow) in enumerate(zip(values, shadows)):
             if isinstance(value, (self._numpy.ndarray, self._numpy.generic)):
@@ -294,7 +308,10 @@ class TaintTracker:
         return _CLEAN if _BLIND_OPCODES.match(name) else self._use(*operands)
 
     def _masks_scalar(self, operator: str, shadows: list[Any], frame: FrameType) -> bool:
-        """Only arrays and scalars of 32 bits report their own masks."""
+        """Whether an operation on Python's or 64-bit integers is the mask of a tainted value.
+
+        Only arrays and scalars of 32 bits report their own masks.
+        """
         if operator not in _MASKING_UFUNCS or (taint := self._derive(*shadows)) is _CLEAN:
             return False
         values = self._native.operands(frame, 2)
@@ -361,7 +378,10 @@ class TaintTracker:
         receiver: Any,
         *args: Any,
     ) -> Any:
-        """`otherwise` gives the result if a tainted value goes to a function that is not known."""
+        """Returns the shadow of a call's result.
+
+        `otherwise` gives the result if a tainted value goes to a function that is not known.
+        """
         if type(function) is MethodType:
             function, receiver = function.__func__, function.__self__
         args = args if receiver is None else (receiver, *args)
@@ -398,5 +418,5 @@ class TaintTracker:
 
 
 def _pop_operands(stack: list[Any], count: int) -> list[Any]:
-    """A shadow stack lacks what was pushed before the wrap."""
+    """Pops `count` shadows. Those from before the wrap are missing, and count as clean."""
     return [stack.pop() if stack else _CLEAN for _ in range(count)][::-1]
