@@ -1,6 +1,7 @@
-"""Eight local cores beside donated ones, in virtual time, by the client's own rules and costs.
+"""Simulates eight local cores beside donated ones, by the client's own rules and costs.
 
-Those costs are taken from the local cores. Donors have a fifth to three fifths of native speed.
+Time is virtual, and the costs are taken from the local cores. Donors have a fifth to three fifths
+of native speed.
 """
 
 from __future__ import annotations
@@ -14,14 +15,14 @@ from lull._local import payoff
 PROCESSES = 8
 CALLS, MEAN_SECONDS, BYTES_PER_CALL = 2000, 5, 1000
 DONOR_START_SECONDS = 10
-# With 2 000 calls, these of the donors' results are set aside and computed here too.
+# With 2 000 calls, the donors' results with these numbers are checked by a local run.
 SAMPLES = {1, 16, 32, 128, 512}
 SEEDS = 30
 
 
 def finish_time(costs: list[float], speeds: list[float]) -> float:
     rules, front, back = payoff.Payoff(), 0, len(costs) - 1
-    free = [(0.0, 0.0)] * PROCESSES  # By time, with a donor's speed or else zero.
+    free = [(0.0, 0.0)] * PROCESSES  # Each core has a time, and a speed if it is donated.
     returns: dict[int, float] = {}
     owed, asked_at, end = 0.0, None, 0.0
     while free:

@@ -51,7 +51,11 @@ def groups(seed: int) -> float:
 
 
 def timed(work: Callable[[int], float], seed: int) -> dict[str, float]:
-    """A log would be a trace. Lull's check stays on, and skips the times of scikit-learn's fits."""
+    """Runs the work, and returns its value with the CPU time that it took natively.
+
+    A log of the times would be a trace. Lull's check stays on, and skips the times because they are
+    named like those of scikit-learn's fits.
+    """
     began = time.process_time()
     value = work(seed)
     seconds = 0 if sys.platform == "emscripten" else time.process_time() - began
@@ -59,7 +63,7 @@ def timed(work: Callable[[int], float], seed: int) -> dict[str, float]:
 
 
 def family_mebibytes() -> float:
-    """The proportional set size of this process and its children. Zero except on Linux."""
+    """Returns the proportional set size of this process and its children, or zero outside Linux."""
     kibibytes = 0
     for folder in pathlib.Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError, IndexError):
@@ -106,7 +110,7 @@ def computing(work: Callable[[int], float], seconds: int, pools: int = 1) -> str
 
 
 def trivial(method: str, repeats: int) -> str:
-    """Reports the fastest of the runs, which take turns."""
+    """Times both pools in turns on trivial calls, and reports the fastest run of each."""
     turns = [
         [run_pools(create, method, abs, [range(100_000)]) for create in POOLS]
         for _ in range(repeats)

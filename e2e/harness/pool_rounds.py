@@ -18,7 +18,7 @@ def wait(n: int, seconds: float) -> int:
 
 
 def gateway_seconds() -> float:
-    """The CPU time of this process's children. Zero except on Linux."""
+    """Returns the CPU time of this process's children, or zero outside Linux."""
     ticks = 0
     for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
         with contextlib.suppress(OSError):

@@ -1,4 +1,4 @@
-// A laptop without Node, in a network namespace with an uplink of 10 Mbit/s.
+// Simulates a laptop without Node, in a network namespace with an uplink of 10 Mbit/s.
 import { execSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ export class Laptop {
     mkdirSync(home);
     symlinkSync('/usr/bin/ssh', join(folder, 'venv/bin/ssh'));
     this.shell = new Shell(home);
-    // The last two keep the site from naming outside services, which no test may contact.
+    // The last two settings keep the site from naming outside services, which no test may contact.
     this.#environment = [
       `PATH=${folder}/venv/bin`,
       `HOME=${home}`,
@@ -55,7 +55,7 @@ export class Laptop {
     run(`ip netns exec ${namespace} ss --tcp --kill dport = ${sshPort}`);
   }
 
-  /** Without a direct route to donors, all traffic takes the tunnel. */
+  /** Blocks UDP, so that there is no direct route to donors, and all traffic takes the tunnel. */
   blockUdp(): void {
     run(`ip -n ${namespace} rule add to ${serviceAddress} ipproto udp blackhole`);
   }
@@ -70,7 +70,9 @@ export class Laptop {
     run(`ip -n ${namespace} link set wifi up`);
   }
 
-  /** Stopped first, no process can react to the end of another. */
+  /**
+   * Kills the laptop's processes. All are stopped first, so that none can react to another's end.
+   */
   losePower(): void {
     this.#signal('SIGSTOP');
     this.#signal('SIGKILL');
@@ -81,7 +83,7 @@ export class Laptop {
       try {
         process.kill(Number(id), signal);
       } catch {
-        // It has ended since the listing.
+        // The process has ended since the listing.
       }
   }
 }

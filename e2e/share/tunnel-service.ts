@@ -1,4 +1,4 @@
-// A tunnel service in this network namespace: a real sshd, behind nginx with a certificate of an
+// Runs a tunnel service in this namespace: a real sshd, behind nginx with a certificate of an
 // authority that only the system's store has.
 import { execSync, spawn } from 'node:child_process';
 import { createHash, X509Certificate } from 'node:crypto';

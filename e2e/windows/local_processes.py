@@ -1,4 +1,4 @@
-"""Runs on Windows, where a pool with local=True cannot fork."""
+"""Checks pools with local=True on Windows, where they cannot fork."""
 
 import os
 import pathlib

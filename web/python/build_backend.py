@@ -1,4 +1,4 @@
-"""Builds the wheel for pip and uv (PEP 517). With its command line, only npm can build it."""
+"""Builds the wheel for pip and uv (PEP 517). Only npm can build one that has the command line."""
 
 from __future__ import annotations
 
@@ -22,6 +22,6 @@ def build_wheel(wheel_directory: str, *arguments: Any, **options: Any) -> str:
         (wheel,) = _ROOT.glob("dist/site/lull-*.whl")
         shutil.copy(wheel, wheel_directory)
         return wheel.name
-    # It can still use the npm package, or a running gateway.
+    # Such a wheel can still use the npm package, or a running gateway.
     print("warning: npm could not build Lull, so this wheel has only the client.", file=sys.stderr)
     return str(buildapi.build_wheel(wheel_directory, *arguments, **options))

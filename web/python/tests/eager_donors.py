@@ -18,7 +18,10 @@ def forget_accounts(patch):
 
 
 def ask_eagerly(patch, rows, waits_for_answers=True, needs_warm_worker=True):
-    """Workers begin once a pool has `rows` calls. With one process, the first three run here."""
+    """Patches the client so that it asks donors for any work.
+
+    Workers begin once a pool has `rows` calls. With one process, the first three calls run locally.
+    """
     forget_accounts(patch)
     patch(Payoff, "knows_pace", lambda *_: True)
     patch(Payoff, "repays_start", lambda *_: True)

@@ -1,4 +1,4 @@
-"""The five front ends behind one interface: a context manager that yields a `map`."""
+"""Puts the five front ends behind one interface: a context manager that yields a `map`."""
 
 import concurrent.futures
 import contextlib

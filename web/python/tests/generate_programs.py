@@ -8,7 +8,10 @@ ITEMS = 24
 
 
 class Feature(NamedTuple):
-    """Code for each part of a program. `rare` is true for one item, and `value` is returned."""
+    """One behaviour of a generated program, as the code that it adds to each part.
+
+    In that code, `rare` is true for one item. The call returns `value`.
+    """
 
     value: str = "None"
     module: str = ""
@@ -16,7 +19,7 @@ class Feature(NamedTuple):
     call: str = ""
 
 
-# Donors must help with a program that has only these.
+# Donors must help with a program that has only these features.
 PURE = {
     "global": Feature("TABLE[n % 3]", "TABLE = [5, 'six', 7.5]"),
     "initialized global": Feature("offset + n", initializer="global offset; offset = given"),
@@ -151,7 +154,7 @@ if __name__ == "__main__":
 
 
 class Program(NamedTuple):
-    """It has one worker, so that the standard pool gives one answer."""
+    """A generated program. It has one worker, so that the standard pool gives one answer."""
 
     source: str
     is_pure: bool

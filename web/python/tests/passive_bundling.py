@@ -1,4 +1,4 @@
-"""The part of test_passive_bundles.py that runs in a worker, on the oldest Python too."""
+"""Holds the part of test_passive_bundles.py that runs in a worker, on the oldest Python too."""
 
 import base64
 import json
@@ -28,7 +28,7 @@ def passive_bundle(function, *args):
 
 
 def job_for(function, *args):
-    """Describes the call in JSON, beside the answer of this process."""
+    """Describes a job for the call in JSON, with the result that the call has in this process."""
     bundle, item, imported = passive_bundle(function, *args)
     job = {
         "code": worker_call("refuse_differences") + bundle.code,

@@ -1,4 +1,4 @@
-"""The Python clients of earlier releases, taken from the git history."""
+"""Unpacks the Python clients of earlier releases from the git history."""
 
 import pathlib
 import subprocess
@@ -8,7 +8,7 @@ COMMITS = {"0.4.0": "a7f4a54a", "0.5.0": "14d5c3e6", "format 21": "2c9f71ec"}
 
 
 def client_of(release, folder):
-    """Returns the entry of PYTHONPATH that has it. An earlier one is unpacked below `folder`."""
+    """Returns the PYTHONPATH entry of a release's client. A past one is unpacked below `folder`."""
     if release == "today":
         return TODAY
     if not (target := folder / release).exists():

@@ -1,4 +1,4 @@
-"""One table of behaviours, run over all five front ends, with and without local=True."""
+"""Runs one table of behaviours over all five front ends, with and without local=True."""
 
 import functools
 import pathlib
@@ -30,7 +30,8 @@ pytestmark = pytest.mark.parametrize("front_end", FRONT_ENDS)
 on_each_side = pytest.mark.parametrize("local", [False, True])
 
 RELEASED_DEFAULTS = {
-    # an exception, printed text, hidden files, an undeclared output
+    # The columns say what becomes of an exception, printed text, hidden files and an undeclared
+    # output.
     lull_map: (lull.ItemError, "", "sent", "passes"),
     pool: (KeyError, "hello\n", "omitted", "fails"),
     executor: (KeyError, "hello\n", "sent", "passes"),
@@ -41,7 +42,7 @@ RELEASED_DEFAULTS = {
 
 @pytest.fixture
 def side(front_end, local, open_gateway, monkeypatch):
-    """The front end on donors alone, or with one local process that donors help."""
+    """Returns the front end on donors alone, or with one local process that donors help."""
     ask_eagerly(monkeypatch.setattr, 1, needs_warm_worker=False)
     return functools.partial(front_end, local=True, processes=1) if local else front_end
 
@@ -212,7 +213,7 @@ def test_an_interrupt_cancels_the_calls(front_end, manual):
 
 
 def interrupt_when_running(gateway):
-    """Once the main thread has submitted the job and waits for it."""
+    """Interrupts the main thread once it has submitted the job and waits for it."""
 
     def is_waiting():
         frames = traceback.walk_stack(sys._current_frames()[threading.main_thread().ident])

@@ -33,7 +33,10 @@ def taken(notices):
 
 
 def launch_with_one_loky_worker(script, source):
-    """A second one might overtake the donor. Like cloudpickle 3.1.3, this names no source file."""
+    """Runs a joblib script with one loky worker, since a second one might overtake the donor.
+
+    As with cloudpickle 3.1.3, the script's functions name no source file.
+    """
     prelude = """
         import joblib
         executor = joblib.executor.get_memmapping_executor

@@ -22,7 +22,7 @@ exec(compile(open(__file__ := "main.py").read(), __file__, "exec"))
 
 
 def run_program(source, folder, *arguments):
-    """Returns what it prints and the files that it leaves, and apart from those Lull's notices."""
+    """Runs a program, and returns its output and files, and separately Lull's notices."""
     for name, text in {**FILES, "main.py": source}.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(text)

@@ -14,7 +14,7 @@ ROOT = pathlib.Path(__file__).parents[3]
 PAGES = [ROOT / "README.md", *ROOT.glob("docs/start/*.md"), *ROOT.glob("docs/guides/*.md")]
 BLOCK = re.compile(r"^```python\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?", re.M | re.S)
 REPLACED_POOL = re.compile(r"lull\.Pool\(.*\)( as pool:)  # was multiprocessing\.Pool\(\)")
-# Around a block that is no whole script.
+# This template surrounds a block that is not a whole script.
 FRAGMENT = """
 import lull
 rows = range(5)

@@ -1,4 +1,4 @@
-"""Whether donors get this environment's version of a package, or the site's."""
+"""Tests whether donors get this environment's version of a package, or the site's."""
 
 import datetime
 import io
@@ -25,7 +25,7 @@ def new_process(monkeypatch):
 
 
 def site_with(compiled=(), pure=(), ask=None):
-    """Each package is "name version requirement..."."""
+    """Describes a site with these packages, each given as "name version requirement..."."""
     entries = {
         line.split()[0]: (line in compiled, *line.split()[1:]) for line in (*compiled, *pure)
     }
@@ -189,7 +189,7 @@ def test_a_job_that_uses_a_compiled_module_gets_the_sites_build(network, script,
 
 @pytest.fixture
 def system_zone(tmp_path, monkeypatch):
-    """Vancouver is five hours ahead for `zoneinfo`, and six in the system's folder."""
+    """Puts Vancouver five hours ahead for `zoneinfo`, and six in the system's folder."""
     header = b"TZif" + bytes(16) + struct.pack(">6l", 0, 0, 0, 0, 1, 4)
     for folder, hours in ("conda", 5), ("system", 6):
         (tmp_path / folder / "America").mkdir(parents=True)

@@ -1,4 +1,4 @@
-"""Which libraries a job lets donors import before it loads."""
+"""Tests which libraries a job lets donors import before it loads."""
 
 import re
 import sys
@@ -28,11 +28,11 @@ def preloads_of(code):
         ("from sklearn.svm import SVC\ndef fn(x): return SVC(x)", "sklearn"),
         ("def fn(x):\n 'Text.'\n import pandas\n from scipy import fft", "pandas scipy.fft"),
         ("def helper():\n import pandas\ndef fn(x): return helper()", "pandas"),
-        # These may never import it.
+        # These functions may never import the library.
         ("def helper():\n import pandas\ndef fn(x): return x and helper()", None),
         ("def fn(x):\n if x: import pandas", None),
         ("def fn(x):\n if x: return\n import pandas", None),
-        # This prepares the import.
+        # This function prepares the import, which therefore must not come earlier.
         (
             "import os\ndef load():\n import pandas\ndef fn(x): os.putenv('A', '1'); load()",
             None,

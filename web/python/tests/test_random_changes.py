@@ -19,7 +19,7 @@ SEEDS, RUNS = (40, 8) if os.environ.get("SOAK") else (2, 3)
 
 
 def run(folder, client, settings):
-    """Returns the script's results and the loop's values, or None if it was refused."""
+    """Returns the script's results and the loop's values, or None if the run was refused."""
     for name in ("inputs", "out"):
         (folder / name).mkdir(exist_ok=True)
     (folder / "settings.json").write_text(json.dumps(settings))

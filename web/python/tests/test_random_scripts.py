@@ -26,7 +26,7 @@ def follow_advice(file, copy, size):
 
 
 def run(folder, *arguments):
-    """Its values, its random numbers and its files. None if it was killed."""
+    """Runs random_steps.py, and returns its values, random numbers and files, or None if killed."""
     if not folder.exists():
         for name in ("data", "out"):
             (folder / name).mkdir(parents=True)

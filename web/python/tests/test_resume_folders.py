@@ -139,7 +139,7 @@ def test_either_mode_continues_the_others_run(
     pathlib.Path("out/0").unlink()
     capsys.readouterr()
     if front_end is lull_map:
-        # Its items are other calls in each mode.
+        # The items of `lull.map` count as different calls in each mode.
         with pytest.raises(lull.LullError, match="has changed out/log already"):
             run(3, not begins_locally)
         return

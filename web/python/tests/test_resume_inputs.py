@@ -42,7 +42,7 @@ def add_variable(value):
 
 
 def write_code(value):
-    # Its size differs too, because Python trusts bytecode of the same size and second.
+    # The file's size differs too, because Python trusts bytecode of the same size and second.
     pathlib.Path("plugin.py").write_text(f"import os\nALPHA = {value}{' ' * value}")
     py_compile.compile("plugin.py")
 
@@ -101,7 +101,7 @@ def test_what_a_call_has_read_counts(script, use, change):
     main = script(SOURCE % use)
     change(1)
     first = run(main.work)
-    # Another terminal has other values for these.
+    # Another terminal has other values for these variables.
     os.environ.update(OLDPWD="elsewhere", SSH_TTY="other")
     assert run(main.work) == first
     change(2)

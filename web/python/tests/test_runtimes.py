@@ -1,4 +1,4 @@
-"""Which command line the wheel runs, and on which runtime."""
+"""Tests which command line the wheel runs, and on which runtime."""
 
 import json
 import os

@@ -27,7 +27,7 @@ NOTICE = "pass streams=False"
 
 @pytest.fixture
 def run(tmp_path):
-    """A worker's hooks stay for good, so each script gets a process of its own."""
+    """Returns a function that runs each script in its own process, since a worker's hooks stay."""
 
     def run(*sources, launcher=()):
         (tmp_path / "main.py").write_text("".join(map(textwrap.dedent, sources)))

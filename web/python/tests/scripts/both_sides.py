@@ -1,6 +1,7 @@
-"""For `python -m lull --outputs out both_sides.py count`, with real donors and default settings.
+"""Runs a pool that real donors help, with default settings.
 
-A native call takes a second until donors have written `count` files, however slow the machine is.
+Start it as `python -m lull --outputs out both_sides.py count`. A native call takes a second until
+donors have written `count` files, however slow the machine is.
 """
 
 import multiprocessing

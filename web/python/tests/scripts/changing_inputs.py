@@ -1,4 +1,4 @@
-"""A script whose inputs a test changes between runs: `changing_inputs.py`, with settings.json.
+"""Maps over inputs that a test changes between runs, through settings.json.
 
 It prints what its calls return and what a plain loop returns. It always ends as if it were killed.
 """

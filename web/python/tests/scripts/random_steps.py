@@ -1,4 +1,4 @@
-"""A random script: `random_steps.py seed loop|lull|local [kill interrupt]`.
+"""Runs a random series of steps: `random_steps.py seed loop|lull|local [kill interrupt]`.
 
 It is killed before its `kill`th write to any file, and interrupted at its `interrupt`th output.
 """
@@ -42,7 +42,7 @@ def interrupt(*_):
 
 
 def mix_sides(chance):
-    """Any work repays donors, from the first call on. Some of them leave without a result."""
+    """Makes the client ask donors from the first call on, and lose some of their results."""
     keep = Sender._keep
 
     def keep_or_lose(self, relay, span, job, line):
