@@ -337,12 +337,12 @@ class Worker:
         code, changes = (context.code, context.changes) if context else (code, [])
         if (
             _guard
-            and _guard.damage
+            and _guard.mutation
             and not (_code.is_current(code) and _changes.is_applied(changes))
         ):
             _changes.apply([])
             _code.discard()
-            _guard.damage = ""
+            _guard.mutation = ""
         if not _code.is_current(code):
             # Code loads on top of the variables as the job has them.
             if _changes.apply([]):

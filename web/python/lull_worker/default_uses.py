@@ -48,7 +48,7 @@ class DefaultUse:
         if self._is_fresh():
             self._is_explicit, self._has_read = None, False
 
-    def lose_track(self) -> None:
+    def assume_drawn_and_seeded(self) -> None:
         self._has_drawn = self._is_explicit = True
 
     def end(self) -> tuple[bool, bytes | None]:

@@ -180,7 +180,7 @@ class ItemRandomness:
         self._calls.indexed.restore(snapshot[1])
         self._is_in_call, self._seeded_by_user, self.entropy.draws = True, seeded, sum(snapshot[2:])
         for use in self._uses.values():
-            use.lose_track()
+            use.assume_drawn_and_seeded()
 
     def before_seeding(self, generator: Any, caller: types.FrameType | None) -> None:
         if self._is_in_call:

@@ -34,7 +34,7 @@ _PLATFORM_MODULES = ("os", "signal", "time", "select", "socket", "threading", "m
 # Lull's own hooks have names such as `missing_attribute`.
 _MODULE_GETATTR = re.compile(r"__getattr__|\w*attribute")
 # These functions give other answers on donors, without any exception.
-_QUESTIONS = {
+_PLATFORM_DEPENDENT_CALLS = {
     ("builtins", "hash"): "hash() gives other numbers on donors.",
     ("importlib.util", "find_spec"): "A call looks for a module, and donors have other ones.",
     ("ctypes.util", "find_library"): "A call looks for a library, and donors have none.",
@@ -88,7 +88,7 @@ def _on_raise(code: CodeType, _offset: int, error: BaseException) -> None:
     elif isinstance(error, AttributeError):
         is_platform_error = _is_missing_from_library(frame, error)
     elif isinstance(error, _ERRORS_OF_PATHS):
-        is_platform_error = _is_system_path(error.filename) and _is_for_user(frame)
+        is_platform_error = _is_system_path(error.filename) and _is_called_by_user(frame)
     else:
         is_platform_error = is_user_code(code) and _may_come_from_platform(code, error)
     if is_platform_error:
@@ -144,7 +144,7 @@ def _is_system_path(path: Any) -> bool:
     return any(is_within(path, one) and not is_within(cwd, one) for one in UNREPORTED_FOLDERS)
 
 
-def _is_for_user(frame: FrameType | None) -> bool:
+def _is_called_by_user(frame: FrameType | None) -> bool:
     """Whether the user's code has asked for a path, perhaps through `os.path` or `pathlib`."""
     while frame and frame.f_globals.get("__name__") in _PATH_MODULES:
         frame = frame.f_back
@@ -167,7 +167,9 @@ def _on_call(code: CodeType, _offset: int, function: Any, first_argument: Any) -
     if is_user_code(code) and code.co_name not in ("__hash__", "__eq__"):
         for one in (function, first_argument):
             is_function = type(one) in (BuiltinFunctionType, FunctionType)
-            if is_function and (description := _QUESTIONS.get((one.__module__, one.__name__))):
+            if is_function and (
+                description := _PLATFORM_DEPENDENT_CALLS.get((one.__module__, one.__name__))
+            ):
                 note_difference(description)
     return vars(sys)["monitoring"].DISABLE
 

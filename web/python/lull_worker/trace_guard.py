@@ -37,7 +37,7 @@ class TraceGuard:
         self._call: tuple[Any, Any, State] | None = None
         self._part_digests: list[bytes] = []
         self._imported: list[tuple[Any, dict[str, bytes]]] = []
-        self.damage = ""
+        self.mutation = ""
         """A sentence about the variable that a call has changed, if any."""
 
     def on_load(self) -> None:
@@ -73,7 +73,7 @@ class TraceGuard:
         self._reader.forget()
         after = self._reader.read(function, arguments)
         if name := self._changed_variable(before, after):
-            self.damage = f"A call changed {name}."
+            self.mutation = f"A call changed {name}."
         if name := changed_name(before.settings, after.settings):
             _note_trace(f"changed {name}")
         if self._files is not None and (phrase := self._files.take_trace()):
@@ -111,8 +111,8 @@ class TraceGuard:
         self._hooks.enter_context(replacing_attribute(bootstrap, "_load_unlocked", load_and_read))
 
     def _raise_earlier_failure(self) -> None:
-        if self.damage:
-            raise TraceError(self.damage)
+        if self.mutation:
+            raise TraceError(self.mutation)
         raise_difference(TraceError)
 
 

@@ -28,7 +28,7 @@ class Tolerance(NamedTuple):
     absolute: float
     is_lenient: bool
     """Whether to skip parts that are large or often differ harmlessly, such as a list's order."""
-    excuses_order: bool = True
+    ignores_order: bool = True
     """Whether a lenient comparison accepts the same elements in another order."""
     omits_blobs: bool = True
     """Whether a lenient comparison omits bytes and long text."""
@@ -38,7 +38,7 @@ class Tolerance(NamedTuple):
 THOROUGH = Tolerance(1e-5, 1e-12, is_lenient=False)
 LENIENT = Tolerance(1e-4, 1e-7, is_lenient=True)
 # This tolerance is used where a false alarm costs only the help of donors.
-ORDERED = Tolerance(1e-5, 1e-12, is_lenient=True, excuses_order=False, omits_blobs=False)
+ORDERED = Tolerance(1e-5, 1e-12, is_lenient=True, ignores_order=False, omits_blobs=False)
 
 
 class Comparison:
@@ -85,13 +85,13 @@ class Comparison:
             return _describe(f"len({path})", len(remote), len(local))
         else:
             difference = None if self._agree(remote, local) else _describe(path, remote, local)
-        may_excuse = self._tolerance.is_lenient and self._tolerance.excuses_order
-        if difference and may_excuse and (excuse := self._excuse(remote, local)):
-            self.omissions.setdefault(excuse, path)
+        may_ignore = self._tolerance.is_lenient and self._tolerance.ignores_order
+        if difference and may_ignore and (reason := self._why_harmless(remote, local)):
+            self.omissions.setdefault(reason, path)
             return None
         return difference
 
-    def _excuse(self, remote: Any, local: Any) -> str | None:
+    def _why_harmless(self, remote: Any, local: Any) -> str | None:
         """Returns the reason why a difference may be harmless, or None if there is none."""
         kind = type(local) if type(local) is type(remote) else None
         # Sets, ties and the files of a folder come in another order on donors.

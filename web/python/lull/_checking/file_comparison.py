@@ -14,7 +14,7 @@ from lull._checking.comparison import ORDERED, Comparison
 _NUMERIC_NPY_HEADER = re.compile(rb"(?s)\x93NUMPY\x01\x00..\{'descr': '([<>][fc]\d+)'[^\n]*\n")
 _ELEMENTS_PER_COMPARISON = 2**20
 _PNG_SIGNATURE = b"\x89PNG\r\n\x1a\n"
-_PNG_REMARKS = (b"tEXt", b"iTXt", b"zTXt", b"tIME")
+_PNG_METADATA_CHUNKS = (b"tEXt", b"iTXt", b"zTXt", b"tIME")
 
 
 def content_difference(name: str, remote: bytes, local: bytes) -> str:
@@ -112,7 +112,7 @@ def _png_parts(data: bytes) -> tuple[list[bytes], bytes]:
         end = start + int.from_bytes(data[start : start + 4], "big") + 12
         if (kind := data[start + 4 : start + 8]) == b"IDAT":
             pixels.append(data[start + 8 : end - 4])
-        elif kind not in _PNG_REMARKS:
+        elif kind not in _PNG_METADATA_CHUNKS:
             layout.append(data[start:end])
         start = end
     return layout, b"".join(pixels)

@@ -51,7 +51,7 @@ class CallStreams:
         self._shared: list[Any] = []
         self._loaded: dict[int, tuple[Any, str, Callable[[], bool]]] = {}
         """Maps an id to its generator, the digest of its first state, and its `seeded_test`."""
-        self._suspects = Draws(Entropy())
+        self._possibly_seeded = Draws(Entropy())
         """Watches for draws from generators that may be seeded, until `announce` is called."""
         self._chunk: PackedKeys = [], 0
         self.rows = 0
@@ -137,7 +137,9 @@ class CallStreams:
             self.draws.watch((source, one) for source, _, one in self.generators)
         if self.announce and self.keys:
             entries = enumerate(self.generators)
-            self._suspects.watch((str(at), e[2]) for at, e in entries if self._may_be_seeded(*e))
+            self._possibly_seeded.watch(
+                (str(at), e[2]) for at, e in entries if self._may_be_seeded(*e)
+            )
 
     def add_numpy(self) -> None:
         """Adds the default generator of `numpy.random`, which the call has just imported."""
@@ -150,7 +152,7 @@ class CallStreams:
     def on_seeding(self, generator: Any) -> None:
         """Stops watching a generator for draws, because the call is about to seed it."""
         self.draws.release(generator)
-        self._suspects.release(generator)
+        self._possibly_seeded.release(generator)
 
     def end_call(self) -> None:
         self.end_row()
@@ -159,7 +161,7 @@ class CallStreams:
     def end_row(self) -> None:
         if self.notes_draws:
             self.draws.release_all()
-        for at in self._suspects.take():
+        for at in self._possibly_seeded.take():
             if self._was_seeded(*(entry := self.generators[int(at)])):
                 self._announce()
             else:

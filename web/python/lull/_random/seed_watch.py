@@ -31,7 +31,7 @@ class SeedWatch:
         hook_standard_generators(self.entropy, self)
         when_imported("numpy.random", self._watch_numpy)
         if hasattr(os, "register_at_fork"):
-            os.register_at_fork(after_in_child=self._leave_key)
+            os.register_at_fork(after_in_child=self._reseed_after_fork)
 
     def before_seeding(self, generator: Any, caller: FrameType | None) -> None:
         self.on_seeding(generator)
@@ -63,7 +63,7 @@ class SeedWatch:
         hook_numpy_generators(module, self.entropy, self)
         self.on_numpy_import()
 
-    def _leave_key(self) -> None:
+    def _reseed_after_fork(self) -> None:
         """Reseeds a process that a call has forked, which must not share the call's numbers."""
         if self.entropy.key:
             self.entropy.begin(None)

@@ -84,7 +84,7 @@ class SavedCall:
                 )
             self._found_at, record = entry.find(), entry.record()
             if record:
-                reason = entry.objection(record) or self._damage_of(record)
+                reason = entry.objection(record) or self._why_invalid(record)
             self.is_saved = bool(record and not reason)
             if record and self.is_saved:
                 self.position = tuple(record.position or self._found_at or ())
@@ -257,7 +257,7 @@ class SavedCall:
         decoder = self._decoder.renumbered(known)
         return decoder.outcome(record.job, record.line or {}, self._name, self._rows)
 
-    def _damage_of(self, record: ResultRecord) -> str:
+    def _why_invalid(self, record: ResultRecord) -> str:
         """Returns the reason why a saved result is invalid, or "" if it is valid.
 
         A local call must know now whether a donor's result is valid. Other calls learn it later.

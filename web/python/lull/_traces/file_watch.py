@@ -135,7 +135,7 @@ class OpenFiles:
         self._sizes, self._hooks = _writable_descriptors(), contextlib.ExitStack()
         files = [one for one in gc.get_objects() if _is_writer(one)] if self._sizes else []
         self._files = [file for file in files if _descriptor_of(file) in self._sizes]
-        self._backlogs = [_buffered_bytes(file) for file in self._files]
+        self._buffered_sizes = [_buffered_bytes(file) for file in self._files]
         self._written: list[Any] = []
         for file in self._files:
             if isinstance(file, io.FileIO):
@@ -154,8 +154,8 @@ class OpenFiles:
         for file, size in self._chunk_sizes:
             with contextlib.suppress(ValueError):
                 file._CHUNK_SIZE = size
-        for file, backlog in zip(self._files, self._backlogs):
-            if file in self._written or _buffered_bytes(file) != backlog:
+        for file, buffered in zip(self._files, self._buffered_sizes):
+            if file in self._written or _buffered_bytes(file) != buffered:
                 return f"wrote to {getattr(file, 'name', 'a file')}, which was already open"
         sizes = _writable_descriptors()
         if any(sizes.get(one) != self._sizes[one] for one in self._sizes.keys() - self._observed):

@@ -77,7 +77,7 @@ def is_compiled_class(cls: type) -> bool:
     )
 
 
-def libraries_at_work(frame: FrameType | None) -> set[str]:
+def libraries_on_stack(frame: FrameType | None) -> set[str]:
     """Returns the modules on the stack between a frame and the user's innermost frame."""
     names = set()
     while frame is not None and not is_own_namespace(frame.f_globals):
@@ -87,4 +87,4 @@ def libraries_at_work(frame: FrameType | None) -> set[str]:
 
 
 def is_importing_library(frame: FrameType | None) -> bool:
-    return not libraries_at_work(frame).isdisjoint(("importlib._bootstrap", "_frozen_importlib"))
+    return not libraries_on_stack(frame).isdisjoint(("importlib._bootstrap", "_frozen_importlib"))

@@ -35,14 +35,14 @@ def watching_registrations(note: NoteTrace) -> Iterator[None]:
     register, count_callbacks = atexit.register, atexit._ncallbacks
     callbacks, before = count_callbacks(), _registrations()
 
-    def register_excusing(*args: Any, **kwargs: Any) -> Any:
+    def register_counting(*args: Any, **kwargs: Any) -> Any:
         nonlocal callbacks
         caller = sys._getframe(1)
         # The first use of `weakref.finalize`, as in a temporary folder, registers its clean-up.
         callbacks += caller.f_globals.get("__name__") == "weakref" or is_importing_library(caller)
         return register(*args, **kwargs)
 
-    with replacing_attribute(atexit, "register", register_excusing):
+    with replacing_attribute(atexit, "register", register_counting):
         yield
     if count_callbacks() > callbacks:
         note("registered a function with atexit")

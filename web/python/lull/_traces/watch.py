@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from lull._traces.file_watch import PATH_EVENTS, ChangedPaths, OpenFiles, WrittenFile
-from lull._traces.ownership import is_importing_library, libraries_at_work
+from lull._traces.ownership import is_importing_library, libraries_on_stack
 from lull._traces.registrations import (
     replacing_attribute,
     watching_log_records,
@@ -101,7 +101,7 @@ class Watch:
     def _on_event(self, event: str, arguments: tuple[Any, ...]) -> None:
         caller = sys._getframe(1).f_back
         if is_importing_library(caller) or any(
-            _HOUSEKEEPING_MODULE.fullmatch(name) for name in libraries_at_work(caller)
+            _HOUSEKEEPING_MODULE.fullmatch(name) for name in libraries_on_stack(caller)
         ):
             return
         if event in _EVENT_PHRASES:

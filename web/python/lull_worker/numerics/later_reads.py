@@ -13,7 +13,7 @@ from typing import Any
 from lull_worker.notices import is_user_code, is_user_frame
 
 # A value is still found if it is this many references away from a variable.
-_REACH = 4
+_REFERENCE_DEPTH_MAX = 4
 _NO_FALL_THROUGH = ("RETURN_VALUE", "RERAISE", "RAISE_VARARGS", "JUMP_FORWARD", "JUMP_BACKWARD")
 
 
@@ -25,9 +25,9 @@ def values_read_later(frame: FrameType | None) -> Iterator[Any]:
         frame = frame.f_back
 
 
-def within_reach(values: list[Any]) -> Iterator[Any]:
+def values_reachable_from(values: list[Any]) -> Iterator[Any]:
     """Yields the values, their elements and attributes, and the variables their functions read."""
-    for _ in range(_REACH):
+    for _ in range(_REFERENCE_DEPTH_MAX):
         yield from values
         values = list({id(part): part for one in values for part in _referents_of(one)}.values())
     yield from values

@@ -27,9 +27,9 @@ from typing import Any, Callable, NamedTuple
 from lull_worker.notices import is_user_code, is_user_frame
 from lull_worker.numerics.later_reads import (
     steps_by_offset,
+    values_reachable_from,
     values_read_later,
     variable_in,
-    within_reach,
 )
 from lull_worker.numerics.low_bits import keeps_low_bits
 from lull_worker.numerics.native import Native
@@ -42,12 +42,12 @@ _TAINTING_NAMES = (
     *("enumerate", "reversed", "zip"),
 )
 # These names do not look at an array's elements. No checkpoint is saved while a mask is due.
-_BLIND_NAMES = (
+_NON_READING_NAMES = (
     *("dtype", "ndim", "shape", "size", "len", "isinstance", "type", "checkpoint"),
     *("empty_like", "ones_like", "zeros_like", "itemsize", "nbytes"),
 )
 _TAINTING_OPCODES = ("GET_ITER", "UNARY_INVERT", "UNARY_NEGATIVE", "UNPACK_SEQUENCE")
-_BLIND_OPCODES = re.compile("POP_TOP|IS_OP|POP_JUMP_IF.*NONE")
+_NON_READING_OPCODES = re.compile("POP_TOP|IS_OP|POP_JUMP_IF.*NONE")
 _RESULTLESS_OPCODES = re.compile("STORE|POP|DELETE|JUMP|NOP|NOT_|EXTENDED|LIST|DICT|MAP|SET_[AU]")
 _MASKING_UFUNCS = {"&": "bitwise_and", "%": "remainder"}
 # CPython has one object for each of these integers, so its identity cannot carry a taint.
@@ -131,7 +131,7 @@ class TaintTracker:
         return any(map(self._taint_of, values))
 
     def _reaches_taint(self, values: list[Any]) -> bool:
-        return any(map(self._taint_of, within_reach(values)))
+        return any(map(self._taint_of, values_reachable_from(values)))
 
     def _taint_of(self, value: Any) -> Tainted | None:
         if type(value) is Tainted:
@@ -305,7 +305,7 @@ class TaintTracker:
         if name.startswith(("BUILD", "STORE")):
             self._keep(*operands)
             return tuple(operands)
-        return _CLEAN if _BLIND_OPCODES.match(name) else self._use(*operands)
+        return _CLEAN if _NON_READING_OPCODES.match(name) else self._use(*operands)
 
     def _masks_scalar(self, operator: str, shadows: list[Any], frame: FrameType) -> bool:
         """Whether an operation on Python's or 64-bit integers is the mask of a tainted value.
@@ -346,7 +346,7 @@ class TaintTracker:
         return out
 
     def _attribute(self, owner: Any, name: str) -> Any:
-        if (taint := self._taint_of(owner)) and name not in _BLIND_NAMES:
+        if (taint := self._taint_of(owner)) and name not in _NON_READING_NAMES:
             return taint if name in _TAINTING_NAMES else self._use(owner)
         is_access = name in ("get", "items", "pop", "values") or isinstance(owner, tuple)
         if is_access and isinstance(owner, _CONTAINERS):
@@ -408,7 +408,7 @@ class TaintTracker:
             return taint
         if name == "at" and _TAINTING_UFUNCS.fullmatch(getattr(receiver, "__name__", "")):
             return self._use(*args[2:])
-        return _CLEAN if name in _BLIND_NAMES else otherwise(taint)
+        return _CLEAN if name in _NON_READING_NAMES else otherwise(taint)
 
     def _return(self, value: Any, caller: FrameType | None) -> None:
         if caller is not None and is_user_frame(caller):
