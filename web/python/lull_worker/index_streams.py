@@ -6,9 +6,13 @@ the same numbers. An item's stream depends only on that state and the item's ind
 
 from __future__ import annotations
 
-from typing import Any, Callable
+from typing import Callable
 
-from lull._base.generators import default_generators, seed_generator
+from lull._base.generators import (
+    RandomGenerator,
+    default_generators,
+    seed_generator,
+)
 from lull._random.indexed import base_seed
 
 
@@ -21,10 +25,10 @@ class IndexStreams:
 
     def __init__(
         self,
-        shared: list[Any],
+        shared: list[RandomGenerator],
         default_seeds: dict[str, int],
         salt: int | None,
-        is_overridden: Callable[[Any], bool],
+        is_overridden: Callable[[RandomGenerator], bool],
     ) -> None:
         defaults = default_generators()
         for name in defaults.keys() & default_seeds.keys():

@@ -9,6 +9,7 @@ from typing import Any
 
 from lull._base.errors import is_lull_module
 from lull._base.generators import (
+    RandomGenerator,
     default_generators,
     generator_digest,
     generator_state,
@@ -55,8 +56,8 @@ class ItemRandomness:
         self.has_streams, self._is_for_local_workers = True, False
         self._has_keys = self._is_in_call = self._previous_failed = False
         self._root_count, self._begun = 0, set[int]()
-        self._found: list[Any] = []
-        self._saved: list[Any] = []
+        self._found: list[RandomGenerator] = []
+        self._saved: list[RandomGenerator] = []
         """The generators whose states a checkpoint has, in an order that all donors share."""
         self._uses: dict[int, DefaultUse] = {}
         """Maps a default generator's id to its use, if the job helps workers without streams."""
@@ -182,7 +183,7 @@ class ItemRandomness:
         for use in self._uses.values():
             use.assume_drawn_and_seeded()
 
-    def before_seeding(self, generator: Any, caller: types.FrameType | None) -> None:
+    def before_seeding(self, generator: RandomGenerator, caller: types.FrameType | None) -> None:
         if self._is_in_call:
             self._calls.on_seeding(generator)
             if self._checks:
@@ -190,7 +191,7 @@ class ItemRandomness:
             if use := self._uses.get(id(generator)):
                 use.before_seeding()
 
-    def after_seeding(self, generator: Any, is_explicit: bool) -> None:
+    def after_seeding(self, generator: RandomGenerator, is_explicit: bool) -> None:
         self._seedings.record(generator, is_explicit)
         if not self.has_streams and generator in default_generators().values():
             seeded = self._seeded_by_user
@@ -232,7 +233,7 @@ class ItemRandomness:
         if self._is_in_call and not is_internal:
             note_difference(_ENTROPY_DIFFERENCE)
 
-    def _is_overridden(self, generator: Any) -> bool:
+    def _is_overridden(self, generator: RandomGenerator) -> bool:
         """Whether the job's seed replaces a generator's state.
 
         Unseeded generators already follow from the job's seed, and must keep their numbers.

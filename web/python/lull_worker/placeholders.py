@@ -50,7 +50,7 @@ def forget_swallowed_use() -> None:
     _unreported_uses.clear()
 
 
-def _use_placeholder(placeholder: Any, /, *_args: Any, **_kwargs: Any) -> NoReturn:
+def _use_placeholder(placeholder: object, /, *_args: object, **_kwargs: object) -> NoReturn:
     refuse_use(object.__getattribute__(placeholder, "_message"))
 
 
@@ -97,7 +97,7 @@ def _while_unpickling() -> Iterator[None]:
         _is_unpickling = before
 
 
-def _stand_in_for_backend(parallel: Any) -> None:
+def _stand_in_for_backend(parallel: types.ModuleType) -> None:
     """Makes a nested joblib loop that names Lull's backend run in place, as it does with loky."""
     parallel.BACKENDS.setdefault("lull", lambda **_: parallel.SequentialBackend(nesting_level=0))
 

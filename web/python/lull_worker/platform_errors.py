@@ -11,6 +11,7 @@ import os
 import re
 import sys
 import warnings
+from collections.abc import Mapping
 from types import BuiltinFunctionType, CodeType, FrameType, FunctionType, ModuleType
 from typing import Any, Callable
 
@@ -133,7 +134,7 @@ def _is_missing_from_library(frame: FrameType, error: AttributeError) -> bool:
     return is_user_frame(caller) and not str(frame.f_locals[code.co_varnames[0]]).startswith("_")
 
 
-def _is_system_path(path: Any) -> bool:
+def _is_system_path(path: object) -> bool:
     """Whether a path is in a folder of the system, where libraries look for their settings.
 
     For that reason, the journal of files does not report such paths.
@@ -174,8 +175,8 @@ def _on_call(code: CodeType, _offset: int, function: Any, first_argument: Any) -
     return vars(sys)["monitoring"].DISABLE
 
 
-def _raise_for_missing_attributes(module: Any) -> None:
-    def missing_attribute(name: str) -> Any:
+def _raise_for_missing_attributes(module: ModuleType) -> None:
+    def missing_attribute(name: str) -> object:
         raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
 
     vars(module).setdefault("__getattr__", missing_attribute)
@@ -202,7 +203,7 @@ def _checking_float_errors(add_filter: Callable[..., None]) -> Callable[..., Non
     return add_checked_filter
 
 
-def _raises_float_errors(settings: dict[str, Any]) -> bool:
+def _raises_float_errors(settings: Mapping[str, object]) -> bool:
     return any(action in ("raise", "call", "log") for action in settings.values())
 
 

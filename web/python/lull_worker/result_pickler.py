@@ -15,7 +15,7 @@ from lull._values.registry import UnsupportedValue, build
 from lull._values.result_pickles import BUILDER_ID, PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
 
-def dump_result(value: Any, numbers: Mapping[int, int]) -> bytes:
+def dump_result(value: object, numbers: Mapping[int, int]) -> bytes:
     """Pickles a result. `numbers` maps the id of each object sent with the job to its number."""
     output = io.BytesIO()
     try:
@@ -32,7 +32,7 @@ class _ResultPickler(pickle.Pickler):
         super().__init__(output, PICKLE_PROTOCOL)
         self._numbers = numbers
 
-    def persistent_id(self, value: Any) -> int | str | None:
+    def persistent_id(self, value: object) -> int | str | None:
         if value is build:
             return BUILDER_ID
         # Other instances may have changed here, and so are copied.

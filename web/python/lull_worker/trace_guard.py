@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import contextlib
 import importlib
-from collections.abc import Set
-from typing import Any, Callable
+from collections.abc import Iterable, Mapping, Set
+from typing import Any, Callable, Optional
 
 from lull._protocol.effects import TraceError
 from lull._traces.ownership import is_own_module_object
@@ -18,6 +18,9 @@ from lull._traces.state import State, StateReader, argument_parts, changed_name
 from lull_worker.call_files import CallFiles
 from lull_worker.notices import note_difference, raise_difference
 from lull_worker.platform_errors import check_float_errors
+
+_CallArguments = tuple[Iterable[object], Optional[Mapping[str, object]]]
+"""The `args` and `kwargs` of a call. A chunk has its rows, and None."""
 
 
 class TraceGuard:
@@ -34,9 +37,9 @@ class TraceGuard:
         self._ignored: set[int] = set()
         self._reader = StateReader(self._ignored)
         self._hooks = contextlib.ExitStack()
-        self._call: tuple[Any, Any, State] | None = None
+        self._call: tuple[object, _CallArguments, State] | None = None
         self._part_digests: list[bytes] = []
-        self._imported: list[tuple[Any, dict[str, bytes]]] = []
+        self._imported: list[tuple[object, dict[str, bytes]]] = []
         self.mutation = ""
         """A sentence about the variable that a call has changed, if any."""
 
@@ -44,7 +47,7 @@ class TraceGuard:
         """Forgets the cached digests. It must be called when code or variables have been loaded."""
         self._reader.forget()
 
-    def begin(self, function: Any, arguments: Any) -> None:
+    def begin(self, function: object, arguments: _CallArguments) -> None:
         self._raise_earlier_failure()
         if (ignored := self._managed_ids()) != self._ignored:
             self._ignored.clear()
@@ -101,7 +104,7 @@ class TraceGuard:
         bootstrap = vars(importlib)["_bootstrap"]
         load = bootstrap._load_unlocked
 
-        def load_and_read(spec: Any) -> Any:
+        def load_and_read(spec: object) -> object:
             module = load(spec)
             if is_own_module_object(module):
                 variables = StateReader(self._ignored).read(module, ()).variables

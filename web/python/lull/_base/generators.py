@@ -5,9 +5,16 @@ from __future__ import annotations
 import json
 import random
 import sys
-from typing import Any
+from typing import TYPE_CHECKING, Any, Union
 
 from lull._base.digests import digest_of
+
+if TYPE_CHECKING:
+    import numpy.random as np_random
+
+RandomGenerator = Union[random.Random, "np_random.Generator", "np_random.RandomState"]
+GeneratorState = Union[tuple[Any, ...], dict[str, Any]]
+"""The state of a generator is a tuple for `random`, and a dictionary for NumPy."""
 
 
 def is_generator(value: Any) -> bool:
@@ -18,7 +25,7 @@ def is_generator(value: Any) -> bool:
     return numpy is not None and issubclass(kind, (numpy.Generator, numpy.RandomState))
 
 
-def default_generators() -> dict[str, Any]:
+def default_generators() -> dict[str, RandomGenerator]:
     """Those behind the functions of `random` and `numpy.random`, by module."""
     found = {"random": vars(random)["_inst"]}
     if "numpy.random" in sys.modules:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from collections.abc import Sequence
 from typing import Any, Callable
 
 
 def start_python(
-    function: Callable[..., Any], args: list[Any], path: list[str], **options: Any
+    function: Callable[..., object], args: Sequence[object], path: list[str], **options: Any
 ) -> subprocess.Popen[bytes]:
     """Starts a Python process that calls `function(*args)`, with `path` as its `sys.path`.
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from lull._base.errors import printable
 from lull._checking.comparison import ORDERED, Comparison
@@ -29,7 +29,7 @@ class Verdict(NamedTuple):
 
 
 def compare_call(
-    donated_value: Any, effects: Effects, value: Any, watch: Watch, outputs: Sequence[str]
+    donated_value: object, effects: Effects, value: object, watch: Watch, outputs: Sequence[str]
 ) -> Verdict:
     """Compares a donor's result and files, or else its printed text, with those of a local run.
 

@@ -48,10 +48,12 @@ class Comparison:
     compared.
     """
 
-    def __init__(self, remote: Any, local: Any, again: Any = ..., tolerance: Tolerance = LENIENT):
+    def __init__(
+        self, remote: object, local: object, again: object = ..., tolerance: Tolerance = LENIENT
+    ):
         self._tolerance = tolerance
         # Holding the values keeps their ids from being reused.
-        self._seen: dict[tuple[int, int], Any] = {}
+        self._seen: dict[tuple[int, int], object] = {}
         values = [remote, local, local if again is ... else again]
         self.omissions: dict[str, str] = {}
         """Maps each reason for skipping a part to the first such part, as in `result[2]`."""
@@ -158,12 +160,12 @@ def _is_alike(one: Any, other: Any) -> bool:
     return one is other or (one == other) is True or all((v != v) is True for v in (one, other))
 
 
-def _words_of(text: str) -> list[Any]:
+def _words_of(text: str) -> list[str | float]:
     found = _DECIMAL_OR_WORD.findall(_PLATFORM_IN_TEXT.sub("", text))
     return [word or float(number) for number, word in found]
 
 
-def _describe(path: str, remote: Any, local: Any) -> str:
+def _describe(path: str, remote: object, local: object) -> str:
     # Python refuses to print a huge integer in decimal.
     there, here = (snapshot_label(v) if type(v) is int else repr(v) for v in (remote, local))
     return f"{path} is {there:.80} on donors, but {here:.80} here."

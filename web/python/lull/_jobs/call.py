@@ -87,7 +87,7 @@ class CallFuture(concurrent.futures.Future[Any]):
         if self.claim():
             self.resolve(None, error)
 
-    def resolve(self, value: Any, error: BaseException | None) -> None:
+    def resolve(self, value: object, error: BaseException | None) -> None:
         """Sets the result or the error of a future that the caller has claimed."""
         try:
             if error is None:

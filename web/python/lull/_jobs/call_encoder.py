@@ -21,7 +21,7 @@ class WorkerSetup(NamedTuple):
     """The parameters with which a process pool starts its workers."""
 
     initializer: Callable[..., Any] | None = None
-    initargs: Iterable[Any] = ()
+    initargs: Iterable[object] = ()
     calls_max: int | None = None
     """An interpreter is replaced after this many calls or chunks."""
     processes: int | None = None

@@ -75,7 +75,7 @@ class Dispatcher(CallEncoder):
         self._began_at = time.monotonic()
         self._last_job: OpenJob | None = None
 
-    def request(self, *inputs: Iterable[Any]) -> DonorRequest:
+    def request(self, *inputs: Iterable[object]) -> DonorRequest:
         with self._changed:
             # If no call is unfinished, later ones see the files as they are now.
             if all(future.done() for future in self._unsettled):

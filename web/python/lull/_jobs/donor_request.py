@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import types
 from collections.abc import Iterable, Iterator
-from typing import Any, Callable
+from typing import TYPE_CHECKING, Any, Callable
 
 from lull._base.errors import LullError
 from lull._jobs.call import Call, CallFuture
@@ -13,11 +13,14 @@ from lull._jobs.request import Request, chunks_of
 from lull._random.discovery import generators_in
 from lull._shipping.call_bundle import Invocation
 
+if TYPE_CHECKING:
+    from lull._jobs.dispatcher import Dispatcher
+
 
 class DonorRequest(Request):
     """A request whose calls all go to donors, through a dispatcher."""
 
-    def __init__(self, dispatcher: Any, *inputs: Iterable[Any]) -> None:
+    def __init__(self, dispatcher: Dispatcher, *inputs: Iterable[object]) -> None:
         super().__init__(dispatcher, *inputs)
         self._dispatcher = dispatcher
 
@@ -43,7 +46,7 @@ class DonorRequest(Request):
         if self.calls.is_interrupted:
             raise LullError("The calls were cancelled by an interrupt.", "job-ended")
         dispatcher = self._dispatcher
-        future: CallFuture = dispatcher.create_future(self.calls)
+        future = dispatcher.create_future(self.calls)
         with dispatcher.batching():
             try:
                 with dispatcher.encoding:

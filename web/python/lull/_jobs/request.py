@@ -52,7 +52,7 @@ class Request:
     has `inputs`.
     """
 
-    def __init__(self, encoder: CallEncoder, *inputs: Iterable[Any]) -> None:
+    def __init__(self, encoder: CallEncoder, *inputs: Iterable[object]) -> None:
         self._encoder, self._receiver = encoder, encoder.receiver
         calls = operator.length_hint(inputs[0], _CALLS_GUESSED) if inputs else 1
         self._moment = Moment(max(calls, 1), is_map=bool(inputs) and encoder.options.has_streams)

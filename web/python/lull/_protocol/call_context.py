@@ -89,7 +89,9 @@ class CallContext(NamedTuple):
     streams: PackedKeys
 
 
-def lacks_task(function: Any, args: Sequence[Any], kwargs: Collection[str] = ()) -> bool:
+def lacks_task(
+    function: Callable[..., object], args: Sequence[object], kwargs: Collection[str] = ()
+) -> bool:
     """Whether `task` is a required parameter, and the only one that the call leaves out."""
     inner = function
     while isinstance(inner, functools.partial):
@@ -105,11 +107,13 @@ def lacks_task(function: Any, args: Sequence[Any], kwargs: Collection[str] = ())
         return False
 
 
-def has_item_task(args: Sequence[Any]) -> bool:
+def has_item_task(args: Sequence[object]) -> bool:
     return len(args) == 2 and has_only(args[1], ITEM_TASK)
 
 
-def with_item_task(function: Any, args: Sequence[Any], create: Callable[[int, Any], Any]) -> Any:
+def with_item_task(
+    function: Callable[..., Any], args: Sequence[object], create: Callable[[int, Any], object]
+) -> Callable[..., Any]:
     """Wraps the function so that a real task from `create` replaces an `ITEM_TASK` argument."""
     if has_item_task(args):
         return lambda item, task: function(item, create(*task[ITEM_TASK]))

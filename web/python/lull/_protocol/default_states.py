@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 import struct
-from typing import Any
 
+from lull._base.generators import GeneratorState
 from lull._values.registry import require_type
 
 DEFAULT_SOURCES = ("random", "numpy.random")
@@ -17,7 +17,7 @@ FROM_ENTROPY = b""
 _TWISTER_STATE = struct.Struct(f"<{TWISTER_WORDS + 1}I?d")
 
 
-def pack_default_state(state: Any) -> bytes:
+def pack_default_state(state: GeneratorState) -> bytes:
     if isinstance(state, tuple):
         _, numbers, variate = state
         return _TWISTER_STATE.pack(*numbers, variate is not None, variate or 0)
@@ -25,7 +25,7 @@ def pack_default_state(state: Any) -> bytes:
     return _TWISTER_STATE.pack(*words, position, state["has_gauss"], state["gauss"])
 
 
-def unpack_default_state(source: str, data: bytes) -> Any:
+def unpack_default_state(source: str, data: bytes) -> tuple[object, ...]:
     """Decodes a packed state into the form that the generator of `source` accepts.
 
     Raises a ValueError for a state that could crash a generator, or make it loop forever.

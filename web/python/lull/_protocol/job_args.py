@@ -13,11 +13,11 @@ _CODE_TYPES = (type, types.FunctionType, types.ModuleType)
 # A generator gets a stream for each item by its identity. The others' objects cannot be pickled.
 _SHARED_FROM = ("random.", "numpy.random.", "pyodide.", "_pyodide.")
 
-_being_copied: list[Any] = []
+_being_copied: list[object] = []
 """The objects that the copy which is being unpickled shares with the original `args`."""
 
 
-def _shared_object(index: int) -> Any:
+def _shared_object(index: int) -> object:
     return _being_copied[index]
 
 
@@ -28,12 +28,12 @@ class _ArgsPickler(pickle.Pickler):
     the like.
     """
 
-    def __init__(self, file: io.BytesIO, is_kept: Callable[[Any], bool]) -> None:
+    def __init__(self, file: io.BytesIO, is_kept: Callable[[object], bool]) -> None:
         super().__init__(file, pickle.HIGHEST_PROTOCOL)
         self._is_kept = is_kept
-        self.shared: list[Any] = []
+        self.shared: list[object] = []
 
-    def reducer_override(self, value: Any) -> Any:
+    def reducer_override(self, value: object) -> Any:
         classes = type(value).__mro__
         is_shared = (
             self._is_kept(value)
@@ -52,13 +52,15 @@ class JobArgs:
     The objects that were `loaded` with the code keep their identity, as do instances of `kept`.
     """
 
-    def __init__(self, args: Any, loaded: Iterable[Any] = (), kept: tuple[type, ...] = ()) -> None:
+    def __init__(
+        self, args: object, loaded: Iterable[object] = (), kept: tuple[type, ...] = ()
+    ) -> None:
         self._args, self._kept = args, kept
         self._loaded = {id(one) for one in loaded}
         self._pickle: bytes | None = None
-        self._shared: list[Any] = []
+        self._shared: list[object] = []
 
-    def _is_kept(self, value: Any) -> bool:
+    def _is_kept(self, value: object) -> bool:
         return id(value) in self._loaded or issubclass(type(value), self._kept)
 
     def copy(self) -> Any:

@@ -43,7 +43,7 @@ def read_place(owner: Any, name: Any) -> Any:
         return UNSET
 
 
-def write_place(owner: Any, name: Any, value: Any) -> None:
+def write_place(owner: Any, name: Any, value: object) -> None:
     base: Any = type if isinstance(owner, type) else object
     if value is not UNSET:
         (operator.setitem if isinstance(owner, dict) else base.__setattr__)(owner, name, value)

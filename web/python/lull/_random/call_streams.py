@@ -7,9 +7,14 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Mapping
-from typing import Any, Callable
+from typing import Callable
 
-from lull._base.generators import default_generators, generator_digest, seed_generator
+from lull._base.generators import (
+    RandomGenerator,
+    default_generators,
+    generator_digest,
+    seed_generator,
+)
 from lull._protocol.call_context import (
     CAPTURED,
     ENTROPY,
@@ -48,8 +53,8 @@ class CallStreams:
         """
         self.seeded_tests: dict[str, Callable[[], bool]] = {}
         """Maps a source to a test of whether its generator was seeded before the first call."""
-        self._shared: list[Any] = []
-        self._loaded: dict[int, tuple[Any, str, Callable[[], bool]]] = {}
+        self._shared: list[RandomGenerator] = []
+        self._loaded: dict[int, tuple[RandomGenerator, str, Callable[[], bool]]] = {}
         """Maps an id to its generator, the digest of its first state, and its `seeded_test`."""
         self._possibly_seeded = Draws(Entropy())
         """Watches for draws from generators that may be seeded, until `announce` is called."""
@@ -58,13 +63,13 @@ class CallStreams:
         """The number of the chunk's calls that have keys of their own."""
         self.keys: RowKeys | None = None
         """The keys of the call that is running."""
-        self.generators: list[tuple[str, int, Any]] = []
+        self.generators: list[tuple[str, int, RandomGenerator]] = []
         """The running call's generators, each as a source, a position and the generator.
 
         The source and the position depend only on the call.
         """
 
-    def load(self, shared: list[Any], digests: Mapping[int, str]) -> None:
+    def load(self, shared: list[RandomGenerator], digests: Mapping[int, str]) -> None:
         """Registers the generators that calls share, and must run before anything seeds them.
 
         `digests` maps a generator's id to the digest that it has in the script.
@@ -83,7 +88,7 @@ class CallStreams:
             {one: at for at, both in places for one in both.split()},
             digests[end + 1 :],
         )
-        captured, others = [], list[tuple[str, int, Any]]()
+        captured, others = [], list[tuple[str, int, RandomGenerator]]()
         for generator in self._shared:
             if (digest := self._loaded[id(generator)][1]) in named:
                 captured.append((CAPTURED, named[digest], generator))
@@ -149,7 +154,7 @@ class CallStreams:
         if self.notes_draws:
             self.draws.add("numpy.random", generator)
 
-    def on_seeding(self, generator: Any) -> None:
+    def on_seeding(self, generator: RandomGenerator) -> None:
         """Stops watching a generator for draws, because the call is about to seed it."""
         self.draws.release(generator)
         self._possibly_seeded.release(generator)
@@ -167,12 +172,12 @@ class CallStreams:
             else:
                 self.seeded_tests.pop(entry[0], None)
 
-    def _may_be_seeded(self, source: str, _: int, generator: Any) -> bool:
+    def _may_be_seeded(self, source: str, _: int, generator: RandomGenerator) -> bool:
         if source in DEFAULT_SOURCES:
             return source in self.seeded_tests or self._has_script_seed(source)
         return source == ENTROPY
 
-    def _was_seeded(self, source: str, _: int, generator: Any) -> bool:
+    def _was_seeded(self, source: str, _: int, generator: RandomGenerator) -> bool:
         if source in DEFAULT_SOURCES:
             return self._has_script_seed(source) or self.seeded_tests[source]()
         return self._loaded[id(generator)][2]()
@@ -186,6 +191,6 @@ class CallStreams:
             announce()
 
 
-def seed_from_key(generator: Any, source: str, position: int, key: bytes) -> None:
+def seed_from_key(generator: RandomGenerator, source: str, position: int, key: bytes) -> None:
     digest = hashlib.sha256(f"{source} {position} ".encode() + key).digest()
     seed_generator(generator, int.from_bytes(digest[:24], "little"))

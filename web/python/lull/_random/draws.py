@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
 
-from lull._base.generators import generator_state
+from lull._base.generators import GeneratorState, RandomGenerator, generator_state
 from lull._protocol.call_context import ENTROPY
 from lull._random.entropy import Entropy
 from lull._random.states import same_state
@@ -16,23 +15,23 @@ class Draws:
 
     def __init__(self, entropy: Entropy) -> None:
         self._entropy, self._sources = entropy, set[str]()
-        self._watched: dict[int, tuple[str, Any, Any]] = {}
+        self._watched: dict[int, tuple[str, RandomGenerator, GeneratorState]] = {}
 
-    def watch(self, generators: Iterable[tuple[str, Any]]) -> None:
+    def watch(self, generators: Iterable[tuple[str, RandomGenerator]]) -> None:
         """Starts to watch pairs of a source and a generator that has just been given its stream."""
         self._watched = {}
         for source, generator in generators:
             self.add(source, generator)
 
-    def add(self, source: str, generator: Any) -> None:
+    def add(self, source: str, generator: RandomGenerator) -> None:
         self._watched[id(generator)] = source, generator, generator_state(generator)
 
-    def release(self, generator: Any) -> None:
+    def release(self, generator: RandomGenerator) -> None:
         """Notes whether a generator has been drawn from, and stops watching it.
 
         This must precede a seeding, after which its numbers no longer come from the call's stream.
         """
-        source, _, state = self._watched.pop(id(generator), ("", None, None))
+        source, _, state = self._watched.pop(id(generator), ("", None, ()))
         if source and not same_state(generator_state(generator), state):
             self._sources.add(source)
 

@@ -8,9 +8,14 @@ from __future__ import annotations
 
 import hashlib
 import os
-from typing import Any
 
-from lull._base.generators import generator_state, seed_generator, set_generator_state
+from lull._base.generators import (
+    GeneratorState,
+    RandomGenerator,
+    generator_state,
+    seed_generator,
+    set_generator_state,
+)
 from lull._random.states import same_state
 from lull._values.encoder import Encoder
 
@@ -23,14 +28,14 @@ class IndexedGenerators:
 
     def __init__(self) -> None:
         self.repetition = 0
-        self.origins: dict[int, tuple[Any, Any]] = {}
+        self.origins: dict[int, tuple[RandomGenerator, GeneratorState]] = {}
         """Maps an id to its generator and the state in which that was first found."""
-        self._starts: list[tuple[Any, Any]] = []
+        self._starts: list[tuple[RandomGenerator, GeneratorState]] = []
         """Pairs each generator with the state in which the next item must find it."""
         self._owners: dict[int, int] = {}
         """Maps a generator's id to the item that has drawn from it."""
 
-    def load(self, generators: list[Any], keeps_owners: bool = True) -> None:
+    def load(self, generators: list[RandomGenerator], keeps_owners: bool = True) -> None:
         self.set_repetition(0)
         former, self._starts = self.origins, [(one, generator_state(one)) for one in generators]
         self.origins = {id(pair[0]): former.pop(id(pair[0]), pair) for pair in self._starts}
@@ -48,14 +53,14 @@ class IndexedGenerators:
             self._starts = [(one, generator_state(one)) for one, _ in self._starts]
             self.repetition, self._owners = count, {}
 
-    def watched(self) -> list[Any]:
+    def watched(self) -> list[RandomGenerator]:
         return [generator for generator, _ in self._starts[:_WATCHED]]
 
     def rewind(self) -> None:
         for generator, start in self._starts:
             set_generator_state(generator, start)
 
-    def end_item(self, item: int, rewinds: bool) -> tuple[list[Any], bool]:
+    def end_item(self, item: int, rewinds: bool) -> tuple[list[RandomGenerator], bool]:
         """Returns the generators that the item has used, and whether another item has too."""
         used = []
         for at, state in self.changed_states(_WATCHED).items():
@@ -67,21 +72,21 @@ class IndexedGenerators:
                 self._starts[at] = generator, state
         return used, self.claim(used, item)
 
-    def claim(self, generators: list[Any], item: int) -> bool:
+    def claim(self, generators: list[RandomGenerator], item: int) -> bool:
         """Records that an item has used the generators, and returns whether another has too."""
         return bool({self._owners.setdefault(id(one), item) for one in generators} - {item})
 
-    def changed_states(self, limit: int | None = None) -> dict[int, Any]:
+    def changed_states(self, limit: int | None = None) -> dict[int, GeneratorState]:
         """Returns the states of the generators that have been drawn from, by position."""
         pairs = [(generator_state(one), start) for one, start in self._starts[:limit]]
         return {at: now for at, (now, start) in enumerate(pairs) if not same_state(now, start)}
 
-    def restore(self, changed_states: dict[int, Any]) -> None:
+    def restore(self, changed_states: dict[int, GeneratorState]) -> None:
         for at, state in changed_states.items():
             set_generator_state(self._starts[at][0], state)
 
 
-def base_seed(generator: Any, salt: int | None) -> int:
+def base_seed(generator: RandomGenerator, salt: int | None) -> int:
     """Derives a seed from the generator's state and the salt.
 
     Without a salt, the seed is random.

@@ -5,10 +5,14 @@ from __future__ import annotations
 import functools
 import os
 import random
-from types import FrameType
+from types import FrameType, ModuleType
 from typing import Any, Callable
 
-from lull._base.generators import default_generators, seed_sequence_of
+from lull._base.generators import (
+    RandomGenerator,
+    default_generators,
+    seed_sequence_of,
+)
 from lull._base.import_hooks import when_imported
 from lull._random.entropy import Entropy
 from lull._random.seeding_hooks import hook_numpy_generators, hook_standard_generators
@@ -23,7 +27,7 @@ class SeedWatch:
 
     def __init__(self) -> None:
         self.entropy = Entropy()
-        self.on_seeding: Callable[[Any], None] = lambda _: None
+        self.on_seeding: Callable[[RandomGenerator], None] = lambda _: None
         self.on_numpy_import: Callable[[], None] = lambda: None
         self.tests = {"random": seeded_test(default_generators()["random"])}
         """Maps a source to a test of whether its generator is seeded. Each seeding replaces it."""
@@ -33,10 +37,10 @@ class SeedWatch:
         if hasattr(os, "register_at_fork"):
             os.register_at_fork(after_in_child=self._reseed_after_fork)
 
-    def before_seeding(self, generator: Any, caller: FrameType | None) -> None:
+    def before_seeding(self, generator: RandomGenerator, caller: FrameType | None) -> None:
         self.on_seeding(generator)
 
-    def after_seeding(self, generator: Any, is_explicit: bool) -> None:
+    def after_seeding(self, generator: RandomGenerator, is_explicit: bool) -> None:
         if generator is vars(random)["_inst"]:
             self.tests["random"] = lambda: is_explicit
         elif not isinstance(generator, random.Random):
@@ -45,7 +49,7 @@ class SeedWatch:
 
     def catch_up(self) -> None:
         """Notices a seeding of NumPy's generator that has bypassed the hooks."""
-        generator = default_generators().get("numpy.random")
+        generator: Any = default_generators().get("numpy.random")
         if generator and generator._bit_generator._seed_seq is not self._numpy_mark:
             self.tests["numpy.random"] = seeded_test(generator)
             self._mark_numpy(generator, is_seeded=False)
@@ -58,7 +62,7 @@ class SeedWatch:
         bits = generator._bit_generator
         self._numpy_mark = bits._seed_seq if is_seeded else seed_sequence_of(generator)
 
-    def _watch_numpy(self, module: Any) -> None:
+    def _watch_numpy(self, module: ModuleType) -> None:
         self.catch_up()
         hook_numpy_generators(module, self.entropy, self)
         self.on_numpy_import()

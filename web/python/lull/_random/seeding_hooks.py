@@ -10,6 +10,7 @@ import sys
 from types import FrameType
 from typing import Any, Protocol
 
+from lull._base.generators import RandomGenerator
 from lull._random.entropy import Entropy
 
 _HASH_MODULUS = 2**61 - 1
@@ -18,14 +19,14 @@ _HASH_MODULUS = 2**61 - 1
 class SeedingListener(Protocol):
     """The callbacks that run before and after each seeding of a hooked generator."""
 
-    def before_seeding(self, generator: Any, caller: FrameType | None) -> None:
+    def before_seeding(self, generator: RandomGenerator, caller: FrameType | None) -> None:
         """Runs before a generator is seeded.
 
         `caller` is the frame that chose the seed. It is None if the generator takes entropy or a
         whole state.
         """
 
-    def after_seeding(self, generator: Any, is_explicit: bool) -> None:
+    def after_seeding(self, generator: RandomGenerator, is_explicit: bool) -> None:
         """Runs after a seeding, which `is_explicit` unless the generator has taken entropy."""
 
 
@@ -42,7 +43,7 @@ def hook_standard_generators(entropy: Entropy, listener: SeedingListener) -> Non
 
         __slots__ = ()
 
-        def seed(self, a: Any = None) -> None:
+        def seed(self, a: object = None) -> None:
             listener.before_seeding(self, None if a is None else sys._getframe(1).f_back)
             if a is None and (drawn := entropy.seed()):
                 # This is how `Random` expands bytes.
@@ -51,7 +52,7 @@ def hook_standard_generators(entropy: Entropy, listener: SeedingListener) -> Non
                 compiled.seed(self, _portable_seed(a))
             listener.after_seeding(self, a is not None)
 
-        def setstate(self, state: Any) -> None:
+        def setstate(self, state: object) -> None:
             listener.before_seeding(self, None)
             compiled.setstate(self, state)
             listener.after_seeding(self, True)
@@ -70,13 +71,13 @@ def hook_numpy_generators(module: Any, entropy: Entropy, listener: SeedingListen
         module.bit_generator.randbits = entropy.random_bits
 
     @functools.wraps(original_seed)
-    def observed_seed(seed: Any = None) -> None:
+    def observed_seed(seed: object = None) -> None:
         listener.before_seeding(default, None if seed is None else sys._getframe(1))
         original_seed(seed)
         listener.after_seeding(default, seed is not None)
 
     @functools.wraps(original_set_state)
-    def observed_set_state(state: Any) -> None:
+    def observed_set_state(state: object) -> None:
         listener.before_seeding(default, None)
         original_set_state(state)
         listener.after_seeding(default, True)
@@ -88,7 +89,7 @@ def hook_numpy_generators(module: Any, entropy: Entropy, listener: SeedingListen
             holder.seed = observed_seed
 
 
-def _portable_seed(seed: Any) -> Any:
+def _portable_seed(seed: object) -> object:
     """Returns a seed that gives the same numbers on a 32-bit Python as on a 64-bit one.
 
     A float seeds by its hash, so it is replaced by the unsigned hash that it has in 64 bits.

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Sequence
 from typing import Any, Callable
 
-from lull._base.generators import generator_state
+from lull._base.generators import GeneratorState, RandomGenerator, generator_state
 from lull._protocol.default_states import TWISTER_WORDS
 from lull._values.encoder import Encoder
 
@@ -19,12 +19,12 @@ _REPLAYED_BLOCKS_MAX = 2**15
 _BLOCKS_PER_STEP = 2**7
 
 
-def same_state(a: Any, b: Any) -> bool:
+def same_state(a: GeneratorState, b: GeneratorState) -> bool:
     # NumPy's states contain arrays, which do not compare to a single truth value.
     return bool(a == b) if isinstance(a, tuple) else Encoder({}).encode(a) == Encoder({}).encode(b)
 
 
-def seeded_test(generator: Any) -> Callable[[], bool]:
+def seeded_test(generator: RandomGenerator) -> Callable[[], bool]:
     """Returns a slow function that tells whether the generator was seeded when this was called.
 
     In doubt, the generator counts as seeded.
@@ -46,7 +46,7 @@ def seeded_test(generator: Any) -> Callable[[], bool]:
     return functools.cache(is_seeded)
 
 
-def system_entropy_of(bit_generator: Any) -> int | None:
+def system_entropy_of(bit_generator: object) -> int | None:
     """Returns the entropy that NumPy took from the system to create a bit generator, if any.
 
     NumPy's legacy `seed` discards that entropy.

@@ -41,7 +41,7 @@ class ItemStream:
                 self._hold(index, outcome)
         self.needs_donors = len(self.arrived) < count
 
-    def compare(self, index: int, compare: Callable[[Any], Exception | None]) -> None:
+    def compare(self, index: int, compare: Callable[[object], Exception | None]) -> None:
         item = self._expected.setdefault(index, Expected("", self._decoder))
         item.compare = compare
         if index in self.arrived:

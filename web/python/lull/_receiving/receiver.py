@@ -30,7 +30,7 @@ class Expected:
     chunk_size: int | None = None
     identity: CallIdentity | None = None
     saved: SavedCall | None = None
-    compare: Callable[[Any], Exception | None] | None = None
+    compare: Callable[[object], Exception | None] | None = None
     """The function that checks a donor's value, if this machine computes the call too."""
     workspace: Workspace = dataclasses.field(init=False)
     """The snapshot of the shared files that the call was sent with."""
@@ -88,7 +88,7 @@ class Receiver:
             call.saved.receive(outcome, line, is_valid)
         return outcome
 
-    def replay_order(self, call: Expected) -> tuple[Any, ...]:
+    def replay_order(self, call: Expected) -> tuple[object, ...]:
         """Returns a sort key that puts saved results in the order in which they arrived.
 
         They are replayed in that order, since each may have updated another's file.

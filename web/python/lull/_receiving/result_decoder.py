@@ -29,7 +29,7 @@ class ResultDecoder(Decoder):
         super().__init__(bundle.objects if bundle else {}, trusts_donors)
         self._file_aliases = bundle.file_aliases if bundle else {}
 
-    def renumbered(self, objects: dict[int, Any] | None) -> ResultDecoder:
+    def renumbered(self, objects: dict[int, object] | None) -> ResultDecoder:
         decoder = copy.copy(self)
         decoder._objects = self._objects if objects is None else objects
         return decoder
@@ -50,7 +50,7 @@ class ResultDecoder(Decoder):
             return outcome._replace(error=error)
         return outcome._replace(value=value, effects=effects)
 
-    def result(self, value: Any) -> tuple[Any, Effects]:
+    def result(self, value: object) -> tuple[Any, Effects]:
         if isinstance(value, dict) and ENCODED_VALUE in value:
             return split_effects(self.decode(value[ENCODED_VALUE]), len(value[ENCODED_VALUE]))
         return split_effects(value)

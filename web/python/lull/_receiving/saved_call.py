@@ -63,11 +63,11 @@ class SavedCall:
         self._author = self._refusal = ""
         self._changes: dict[str, str] | None = None
         """The `changes` of the record that was loaded."""
-        self.printed: list[Any] = []
+        self.printed: list[tuple[str, bytes]] = []
         """The output of the call, as pairs of a stream's name and the data written to it."""
         self.drawn: Collection[str] = ()
         self.is_saved = False
-        self.position: tuple[Any, ...] = ()
+        self.position: tuple[str | int, ...] = ()
         """The record's position in the journal, which sorts saved results by their age."""
 
     def look_up(self) -> None:

@@ -18,7 +18,7 @@ import sys
 import threading
 import types
 import weakref
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from typing import Any, Callable, NamedTuple
 
 from lull._base.errors import is_lull_module
@@ -53,8 +53,8 @@ class UnreadableError(Exception):
 class Contents(NamedTuple):
     """The values that make up an object's state."""
 
-    parts: Sequence[Any]
-    cached: Sequence[tuple[str, Any]] = ()
+    parts: Sequence[object]
+    cached: Sequence[tuple[str, object]] = ()
     """The names and values of the cached properties that have been computed."""
 
 
@@ -125,10 +125,10 @@ class InstanceLayout:
                 attributes[name] = slot.__get__(value)
         return attributes
 
-    def _is_cache(self, name: Any) -> bool:
+    def _is_cache(self, name: object) -> bool:
         return _is_library_cache(name) and (not self._is_own or name == "_inverted_")
 
-    def _compiled_parts(self, value: Any) -> Sequence[Any]:
+    def _compiled_parts(self, value: Any) -> Sequence[object]:
         if self._is_own:
             if self._compiled.__reduce__ is object.__reduce__ or _has_own_getstate(self._bases):
                 raise UnreadableError
@@ -148,18 +148,18 @@ def _has_own_getstate(bases: Sequence[type]) -> bool:
     return any("__getstate__" in _members_of(base) and is_own_class(base) for base in bases)
 
 
-def _is_cached_property(member: Any) -> bool:
+def _is_cached_property(member: object) -> bool:
     names = (class_attribute(base, "__name__") for base in class_attribute(type(member), "__mro__"))
     return any(name.replace("_", "").lower() == "cachedproperty" for name in names)
 
 
-def _is_standard_stream(value: Any) -> bool:
+def _is_standard_stream(value: object) -> bool:
     return any(
         value is stream for stream in (sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__)
     )
 
 
-def _reduced_parts(reduced: Any, cached: Any = ()) -> Sequence[Any]:
+def _reduced_parts(reduced: Any, cached: Container[str] = ()) -> Sequence[object]:
     if type(reduced) is str:
         return [reduced]
     function, arguments, state, items, pairs = (*reduced, None, None, None)[:5]
@@ -169,17 +169,17 @@ def _reduced_parts(reduced: Any, cached: Any = ()) -> Sequence[Any]:
     return [function, arguments, states, list(items or ()), list(pairs or ())]
 
 
-def _without_caches(state: Any, cached: Any) -> Any:
+def _without_caches(state: object, cached: Container[str]) -> object:
     if type(state) is not dict:
         return state
     return {key: one for key, one in state.items() if not _is_library_cache(key, cached)}
 
 
-def _is_library_cache(name: Any, cached: Any = ()) -> bool:
+def _is_library_cache(name: object, cached: Container[str] = ()) -> bool:
     return type(name) is str and (name in cached or bool(_CACHE_ATTRIBUTE.fullmatch(name)))
 
 
-def _array_parts(value: Any) -> Sequence[Any]:
+def _array_parts(value: Any) -> Sequence[object]:
     ndarray = sys.modules["numpy"].ndarray
     plain = ndarray.view(value, ndarray)
     # Reading a transposed array in C order would take far longer.
@@ -190,7 +190,7 @@ def _array_parts(value: Any) -> Sequence[Any]:
     return [*header, array_digest(plain.T if is_transposed else plain)]
 
 
-def _frame_parts(value: Any) -> Sequence[Any]:
+def _frame_parts(value: Any) -> Sequence[object]:
     """Lists a DataFrame's axes, attributes and columns.
 
     Reading a frame may make pandas merge its blocks, so the columns are listed one by one.
@@ -200,12 +200,12 @@ def _frame_parts(value: Any) -> Sequence[Any]:
     return [*manager.axes, object.__getattribute__(value, "_attrs"), *columns]
 
 
-def _series_parts(value: Any) -> Sequence[Any]:
+def _series_parts(value: Any) -> Sequence[object]:
     manager, name, attrs = (object.__getattribute__(value, n) for n in ("_mgr", "_name", "_attrs"))
     return [*manager.axes, name, attrs, manager.internal_values()]
 
 
-def _neighbor_tree_parts(tree: Any) -> Sequence[Any]:
+def _neighbor_tree_parts(tree: Any) -> Sequence[object]:
     """Lists the state of a KDTree or BallTree of scikit-learn, without its integers.
 
     Those are the statistics of its last query, or follow from its arrays.
@@ -214,7 +214,7 @@ def _neighbor_tree_parts(tree: Any) -> Sequence[Any]:
     return [part for part in compiled.__getstate__(tree) if type(part) is not int]
 
 
-def _file_parts(file: Any) -> Sequence[Any]:
+def _file_parts(file: Any) -> Sequence[object]:
     """Lists the name and position of a file that is open only for reading.
 
     A `Watch` notices writes instead, since asking a text file for its position would flush it.
@@ -226,36 +226,36 @@ def _file_parts(file: Any) -> Sequence[Any]:
     return [str(getattr(file, "name", "")), file.tell()]
 
 
-def _lock_parts(lock: Any) -> Sequence[Any]:
+def _lock_parts(lock: object) -> Sequence[object]:
     if not repr(lock).startswith("<unlocked"):
         raise UnreadableError
     return []
 
 
-def _semaphore_parts(semaphore: Any) -> Sequence[Any]:
+def _semaphore_parts(semaphore: Any) -> Sequence[object]:
     if semaphore._count():
         raise UnreadableError
     return [semaphore.maxvalue]
 
 
-def _generator_parts(generator: Any) -> Sequence[Any]:
+def _generator_parts(generator: Any) -> Sequence[object]:
     if generator.gi_frame is not None:
         raise UnreadableError
     return []
 
 
-def _builtin_parts(function: Any) -> Sequence[Any]:
+def _builtin_parts(function: Any) -> Sequence[object]:
     owner = getattr(function, "__self__", getattr(function, "__objclass__", None))
     return [function.__name__, owner]
 
 
-def _pairs(mapping: Any) -> Sequence[Any]:
+def _pairs(mapping: Any) -> Sequence[object]:
     return [list(dict.keys(mapping)), list(dict.values(mapping))]
 
 
 _DESCRIPTORS = (types.GetSetDescriptorType, types.MemberDescriptorType)
 _STATELESS_CLASSES = (logging.Filterer, random.SystemRandom)
-_BASE_READERS: dict[Any, Callable[[Any], Sequence[Any]]] = {
+_BASE_READERS: dict[Any, Callable[[Any], Sequence[object]]] = {
     dict: _pairs,
     collections.OrderedDict: lambda one: [list(collections.OrderedDict.items(one))],
     collections.defaultdict: lambda one: [
@@ -296,7 +296,7 @@ _BASE_READERS: dict[Any, Callable[[Any], Sequence[Any]]] = {
         gc.get_referents,
     ),
 }
-_LIBRARY_READERS: dict[tuple[str, str], Callable[[Any], Sequence[Any]]] = {
+_LIBRARY_READERS: dict[tuple[str, str], Callable[[Any], Sequence[object]]] = {
     ("numpy", "ndarray"): _array_parts,
     ("pandas", "DataFrame"): _frame_parts,
     ("pandas", "Series"): _series_parts,
@@ -308,7 +308,7 @@ _LIBRARY_READERS: dict[tuple[str, str], Callable[[Any], Sequence[Any]]] = {
 }
 
 
-def _base_reader(base: type) -> Callable[[Any], Sequence[Any]] | None:
+def _base_reader(base: type) -> Callable[[Any], Sequence[object]] | None:
     for (module, name), reader in _LIBRARY_READERS.items():
         if base is loaded_namespace(module).get(name):
             return reader

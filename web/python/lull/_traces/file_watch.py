@@ -200,7 +200,7 @@ def _is_writable(descriptor: int) -> bool:
     return bool(fcntl.fcntl(descriptor, fcntl.F_GETFL) & (os.O_WRONLY | os.O_RDWR))
 
 
-def _is_writer(value: Any) -> bool:
+def _is_writer(value: object) -> bool:
     return issubclass(type(value), _WRITER_TYPES)
 
 

@@ -14,7 +14,7 @@ from lull._base.modules import is_own_path
 _MAIN_MODULES = ("__main__", "__mp_main__")
 
 
-def canonical_module_name(name: Any) -> str:
+def canonical_module_name(name: object) -> str:
     """Returns a module's name, which is always "__main__" for the script.
 
     A spawned worker imports the script under another name.
@@ -22,7 +22,7 @@ def canonical_module_name(name: Any) -> str:
     return "__main__" if type(name) is not str or name in _MAIN_MODULES else name
 
 
-def module_namespace(module: Any) -> dict[str, Any]:
+def module_namespace(module: object) -> dict[str, Any]:
     """Returns a module's variables. Unlike `vars`, this does not make a lazy module load."""
     if not issubclass(type(module), types.ModuleType):
         return {}
@@ -55,7 +55,7 @@ def is_own_namespace(namespace: dict[str, Any]) -> bool:
     return any(is_own_path(folder) for folder in folders)
 
 
-def is_own_module_object(module: Any) -> bool:
+def is_own_module_object(module: object) -> bool:
     return bool(namespace := module_namespace(module)) and is_own_namespace(namespace)
 
 

@@ -8,7 +8,7 @@ import logging
 import signal
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Set
 from typing import Any, Callable
 
 from lull._traces.ownership import is_importing_library, loaded_namespace
@@ -18,7 +18,7 @@ NoteTrace = Callable[[str], None]
 
 
 @contextlib.contextmanager
-def replacing_attribute(owner: Any, name: str, value: Any) -> Iterator[None]:
+def replacing_attribute(owner: object, name: str, value: object) -> Iterator[None]:
     missing = object()
     former = vars(owner).get(name, missing)
     setattr(owner, name, value)
@@ -67,7 +67,7 @@ def watching_log_records(note: NoteTrace) -> Iterator[None]:
         yield
 
 
-def _registrations() -> dict[str, set[Any]]:
+def _registrations() -> dict[str, Set[object]]:
     finalizers = list(loaded_namespace("multiprocessing.util").get("_finalizer_registry", ()))
     has_timer = hasattr(signal, "getitimer") and any(signal.getitimer(signal.ITIMER_REAL))
     handlers = {(number, id(signal.getsignal(number))) for number in signal.valid_signals()}

@@ -13,7 +13,8 @@ import os
 import sys
 import time
 import warnings
-from typing import Any, Callable
+from types import ModuleType
+from typing import Callable
 
 from lull._traces.ownership import is_own_namespace, loaded_namespace
 
@@ -21,7 +22,7 @@ from lull._traces.ownership import is_own_namespace, loaded_namespace
 _OPENMP_VARIABLES = ("KMP_DUPLICATE_LIB_OK", "KMP_INIT_AT_FORK")
 _DECIMAL_SETTINGS = ("prec", "rounding", "Emin", "Emax", "capitals", "clamp")
 
-_LIBRARY_SETTINGS: dict[str, tuple[str, Callable[[Any], Any]]] = {
+_LIBRARY_SETTINGS: dict[str, tuple[str, Callable[[ModuleType], object]]] = {
     "NumPy's error state": ("numpy", lambda numpy: _float_error_actions(numpy.geterr())),
     "NumPy's print options": ("numpy", lambda numpy: numpy.get_printoptions()),
     "pandas' options": ("pandas._config.config", lambda config: config._global_config),
@@ -38,7 +39,7 @@ _LIBRARY_SETTINGS: dict[str, tuple[str, Callable[[Any], Any]]] = {
 }
 
 
-def current_settings() -> dict[str, Any]:
+def current_settings() -> dict[str, object]:
     """Returns the process's settings, each under a name that is fit for a message."""
     context = decimal.getcontext()
     settings = {
@@ -64,7 +65,7 @@ def current_settings() -> dict[str, Any]:
     return settings
 
 
-def _setting_or_none(read: Callable[..., Any], *arguments: Any) -> Any:
+def _setting_or_none(read: Callable[..., object], *arguments: object) -> object:
     """Reads a setting, or returns None if that fails.
 
     The working folder may be gone, and another version of a library may have other internals.
@@ -83,7 +84,7 @@ def _float_error_actions(actions: dict[str, str]) -> dict[str, str]:
     return {error: action for error, action in actions.items() if action not in ("ignore", "warn")}
 
 
-def _general_warning_filters() -> list[Any]:
+def _general_warning_filters() -> list[object]:
     """Returns the filters of warnings, without those that libraries add for themselves.
 
     A library's filters name a message, a module or a category of its own.
@@ -95,13 +96,13 @@ def _general_warning_filters() -> list[Any]:
     ]
 
 
-def _logging_settings() -> dict[str, Any]:
+def _logging_settings() -> dict[str, object]:
     """Returns the configuration of logging, with a separate entry for each logger of a library.
 
     Those are separate because a library configures its loggers when it is imported.
     """
-    general: list[Any] = [logging.root.manager.disable]
-    settings: dict[str, Any] = {"the configuration of logging": general}
+    general: list[object] = [logging.root.manager.disable]
+    settings: dict[str, object] = {"the configuration of logging": general}
     for name, logger in sorted({"": logging.root, **logging.root.manager.loggerDict}.items()):
         if isinstance(logger, logging.Logger):
             handlers = [

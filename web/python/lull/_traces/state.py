@@ -35,7 +35,7 @@ class State(NamedTuple):
     arguments: bytes
     argument_ids: set[int]
     """The ids of the mutable objects that the arguments reach."""
-    definitions: list[Any]
+    definitions: list[object]
     """The user's functions, classes and sentinels, in an order that depends only on the state."""
     function_generators: bytes
     """The part of `function` that comes from random generators."""
@@ -53,7 +53,7 @@ class StateReader:
         self._readings: dict[tuple[str, Hashable], tuple[Reading, StateVariable]] = {}
         self._layouts: dict[int, InstanceLayout] = {}
 
-    def read(self, function: Any, arguments: Any) -> State:
+    def read(self, function: object, arguments: object) -> State:
         self._ignored.refresh()
         argument_ids = MutableIds()
         roots = self._walk(function), self._walk(arguments, argument_ids)
@@ -71,7 +71,7 @@ class StateReader:
             b"".join(roots[0].generators),
         )
 
-    def digests(self, values: Iterable[Any]) -> list[bytes]:
+    def digests(self, values: Iterable[object]) -> list[bytes]:
         return [_digest_of(self._walk(value)) for value in values]
 
     def read_all(self) -> dict[str, bytes]:
@@ -90,7 +90,7 @@ class StateReader:
         self._readings.clear()
         self._layouts.clear()
 
-    def _walk(self, value: Any, mutable_ids: MutableIds | None = None) -> Reading:
+    def _walk(self, value: object, mutable_ids: MutableIds | None = None) -> Reading:
         return ValueWalk(self._ignored, self._layouts, mutable_ids).read([value])
 
     def _read_variables(
@@ -108,7 +108,7 @@ class StateReader:
         return sorted(found.values(), key=lambda pair: (pair[1].name, pair[0].digest or b""))
 
 
-def argument_parts(args: Iterable[Any], kwargs: Mapping[str, Any] | None) -> list[Any]:
+def argument_parts(args: Iterable[object], kwargs: Mapping[str, object] | None) -> list[object]:
     """Returns each argument of a single call. The rows of a chunk are many, and count as one."""
     return [args] if kwargs is None else [*args, *kwargs.values()]
 
@@ -138,7 +138,7 @@ class _IgnoredIds:
     def refresh(self) -> None:
         self._defaults = {id(generator) for generator in default_generators().values()}
 
-    def __contains__(self, key: Any) -> bool:
+    def __contains__(self, key: object) -> bool:
         return key in self._defaults or key in self._given
 
 
@@ -182,7 +182,7 @@ def _sentinel_sharing(readings: list[tuple[Reading, StateVariable]]) -> dict[str
     return {f"one of {', '.join(names):.80} #{key}": {pattern}} if len(names) > 1 else {}
 
 
-def _definitions_in(readings: list[Reading]) -> list[Any]:
+def _definitions_in(readings: list[Reading]) -> list[object]:
     found = {id(one): one for reading in readings for one in reading.definitions}
     # Definitions that were found in a set may come in any order.
     return sorted(found.values(), key=_definition_name)

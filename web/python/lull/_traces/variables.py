@@ -38,7 +38,7 @@ class StateVariable(NamedTuple):
     name: str
     place: Hashable
     """A key that tells apart the variables of two classes or namespaces that have one name."""
-    values: tuple[Any, ...]
+    values: tuple[object, ...]
     """The values that the variable holds. The tuple is empty if the variable is not defined."""
     is_cache_entry: bool = False
 
@@ -51,7 +51,7 @@ def own_modules() -> list[types.ModuleType]:
     return [module for module in list(sys.modules.values()) if is_own_module_object(module)]
 
 
-def module_variable(module: Any) -> StateVariable:
+def module_variable(module: object) -> StateVariable:
     name = canonical_module_name(module_namespace(module).get("__name__"))
     return StateVariable(f"the module {name}", id(module), (module,))
 
@@ -96,7 +96,7 @@ def variables_named_by(function: types.FunctionType) -> Iterator[StateVariable]:
         yield from _library_attribute(imported.get(owner, namespace.get(owner)), name)
 
 
-def cache_entries(wrapper: Any) -> Iterator[tuple[Any, Any]]:
+def cache_entries(wrapper: object) -> Iterator[tuple[object, object]]:
     """Yields the keys and results of an `lru_cache`, which only the garbage collector can see."""
     referents = [one for one in gc.get_referents(wrapper) if not _is_cache_class(one)]
     if CACHE_WRAPPER.cache_info(wrapper).maxsize is None:
@@ -106,7 +106,7 @@ def cache_entries(wrapper: Any) -> Iterator[tuple[Any, Any]]:
         yield from zip(entries[::2], entries[1::2])
 
 
-def _is_cache_class(value: Any) -> bool:
+def _is_cache_class(value: object) -> bool:
     return type(value) is type and qualified_name(value).startswith("functools._lru_")
 
 

@@ -48,7 +48,7 @@ class MutableIds(set[int]):
     """
 
     def __init__(self) -> None:
-        self.visited: list[Any] = []
+        self.visited: list[object] = []
 
 
 class Reading:
@@ -62,7 +62,7 @@ class Reading:
         self.generators: list[bytes] = []
         """The digests of the random generators in the value, which `digest` leaves out."""
         self.variables: list[StateVariable] = []
-        self.definitions: list[Any] = []
+        self.definitions: list[object] = []
 
 
 class ValueWalk:
@@ -81,17 +81,17 @@ class ValueWalk:
         self._ignored, self._layouts, self._mutable_ids = ignored, layouts, mutable_ids
         self._reading = Reading()
         # Holding the values keeps their ids from being reused.
-        self._finished: dict[int, tuple[bytes, Any]] = {}
+        self._finished: dict[int, tuple[bytes, object]] = {}
         self._depths: dict[int, int] = {}
 
-    def read(self, value: Any) -> Reading:
+    def read(self, value: object) -> Reading:
         try:
             self._reading.digest = self._digest(value)
         except Exception:
             self._reading.digest = None
         return self._reading
 
-    def _digest(self, root: Any) -> bytes:
+    def _digest(self, root: object) -> bytes:
         """Digests a value with its own stack, as data may be deeper than the recursion limit."""
         stack: list[Any] = [self._visit(root)]
         digest: bytes | None = None
@@ -107,7 +107,7 @@ class ValueWalk:
         assert digest is not None
         return digest
 
-    def _known_digest(self, value: Any) -> bytes | None:
+    def _known_digest(self, value: object) -> bytes | None:
         if type(value) in ATOM_TYPES:
             return atom_digest(value)
         if id(value) in self._finished:
@@ -175,7 +175,7 @@ class ValueWalk:
             self._layouts[id(kind)] = InstanceLayout(kind)
         return self._layouts[id(kind)].contents(value)
 
-    def _function_parts(self, function: types.FunctionType) -> Sequence[Any]:
+    def _function_parts(self, function: types.FunctionType) -> Sequence[object]:
         name = f"{canonical_module_name(function.__module__)}.{function.__qualname__}"
         cells = function.__closure__ or ()
         if function.__globals__ is vars(functools) and "registry" in vars(function):
@@ -196,7 +196,7 @@ class ValueWalk:
         self._reading.variables.append(StateVariable(label, id(function), parts))
         return [name, *cells]
 
-    def _cached_function_parts(self, wrapper: Any) -> Sequence[Any]:
+    def _cached_function_parts(self, wrapper: object) -> Sequence[object]:
         function = vars(wrapper)["__wrapped__"]
         if type(function) is types.FunctionType and is_own_namespace(function.__globals__):
             for key, entry in list(cache_entries(wrapper)):
@@ -206,11 +206,11 @@ class ValueWalk:
                     self._add_cache_entry(label, key_digest or b"", wrapper, entry)
         return [function]
 
-    def _add_definition(self, definition: Any, variables: Iterator[StateVariable]) -> None:
+    def _add_definition(self, definition: object, variables: Iterator[StateVariable]) -> None:
         self._reading.definitions.append(definition)
         self._reading.variables += variables
 
-    def _add_cache_entry(self, label: str, key: bytes, cache: Any, entry: Any) -> None:
+    def _add_cache_entry(self, label: str, key: bytes, cache: object, entry: object) -> None:
         """Records an entry of a cache as a variable.
 
         The variable's name includes the key, so a new entry is a new variable, which is no change.

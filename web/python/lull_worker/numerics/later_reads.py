@@ -17,7 +17,7 @@ _REFERENCE_DEPTH_MAX = 4
 _NO_FALL_THROUGH = ("RETURN_VALUE", "RERAISE", "RAISE_VARARGS", "JUMP_FORWARD", "JUMP_BACKWARD")
 
 
-def values_read_later(frame: FrameType | None) -> Iterator[Any]:
+def values_read_later(frame: FrameType | None) -> Iterator[object]:
     while frame is not None:
         if is_user_frame(frame):
             names = _live_variables(frame.f_code, frame.f_lasti)
@@ -25,7 +25,7 @@ def values_read_later(frame: FrameType | None) -> Iterator[Any]:
         frame = frame.f_back
 
 
-def values_reachable_from(values: list[Any]) -> Iterator[Any]:
+def values_reachable_from(values: list[object]) -> Iterator[object]:
     """Yields the values, their elements and attributes, and the variables their functions read."""
     for _ in range(_REFERENCE_DEPTH_MAX):
         yield from values
@@ -33,7 +33,7 @@ def values_reachable_from(values: list[Any]) -> Iterator[Any]:
     yield from values
 
 
-def _referents_of(value: Any) -> list[Any]:
+def _referents_of(value: Any) -> list[object]:
     if type(value) is FunctionType and is_user_code(value.__code__):
         named = map(value.__globals__.get, value.__code__.co_names)
         return [*named, *gc.get_referents(*value.__closure__ or ())]
@@ -43,7 +43,7 @@ def _referents_of(value: Any) -> list[Any]:
     return [] if is_shared else gc.get_referents(value)
 
 
-def variable_in(frame: FrameType, name: str) -> Any:
+def variable_in(frame: FrameType, name: str) -> object:
     return frame.f_locals.get(name, frame.f_globals.get(name, frame.f_builtins.get(name)))
 
 
@@ -51,7 +51,7 @@ def variable_in(frame: FrameType, name: str) -> Any:
 def steps_by_offset(code: CodeType) -> dict[int, tuple[Any, list[tuple[str, str]]]]:
     """Maps each offset to its instruction and its accesses: "LOAD" or "STORE", and a name."""
 
-    def accesses(step: Any) -> list[tuple[str, str]]:
+    def accesses(step: dis.Instruction) -> list[tuple[str, str]]:
         kinds = re.findall("(LOAD|STORE)_(?:FAST|DEREF|GLOBAL|NAME)", step.opname)
         return list(zip(kinds, step.argval if type(step.argval) is tuple else [step.argval]))
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import inspect
 import itertools
-from types import BuiltinMethodType, MethodType
+from types import BuiltinMethodType, MethodType, ModuleType
 from typing import Any, Callable
 
 # These multipliers are odd and have no pattern, so that every high bit varies.
@@ -17,7 +17,7 @@ _TRIAL_ARGUMENT_TYPES = (int, float, str, slice, range, type, type(None), type(.
 
 
 def keeps_low_bits(
-    numpy: Any,
+    numpy: ModuleType,
     function: Any,
     args: list[Any],
     keywords: tuple[str, ...],

@@ -92,7 +92,7 @@ class TaintTracker:
         self._monitoring.register_callback(_MONITORING_TOOL, self._event, self._on_instruction)
         self.stop()
 
-    def start(self, frame: FrameType | None, array: Any) -> None:
+    def start(self, frame: FrameType | None, array: object) -> None:
         # As in `np.add(x, y, out=x)`, a call may return the array that it has made wrap.
         if frame and dis.opname[frame.f_code.co_code[frame.f_lasti]].startswith("CALL"):
             self._stacks.setdefault(frame, [])[-1:] = [array]
@@ -116,11 +116,11 @@ class TaintTracker:
             return None
         return self._taint_of(self._derive(*self._stacks.get(frame, [])[-1:], *operands))
 
-    def clean_result(self, frame: Any, result: Any) -> None:
+    def clean_result(self, frame: Any, result: object) -> None:
         self._stacks.get(frame, [])[-1:] = [_CLEAN]
         self._copies.pop(id(result), None)
 
-    def is_computed_from_wraps(self, value: Any) -> bool:
+    def is_computed_from_wraps(self, value: object) -> bool:
         return id(value) in self._copies
 
     def is_live(self, frame: FrameType | None, has_wraps: bool) -> bool:
@@ -133,7 +133,7 @@ class TaintTracker:
     def _reaches_taint(self, values: list[Any]) -> bool:
         return any(map(self._taint_of, values_reachable_from(values)))
 
-    def _taint_of(self, value: Any) -> Tainted | None:
+    def _taint_of(self, value: object) -> Tainted | None:
         if type(value) is Tainted:
             return value
         if id(value) in self._copies:
