@@ -8,13 +8,13 @@ import sys
 import threading
 
 import lull
-from lull._local import offers, relay, sender, tally, worker_session
+from lull._local import offers, reporter, sender, task_tracker, worker_session
 from lull._local.payoff import Payoff
 
 
 def forget_accounts(patch):
     offers._offers_of_process.cache_clear()
-    patch(tally, "_said_lines", set())
+    patch(reporter, "_said_lines", set())
 
 
 def ask_eagerly(patch, rows, waits_for_answers=True, needs_warm_worker=True):
@@ -41,12 +41,14 @@ def ask_eagerly(patch, rows, waits_for_answers=True, needs_warm_worker=True):
 
         patch(owner, name, notifying)
 
-    added, add = collections.Counter(), relay.Relay.add
+    added, add = collections.Counter(), task_tracker.TaskTracker.add
     patch(
-        relay.Relay, "add", lambda pool, task: (add(pool, task), added.update({pool: task.rows}))[0]
+        task_tracker.TaskTracker,
+        "add",
+        lambda pool, task: (add(pool, task), added.update({pool: task.rows}))[0],
     )
     for name in ("add", "_announce", "drop_spans", "close"):
-        notify_after(relay.Relay, name)
+        notify_after(task_tracker.TaskTracker, name)
     for name in ("_keep", "_lose"):
         notify_after(sender.Sender, name)
 
@@ -59,7 +61,7 @@ def ask_eagerly(patch, rows, waits_for_answers=True, needs_warm_worker=True):
 
     def check_in_late(session, id, row):
         with changed:
-            assert changed.wait_for(lambda: is_ready(session._relay), 120)
+            assert changed.wait_for(lambda: is_ready(session._tracker), 120)
         if not needs_warm_worker:
             session.report_work(id, 1, 0.001)
         return check_in(session, id, row)._replace(next_stop=row + 1, wants_next_task=True)

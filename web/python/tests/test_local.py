@@ -372,7 +372,7 @@ def test_the_pools_of_multiprocess_and_joblib_are_covered(start):
                 with multiprocess.get_context(method).Pool(1) as pool:
                     print(pool.map(lambda n: -n, [1]))
             print(joblib.Parallel(2)(joblib.delayed(lambda n: -n)(n) for n in (2, 3)))
-            print(lull._local.local_side.launch_tally().finished)
+            print(lull._local.local_side.launch_reporter().finished)
     """
     printed, notices = start(source, "-m", "lull").communicate(timeout=120)
     assert printed == "[-1]\n[-1]\n[-2, -3]\n4\n", notices

@@ -13,8 +13,8 @@ from lull._base.errors import notify
 from lull._base.import_hooks import when_imported
 from lull._front_ends.local_executor import local_executor_class
 from lull._front_ends.local_pool import local_pool_class
-from lull._front_ends.loky_workers import relay_loky
-from lull._local.local_side import launch_tally
+from lull._front_ends.loky_workers import patch_loky_backend
+from lull._local.local_side import launch_reporter
 from lull._options.front_ends import EXECUTOR, JOBLIB, POOL, FrontEnd
 from lull._options.options import Options
 
@@ -71,7 +71,8 @@ def launch() -> None:
         lambda module: pools.substitute(module.Pool, POOL, local_pool_class("multiprocess")),
     )
     when_imported(
-        "joblib", lambda joblib: relay_loky(joblib.parallel.LokyBackend, pools.joblib_options)
+        "joblib",
+        lambda joblib: patch_loky_backend(joblib.parallel.LokyBackend, pools.joblib_options),
     )
     notify(_LAUNCH_NOTICE)
     _run_as_main(sys.argv[0], is_module)
@@ -105,7 +106,7 @@ class _LaunchedPools:
         if os.getpid() != self._script_id:
             return None
         if self._flags["seed"] or self._flags["resume"]:
-            launch_tally().say(_JOBLIB_NOTICE)
+            launch_reporter().say(_JOBLIB_NOTICE)
         return self._options(JOBLIB, None, None)
 
     def _options(self, front_end: FrontEnd, seed: str | None, resume: str | None) -> Options:

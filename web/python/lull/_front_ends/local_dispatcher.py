@@ -44,7 +44,7 @@ class LocalDispatcher(LocalSide):
         # loky starts no processes inside a worker of a `Pool`.
         can_open = open_workers and not sys.modules["multiprocessing"].current_process().daemon
         self._workers = open_workers(count) if can_open else _kept_executor(count)
-        self.relay.kill = self._workers.kill
+        self.tracker.kill = self._workers.kill
         self._futures: set[concurrent.futures.Future[Any]] = set()
         self._owner = threading.current_thread()
 
@@ -66,13 +66,13 @@ class LocalDispatcher(LocalSide):
 
     def end(self) -> None:
         """Follows a loop or a graph, however that has ended."""
-        self.relay.cancel()
+        self.tracker.cancel()
         self.leave()
         # A callback would wait for its own thread.
         if threading.current_thread() is self._owner:
             running = [future for future in list(self._futures) if not future.done()]
             wait_interruptibly(lambda s: not concurrent.futures.wait(running, s).not_done)
-            self.relay.close()
+            self.tracker.close()
         getattr(self._workers, "release", int)()
         end_side(self)
 

@@ -49,7 +49,7 @@ class LocalExecutor(TaskExecutor):
         if options.is_explicit:
             self.roster = side.open_roster(tasks_max)
             super().__init__(max_workers, self.roster, initializer, initargs, **limits)
-            side.relay.on_disconnect = self.roster.break_if_torn
+            side.tracker.on_disconnect = self.roster.break_if_torn
         weakref.finalize(self, end_side, side)
 
     def submit(self, fn: Any, /, *args: Any, **kwargs: Any) -> concurrent.futures.Future[Any]:
@@ -61,7 +61,7 @@ class LocalExecutor(TaskExecutor):
         try:
             future = self.start(task)
         except BaseException:
-            side.relay.finish(task)
+            side.tracker.finish(task)
             raise
         side.follow(task, future)
         if task.group and self._options.is_explicit:
@@ -99,7 +99,7 @@ class LocalExecutor(TaskExecutor):
     def __exit__(self, kind: type[BaseException] | None, *_: Any) -> None:
         # The workers of an explicit pool leave it to the script what Ctrl-C means.
         if kind and issubclass(kind, KeyboardInterrupt) and self._options.is_explicit:
-            self._side.relay.cancel()
+            self._side.tracker.cancel()
         self.shutdown(wait=True)
         if kind:
             self._side.leave()
@@ -114,7 +114,7 @@ class ExplicitExecutor(LocalExecutor):
     """It has these two methods on every version of Python."""
 
     def terminate_workers(self) -> None:
-        self._side.relay.cancel()
+        self._side.tracker.cancel()
         self.shutdown(wait=False, cancel_futures=True)
 
     kill_workers = terminate_workers

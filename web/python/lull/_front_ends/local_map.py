@@ -70,7 +70,7 @@ def _chunks(
 ) -> Iterator[Calls]:
     """They grow once workers have reported that the items are quick."""
     workload, start = script_offers().workload_of(function, dispatcher.options), 0
-    size_max = count / (_CHUNKS_PER_PROCESS_MIN * dispatcher.relay.processes)
+    size_max = count / (_CHUNKS_PER_PROCESS_MIN * dispatcher.tracker.processes)
     while start < len(rows):
         pace = workload.seconds_per_row
         end = start + (pace and int(min(_CHUNK_SECONDS / pace, size_max)) or 1)

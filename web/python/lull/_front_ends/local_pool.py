@@ -68,14 +68,14 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
             count = self._options.processes or processes
             super().__init__(count, initializer, initargs, maxtasksperchild, context)
         except BaseException:
-            side.relay.close()
+            side.tracker.close()
             raise
-        side.relay.processes, self._pipes.cache = self._processes, self._cache
+        side.tracker.processes, self._pipes.cache = self._processes, self._cache
 
     def _setup_queues(self) -> None:
         super()._setup_queues()
         self._pipes = pipes = PoolPipes(
-            self._side.relay, self._roster, self._inqueue, self._outqueue
+            self._side.tracker, self._roster, self._inqueue, self._outqueue
         )
         self._quick_put, self._quick_get = pipes.put, pipes.get
         self._roster.on_vacancy = pipes.report_losses
@@ -99,7 +99,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         )
         task = self._side.task(request, calls)
         result = super().apply_async(task, task.body, {}, callback, error_callback)
-        self._side.relay.listen()
+        self._side.tracker.listen()
         if request and self._options.is_explicit:
             guard_result(result, request.calls)
         return result
@@ -141,7 +141,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         if not self._pipes.damage:
             with self._side.blocking():
                 super().join()
-        self._side.relay.close()
+        self._side.tracker.close()
         self._side.report()
 
     def _start_map(
@@ -206,7 +206,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
             super()._terminate_pool(taskqueue, inqueue, *more)
         if side.options.is_explicit:
             pipes.fail_unfinished(cancellation(), calls_back=False)
-        side.relay.close()
+        side.tracker.close()
         side.report()
 
     @classmethod
@@ -228,7 +228,7 @@ def _pool_messages(messages: Iterator[Any], side: LocalSide) -> Iterator[Any]:
     for job, index, function, args, kwargs in messages:
         if type(task := args[0]) is Task:
             function, args = task, task.body
-            side.relay.listen()
+            side.tracker.listen()
         yield job, index, function, args, kwargs
 
 

@@ -64,7 +64,7 @@ def _open(task: Task, opened: concurrent.futures.Future[Any], done: Any) -> None
     opened.set_exception(error) if error else opened.set_result(value)
 
 
-def relay_loky(backend: Any, create_options: Callable[[], Options | None]) -> None:
+def patch_loky_backend(backend: Any, create_options: Callable[[], Options | None]) -> None:
     """Lets donors help the class `LokyBackend`, whose batches and workers stay as they are."""
     # Its name before joblib 1.5 is `apply_async`.
     name = "submit" if "submit" in vars(backend) else "apply_async"
@@ -72,7 +72,7 @@ def relay_loky(backend: Any, create_options: Callable[[], Options | None]) -> No
 
     def submit(self: Any, batch: Any, callback: Any = None) -> Any:
         if "_lull" not in vars(self):
-            self._lull = (options := create_options()) and _RelayedLoop(self, options)
+            self._lull = (options := create_options()) and _TrackedLoop(self, options)
         submit_batch = functools.partial(standard_submit, self, callback=callback)
         return self._lull.submit(batch, submit_batch) if self._lull else submit_batch(batch)
 
@@ -89,7 +89,7 @@ def _only_value(batch: Callable[[], list[Any]]) -> Any:
     return batch()[0]
 
 
-class _RelayedLoop:
+class _TrackedLoop:
     def __init__(self, backend: Any, options: Options) -> None:
         self._parallel, reduction = (
             backend.parallel,
@@ -103,10 +103,10 @@ class _RelayedLoop:
         task = self.side.task(None, Calls(CALL_BATCH, batch.items[0][0], batch.items))
         self._sizes[task] = _sizes_of(batch.items)
         # The batch still sets up the backend of nested loops, around the one call that it has now.
-        relayed = object.__new__(type(batch))
-        vars(relayed).update(vars(batch), items=[(task, task.body, {})])
-        self.side.relay.listen()
-        future = submit_batch(functools.partial(_only_value, relayed))
+        wrapped = object.__new__(type(batch))
+        vars(wrapped).update(vars(batch), items=[(task, task.body, {})])
+        self.side.tracker.listen()
+        future = submit_batch(functools.partial(_only_value, wrapped))
         self.side.follow(task, future)
         future.add_done_callback(functools.partial(self._read_ahead, task))
         return future
@@ -116,7 +116,7 @@ class _RelayedLoop:
         parallel, sizes = self._parallel, self._sizes
         with parallel._lock:
             del sizes[finished]
-            if not self.side.relay.wants_more or len(sizes) > _TASKS_AHEAD_MAX / 2:
+            if not self.side.tracker.wants_more or len(sizes) > _TASKS_AHEAD_MAX / 2:
                 return
             known = {key: size for one in sizes.values() for key, size in one.items()}
             total = sum(known.values())

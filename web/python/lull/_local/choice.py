@@ -5,25 +5,25 @@ from __future__ import annotations
 import itertools
 from collections.abc import Iterator
 
-from lull._local.relay import Relay
 from lull._local.task import Span, Task
+from lull._local.task_tracker import TaskTracker
 
 # Donors get the rows that workers will reach after these times first. Checks and failures then
 # show early, instead of when the two sides meet.
 _PROBE_SECONDS = (10, 40, 160)
 
 
-def spans_for_donors(relay: Relay, current: Task, size: int) -> Iterator[Span]:
+def spans_for_donors(tracker: TaskTracker, current: Task, size: int) -> Iterator[Span]:
     """Yields spans of `size` rows that the worker of `current` can encode, the best first."""
     workload = current.workload
     if not workload.was_offered:
-        yield from _probes(relay, current, size)
+        yield from _probes(tracker, current, size)
     # Donors are slower, so the rows that are about to begin here stay.
-    left = sum(task.offered_from - task.next_row for task in _offerable(relay, current))
-    left -= relay.processes * size
-    backwards = _offerable(relay, current, backwards=True)
+    left = sum(task.offered_from - task.next_row for task in _offerable(tracker, current))
+    left -= tracker.processes * size
+    backwards = _offerable(tracker, current, backwards=True)
     # Workers run that many tasks side by side, so all of them must get shorter.
-    while tasks := list(itertools.islice(backwards, relay.processes)):
+    while tasks := list(itertools.islice(backwards, tracker.processes)):
         while tasks := [task for task in tasks if task.offered_from > task.next_row]:
             for task in tasks:
                 end = task.offered_from
@@ -35,18 +35,18 @@ def spans_for_donors(relay: Relay, current: Task, size: int) -> Iterator[Span]:
                     yield Span(task, start, end)
 
 
-def _offerable(relay: Relay, current: Task, backwards: bool = False) -> Iterator[Task]:
-    for task in reversed(relay.tasks.values()) if backwards else relay.tasks.values():
+def _offerable(tracker: TaskTracker, current: Task, backwards: bool = False) -> Iterator[Task]:
+    for task in reversed(tracker.tasks.values()) if backwards else tracker.tasks.values():
         is_open = task.offered_from > task.next_row and not (task.obstacle or task.is_cancelled)
         if is_open and task.workload is current.workload and task.has_code_of(current):
             yield task
 
 
-def _probes(relay: Relay, current: Task, size: int) -> Iterator[Span]:
-    rows_per_second = relay.processes / current.workload.seconds_per_row
+def _probes(tracker: TaskTracker, current: Task, size: int) -> Iterator[Span]:
+    rows_per_second = tracker.processes / current.workload.seconds_per_row
     targets, passed = [int(seconds * rows_per_second) for seconds in _PROBE_SECONDS], 0
-    for task in _offerable(relay, current):
-        count, ahead = task.offered_from - task.next_row, relay.processes
+    for task in _offerable(tracker, current):
+        count, ahead = task.offered_from - task.next_row, tracker.processes
         while targets and (target := max(targets[0], ahead)) < passed + count:
             del targets[0]
             start = task.next_row + max(target - passed, 0)

@@ -21,14 +21,14 @@ from lull._jobs.call import CallGroup, CallThread
 from lull._jobs.call_encoder import CallEncoder, WorkerSetup
 from lull._local.calls import Calls
 from lull._local.offers import script_offers
-from lull._local.relay import Relay
+from lull._local.reporter import Reporter
 from lull._local.request import LocalRequest
 from lull._local.roster import Roster
 from lull._local.router import FORKED, SCRIPTLESS, SPAWNED, Router
 from lull._local.spool import Spool
-from lull._local.tally import Tally
 from lull._local.task import Task
 from lull._local.task_executor import open_task_executor
+from lull._local.task_tracker import TaskTracker
 from lull._local.worker_session import WorkerSession
 from lull._local.worker_start import WorkerStart
 from lull._options.options import Options
@@ -49,14 +49,14 @@ class LocalSide(CallEncoder):
         self.process_id = os.getpid()
         self._setup, self._offers, self._spool = setup, script_offers(), Spool()
         if options.is_launched:
-            self._tally = launch_tally()
-            self._tally.seed_remedy = options.front_end.seed_remedy * (not options.has_streams)
+            self._reporter = launch_reporter()
+            self._reporter.seed_remedy = options.front_end.seed_remedy * (not options.has_streams)
         else:
-            self._tally = Tally(is_quiet=not options.shows_links)
+            self._reporter = Reporter(is_quiet=not options.shows_links)
             # A mistyped path raises here.
             _ = self._session.files
-        self.relay = relay = Relay(
-            self.receiver, setup.processes or 1, self._tally, self._offers.lock, pickler
+        self.tracker = tracker = TaskTracker(
+            self.receiver, setup.processes or 1, self._reporter, self._offers.lock, pickler
         )
         self._kind, can_fork = _kind_of_workers(setup.context, options), _can_fork(setup)
         self._session.local_limits = LocalLimits(can_fork)
@@ -65,10 +65,10 @@ class LocalSide(CallEncoder):
             "multiprocessing",
         )
         self.router = Router(self, self._kind, self._open_forks if can_fork else None)
-        relay.open_session = functools.partial(WorkerSession, relay, self._offers, self.router)
+        tracker.open_session = functools.partial(WorkerSession, tracker, self._offers, self.router)
         # Once a large task has filled the pipe, it would be too late to read further.
-        relay.wants_more = self._offers.is_due
-        relay.on_idle = self._offers.end_round
+        tracker.wants_more = self._offers.is_due
+        tracker.on_idle = self._offers.end_round
 
     def open_roster(self, tasks_max: int | None = None) -> Roster:
         """Returns the context for a pool whose deaths are to fail only their own tasks."""
@@ -79,14 +79,14 @@ class LocalSide(CallEncoder):
                 start._replace(initargs=(), initializer=None),
             )
         elif self._kind == SPAWNED and self.options.is_explicit:
-            start = start._replace(endpoint=self.relay.endpoint)
+            start = start._replace(endpoint=self.tracker.endpoint)
             if callable(function := start.initializer):
                 is_named = self._can_name(function, start.initargs)
-                pickled = bytes(self.relay.pickler.dumps(function)) if is_named else None
+                pickled = bytes(self.tracker.pickler.dumps(function)) if is_named else None
                 start = start._replace(initializer=pickled, initargs=start.initargs * is_named)
-            self.relay.listen()
+            self.tracker.listen()
         roster = Roster(context, start, imports_script=self._kind != SCRIPTLESS)
-        self.relay.kill, self.router.has_failed_start = roster.kill, roster.has_failed_start
+        self.tracker.kill, self.router.has_failed_start = roster.kill, roster.has_failed_start
         return roster
 
     def request(self, function: Any, arguments: Any, *inputs: Iterable[Any]) -> LocalRequest | None:
@@ -97,14 +97,14 @@ class LocalSide(CallEncoder):
         self.wait_for_undoing()
         request = LocalRequest(self, self.router, *inputs)
         request.calls.cancel = functools.partial(
-            _cancel_group, self.relay, weakref.ref(request.calls)
+            _cancel_group, self.tracker, weakref.ref(request.calls)
         )
         return request
 
     def task(self, request: LocalRequest | None, calls: Calls, position: int = 0) -> Task:
         """Returns the task for a single submission."""
         task = Task(self._offers.workload_of(calls.function, self.options), calls)
-        return self.relay.add(request.pack(task, self._spool, position) if request else task)
+        return self.tracker.add(request.pack(task, self._spool, position) if request else task)
 
     def tasks(
         self,
@@ -132,18 +132,18 @@ class LocalSide(CallEncoder):
         if not (request and spool):
             if request:
                 request.declare(function, is_only=True)
-            return self.relay.add_all(workload, made(), rows)
+            return self.tracker.add_all(workload, made(), rows)
         with request.calls.blocking():
             tasks = list(made()) if rows else made()
         for task in tasks if rows and request.refusal else ():
             task.failure = request.refusal
-        return self.relay.add_all(workload, tasks, rows)
+        return self.tracker.add_all(workload, tasks, rows)
 
     def follow(self, task: Task, future: Any) -> None:
         """Follows giving the task to an executor."""
         task.cancel_in_pool = future.cancel
-        self.relay.listen()
-        future.add_done_callback(functools.partial(_finish_future, self.relay, task))
+        self.tracker.listen()
+        future.add_done_callback(functools.partial(_finish_future, self.tracker, task))
 
     @contextlib.contextmanager
     def blocking(self) -> Iterator[None]:
@@ -152,13 +152,13 @@ class LocalSide(CallEncoder):
             yield
         except KeyboardInterrupt:
             if self.options.is_explicit:
-                self.relay.cancel()
+                self.tracker.cancel()
                 self.leave()
             raise
 
     def leave(self) -> None:
         """The script may be leaving the pool by an exception, and may then try again."""
-        has_error = isinstance(sys.exc_info()[1], Exception) and self.relay.has_failure
+        has_error = isinstance(sys.exc_info()[1], Exception) and self.tracker.has_failure
         if is_interrupted() or has_error:
             self.receiver.abandon()
 
@@ -170,8 +170,8 @@ class LocalSide(CallEncoder):
     def report(self) -> None:
         """Follows the end of the pool."""
         if not self.options.is_launched and sys.exc_info()[1] is None:
-            self._tally.report()
-        self._tally = Tally(is_quiet=True)
+            self._reporter.report()
+        self._reporter = Reporter(is_quiet=True)
 
     def _can_name(self, function: Any, arguments: Iterable[Any]) -> bool:
         """Whether the pool's own pickler can send this, as far as a glance tells."""
@@ -199,10 +199,10 @@ class LocalSide(CallEncoder):
         start = self._worker_start()._replace(inherited=objects, is_explicit=True)
         roster = Roster(multiprocessing.get_context("fork"), start)
         # A `Parallel` or a graph is one step, but does not say how many calls it has.
-        count = calls if self.options.front_end.inherits_globals else self.relay.processes
-        self.relay.wait_for_fewer_routes(self.relay.processes + _WAITING_FORKS_MAX)
-        forks = open_task_executor(roster, min(count, self.relay.processes), is_for_route=True)
-        self.relay.forks.add(forks)
+        count = calls if self.options.front_end.inherits_globals else self.tracker.processes
+        self.tracker.wait_for_fewer_routes(self.tracker.processes + _WAITING_FORKS_MAX)
+        forks = open_task_executor(roster, min(count, self.tracker.processes), is_for_route=True)
+        self.tracker.forks.add(forks)
         return forks
 
 
@@ -211,25 +211,25 @@ def end_side(side: LocalSide) -> None:
     # A fork may collect its copy of the executor, whose locks another thread held at that moment.
     if os.getpid() != side.process_id:
         return
-    side.relay.close_when_idle()
+    side.tracker.close_when_idle()
     side.report()
 
 
-def _finish_future(relay: Relay, task: Task, future: Any) -> None:
-    relay.note_error(future._exception)
-    relay.finish(task)
+def _finish_future(tracker: TaskTracker, task: Task, future: Any) -> None:
+    tracker.note_error(future._exception)
+    tracker.finish(task)
 
 
-def _cancel_group(relay: Relay, find_group: Callable[[], CallGroup | None]) -> None:
-    relay.cancel(find_group())
+def _cancel_group(tracker: TaskTracker, find_group: Callable[[], CallGroup | None]) -> None:
+    tracker.cancel(find_group())
 
 
 @functools.cache
-def launch_tally() -> Tally:
+def launch_reporter() -> Reporter:
     """The pools of a launched program have one account, which is reported when it exits."""
-    tally = Tally(is_quiet=False, is_launched=True)
-    atexit.register(tally.report)
-    return tally
+    reporter = Reporter(is_quiet=False, is_launched=True)
+    atexit.register(reporter.report)
+    return reporter
 
 
 def _kind_of_workers(context: Any, options: Options) -> int:

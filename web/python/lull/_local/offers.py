@@ -26,9 +26,9 @@ from lull._local.payoff import (
     sending_cost,
 )
 from lull._local.pickles import offer_pickler
-from lull._local.relay import Relay
 from lull._local.sender import Sender
 from lull._local.task import Span, Task
+from lull._local.task_tracker import TaskTracker
 from lull._local.worker_encoding import ORDER_BYTES_MAX
 from lull._local.workload import Workload
 from lull._options.options import Options
@@ -62,19 +62,21 @@ class Offers:
         self.payoff.in_earlier_rounds = self.payoff.computed
         self.sender.wake()
 
-    def order(self, relay: Relay, current: Task) -> tuple[EncodingOrder, list[Span]] | None:
+    def order(self, tracker: TaskTracker, current: Task) -> tuple[EncodingOrder, list[Span]] | None:
         """Follows a check-in of a worker that has run calls of this task's function."""
         workload = current.workload
         with self.lock:
-            if workload in self._encoding or not (spans := self._choose(relay, current)):
+            if workload in self._encoding or not (spans := self._choose(tracker, current)):
                 return None
             self._encoding.add(workload)
-            seconds = self.payoff.allowance(relay.waiting_rows[workload] * workload.seconds_per_row)
+            seconds = self.payoff.allowance(
+                tracker.waiting_rows[workload] * workload.seconds_per_row
+            )
             bodies = [span.task.body for span in spans]
         try:
-            calls, count = _pickled_calls(relay, spans, bodies)
+            calls, count = _pickled_calls(tracker, spans, bodies)
             self._return(spans[count:])
-            session, cells = relay.session, linecache.cache.copy().items()
+            session, cells = tracker.session, linecache.cache.copy().items()
             order = EncodingOrder(
                 calls,
                 session.options.for_worker(),
@@ -84,15 +86,17 @@ class Offers:
                 max(seconds, _ENCODING_SECONDS_MIN),
             )
         except Exception as error:
-            self.take(relay, spans, None)
+            self.take(tracker, spans, None)
             is_value = isinstance(error, UnsupportedValue)
             self.keep_local(
-                relay, workload, f"An argument {vars(error)['reason']}." if is_value else str(error)
+                tracker,
+                workload,
+                f"An argument {vars(error)['reason']}." if is_value else str(error),
             )
             return None
         return order, spans[:count]
 
-    def take(self, relay: Relay, spans: list[Span], encoded: EncodedCalls | None) -> None:
+    def take(self, tracker: TaskTracker, spans: list[Span], encoded: EncodedCalls | None) -> None:
         """Takes what a worker has made of an order."""
         items, workload = encoded.items if encoded else [], spans[0].task.workload
         with self.lock:
@@ -106,82 +110,82 @@ class Offers:
                 rows, size = rows + span.end - span.start, size + span.item.weight
                 if span.start >= span.task.next_row and not workload.is_local:
                     span.task.spans[span.start] = span
-                    relay.span_count += 1
+                    tracker.span_count += 1
             workload.was_offered, workload.argument_bytes = True, size / rows
             cost = encoded.seconds + len(items) * sending_cost(
                 rows // len(items), size / len(items)
             )
             self.payoff.spent += cost
-            relay.tally.saved_seconds -= cost / relay.processes
-            self.sender.send(relay, encoded.code, spans[: len(items)])
+            tracker.reporter.saved_seconds -= cost / tracker.processes
+            self.sender.send(tracker, encoded.code, spans[: len(items)])
 
-    def note_use(self, relay: Relay, span: Span, judging_seconds: float) -> None:
+    def note_use(self, tracker: TaskTracker, span: Span, judging_seconds: float) -> None:
         with self.lock:
             rows, workload = span.end - span.start, span.task.workload
             seconds = rows * workload.seconds_per_row
             span.is_used = True
             workload.used_rows += rows
             workload.used_since_check += 1
-            relay.tally.donated += rows
+            tracker.reporter.donated += rows
             spared = seconds - receiving_cost(seconds) - judging_seconds
-            relay.tally.saved_seconds += spared / relay.processes
-            relay.advance(span.task, span.end)
+            tracker.reporter.saved_seconds += spared / tracker.processes
+            tracker.advance(span.task, span.end)
             if judging_seconds < max(seconds, _JUDGING_SECONDS_TOLERATED):
                 workload.note_gain()
             else:
                 self.note_failure(
-                    relay, workload, "Comparing its variables takes as long as a call."
+                    tracker, workload, "Comparing its variables takes as long as a call."
                 )
 
-    def note_failure(self, relay: Relay, workload: Workload, reason: str) -> None:
+    def note_failure(self, tracker: TaskTracker, workload: Workload, reason: str) -> None:
         """The calls still run here."""
         with self.lock:
-            relay.tally.reason = reason
+            tracker.reporter.reason = reason
             if workload.note_failure():
-                self.keep_local(relay, workload, reason)
+                self.keep_local(tracker, workload, reason)
 
-    def keep_local(self, relay: Relay, workload: Workload, reason: str) -> None:
+    def keep_local(self, tracker: TaskTracker, workload: Workload, reason: str) -> None:
         with self.lock:
             workload.pause()
-            relay.wants_more = False
-            for task in relay.tasks.values():
+            tracker.wants_more = False
+            for task in tracker.tasks.values():
                 if task.workload is workload:
-                    relay.drop_spans(task, task.rows)
+                    tracker.drop_spans(task, task.rows)
                     task.offered_from, task.probes = task.rows, ()
             self.sender.retire_job()
-        relay.tally.explain(workload.name, reason)
+        tracker.reporter.explain(workload.name, reason)
 
-    def _choose(self, relay: Relay, current: Task) -> list[Span]:
-        workload, payoff, tally = current.workload, self.payoff, relay.tally
-        if workload.is_local or not payoff.knows_pace(relay.processes):
+    def _choose(self, tracker: TaskTracker, current: Task) -> list[Span]:
+        workload, payoff, reporter = current.workload, self.payoff, tracker.reporter
+        if workload.is_local or not payoff.knows_pace(tracker.processes):
             return []
         size = rows_per_item(workload.seconds_per_row) if current.is_divisible else 1
         cost = sending_cost(size, size * (workload.argument_bytes + workload.result_bytes))
         if not is_worth_sending(size * workload.seconds_per_row, cost):
-            tally.reason = "Its calls are too quick for the size of their data."
+            reporter.reason = "Its calls are too quick for the size of their data."
             return []
-        waiting = relay.waiting_rows[workload] * workload.seconds_per_row
-        upload = _upload_cost(relay)
-        start = upload + (JOB_SECONDS if relay.session.gateway.is_connected else GATEWAY_SECONDS)
-        is_due = self.sender.has_asked or payoff.repays_start(relay.processes, waiting, start)
+        waiting = tracker.waiting_rows[workload] * workload.seconds_per_row
+        upload = _upload_cost(tracker)
+        start = upload + (JOB_SECONDS if tracker.session.gateway.is_connected else GATEWAY_SECONDS)
+        is_due = self.sender.has_asked or payoff.repays_start(tracker.processes, waiting, start)
         self.is_due |= is_due
-        relay.wants_more = is_due or not current.is_announced
+        tracker.wants_more = is_due or not current.is_announced
         if not is_due:
             if upload > start / 2:
-                tally.reason = "The work was too short to repay sending its shared files."
+                reporter.reason = "The work was too short to repay sending its shared files."
             return []
         if current.obstacle:
-            tally.explain(workload.name, current.obstacle)
+            reporter.explain(workload.name, current.obstacle)
             return []
-        count = int(min(payoff.allowance(waiting) / cost, _SPANS_OUT_MAX - relay.span_count))
+        count = int(min(payoff.allowance(waiting) / cost, _SPANS_OUT_MAX - tracker.span_count))
         # Each order has a cost of its own, so it waits until it is worth making.
         if self.sender.answer_bytes > _ANSWER_BYTES_MAX or count <= self.sender.pending / 2:
             return []
-        if self.sender.pending > relay.waiting_rows[workload] / size * 2 / 3:
+        if self.sender.pending > tracker.waiting_rows[workload] / size * 2 / 3:
             return []
-        spans = list(itertools.islice(spans_for_donors(relay, current, size), count))
-        if not (spans or workload.was_offered or tally.has_asked):
-            tally.reason = "Too little work was waiting at any one time. Submit more at once."
+        spans = list(itertools.islice(spans_for_donors(tracker, current, size), count))
+        if not (spans or workload.was_offered or reporter.has_asked):
+            reporter.reason = "Too little work was waiting at any one time. Submit more at once."
         return spans
 
     def _return(self, spans: list[Span]) -> None:
@@ -194,14 +198,14 @@ class Offers:
                     span.task.offered_from = max(span.task.offered_from, span.end)
 
 
-def _upload_cost(relay: Relay) -> float:
-    shared: int = sum(size for size, *_ in relay.session.files.workspace.versions.values())
+def _upload_cost(tracker: TaskTracker) -> float:
+    shared: int = sum(size for size, *_ in tracker.session.files.workspace.versions.values())
     return shared * SECONDS_PER_BYTE
 
 
-def _pickled_calls(relay: Relay, spans: list[Span], bodies: list[Any]) -> tuple[bytes, int]:
+def _pickled_calls(tracker: TaskTracker, spans: list[Span], bodies: list[Any]) -> tuple[bytes, int]:
     """Returns the `calls` of an order, and how many of the spans they have."""
-    pickler, count = offer_pickler(relay.pickler, output := io.BytesIO()), 0
+    pickler, count = offer_pickler(tracker.pickler, output := io.BytesIO()), 0
     for count, (span, body) in enumerate(zip(spans, bodies), 1):  # noqa: B007
         calls = body.part(span.start, span.end) if type(body) is Calls else body[0]
         pickler.dump((calls, span.start, span.end))

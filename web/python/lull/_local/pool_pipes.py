@@ -8,9 +8,9 @@ import threading
 from typing import Any, NamedTuple
 
 from lull._local.messages import Parcel
-from lull._local.relay import Relay
 from lull._local.roster import Roster
 from lull._local.task import Task
+from lull._local.task_tracker import TaskTracker
 
 _HELD_TASKS_MAX = 4096
 _HELD_BYTES_MAX = 64 * 2**20
@@ -24,8 +24,8 @@ class _LostTask(NamedTuple):
 class PoolPipes:
     """A pool reads its input only as far as its pipe has room. For donors, this reads further."""
 
-    def __init__(self, relay: Relay, roster: Roster, tasks: Any, results: Any) -> None:
-        self._relay, self._roster, self._tasks, self._results = relay, roster, tasks, results
+    def __init__(self, tracker: TaskTracker, roster: Roster, tasks: Any, results: Any) -> None:
+        self._tracker, self._roster, self._tasks, self._results = tracker, roster, tasks, results
         self._sent: dict[tuple[int, int], Task] = {}
         self._held: collections.deque[bytes] = collections.deque()
         self._held_bytes, self._changed = 0, threading.Condition()
@@ -42,14 +42,14 @@ class PoolPipes:
         try:
             if self.damage and message:
                 raise self.damage
-            if self._held or self._relay.wants_more:
-                self._hold(bytes(self._relay.pickler.dumps(message)))
+            if self._held or self._tracker.wants_more:
+                self._hold(bytes(self._tracker.pickler.dumps(message)))
             else:
                 self._tasks._writer.send(message)
         except Exception as error:
             if message and (unsent := self._sent.pop(message[:2], None)):
-                self._relay.note_error(error)
-                self._relay.finish(unsent)
+                self._tracker.note_error(error)
+                self._tracker.finish(unsent)
             raise
 
     def get(self) -> Any:
@@ -62,8 +62,8 @@ class PoolPipes:
             if type(parcel := message[2][1]) is Parcel:
                 value, error = task.open(parcel)
                 message = *message[:2], (True, value) if error is None else (False, error)
-            self._relay.note_error(None if message[2][0] else message[2][1])
-            self._relay.finish(task)
+            self._tracker.note_error(None if message[2][0] else message[2][1])
+            self._tracker.finish(task)
         return message
 
     def report_losses(self) -> None:
@@ -120,7 +120,7 @@ class PoolPipes:
 
     def _has_room(self) -> bool:
         is_small = len(self._held) < _HELD_TASKS_MAX and self._held_bytes < _HELD_BYTES_MAX
-        return self._is_stopped or not self._held or (is_small and self._relay.wants_more)
+        return self._is_stopped or not self._held or (is_small and self._tracker.wants_more)
 
     def _feed(self) -> None:
         while True:

@@ -26,8 +26,8 @@ from lull._local.payoff import (
     receiving_cost,
     rows_per_item,
 )
-from lull._local.relay import Relay
 from lull._local.task import Span
+from lull._local.task_tracker import TaskTracker
 from lull._local.worker_streams import donor_prelude
 from lull._local.workload import Workload
 from lull._progress.job_links import show_link
@@ -41,17 +41,23 @@ _FLUSH_SECONDS_MAX = 1
 _NO_ANSWER = "No donor returned a result in time."
 _UNUSED_ANSWERS = "The script ended before it reached the calls that donors had computed."
 
-_Complaint = Callable[[Relay, Workload, str], None]
+_FailureCallback = Callable[[TaskTracker, Workload, str], None]
 
 
 class Sender:
     def __init__(
-        self, lock: threading.RLock, payoff: Payoff, keep_local: _Complaint, on_failure: _Complaint
+        self,
+        lock: threading.RLock,
+        payoff: Payoff,
+        keep_local: _FailureCallback,
+        on_failure: _FailureCallback,
     ) -> None:
         self._lock, self._payoff = lock, payoff
         self._keep_local, self._on_failure = keep_local, on_failure
-        self._queue: collections.deque[tuple[Relay, BundleCode, list[Span]]] = collections.deque()
-        self._out: dict[Span, Relay] = {}
+        self._queue: collections.deque[tuple[TaskTracker, BundleCode, list[Span]]] = (
+            collections.deque()
+        )
+        self._out: dict[Span, TaskTracker] = {}
         """The spans that have been sent, and that their job has not been told the end of."""
         self._jobs: list[OpenJob] = []
         self._current: OpenJob | None = None
@@ -62,9 +68,9 @@ class Sender:
         self._is_idle = threading.Event()
         self._is_idle.set()
 
-    def send(self, relay: Relay, code: BundleCode, spans: list[Span]) -> None:
+    def send(self, tracker: TaskTracker, code: BundleCode, spans: list[Span]) -> None:
         self.pending += len(spans)
-        self._queue.append((relay, code, spans))
+        self._queue.append((tracker, code, spans))
         self.wake()
 
     def note_work(self, workload: Workload, rows: int) -> None:
@@ -102,34 +108,34 @@ class Sender:
                 self._is_due, batch = False, self._queue and self._queue.popleft()
             self._withdraw()
             if isinstance(batch, tuple):
-                relay, code, spans = batch
+                tracker, code, spans = batch
                 try:
-                    self._offer(relay, code, spans)
+                    self._offer(tracker, code, spans)
                 except Exception as error:
-                    self._keep_local(relay, spans[0].task.workload, str(error))
+                    self._keep_local(tracker, spans[0].task.workload, str(error))
 
-    def _ask(self, relay: Relay) -> None:
-        session, tally = relay.session, relay.tally
+    def _ask(self, tracker: TaskTracker) -> None:
+        session, reporter = tracker.session, tracker.reporter
         if not self.has_asked:
             cost = JOB_SECONDS if session.gateway.is_connected else GATEWAY_SECONDS
-            tally.saved_seconds -= cost / relay.processes
-        if is_first := not tally.has_asked:
-            tally.reason, tally.has_asked = "The site did not answer in time.", True
+            reporter.saved_seconds -= cost / tracker.processes
+        if is_first := not reporter.has_asked:
+            reporter.reason, reporter.has_asked = "The site did not answer in time.", True
         session.gateway.connect_to_site()
         if not session.gateway.has("withdrawals"):
             raise LullError("The gateway or the site is too old for local=True. Update it.")
         session.check_trust()
         site = session.gateway.origin()
-        tally.say(f"asking the donors of {site} for help. They can read the code and its data.")
+        reporter.say(f"asking the donors of {site} for help. They can read the code and its data.")
         if session.files.workspace.files:
-            tally.say(session.files.workspace.describe())
+            reporter.say(session.files.workspace.describe())
         self.has_asked = True
         if is_first:
-            tally.reason = _NO_ANSWER
+            reporter.reason = _NO_ANSWER
 
-    def _offer(self, relay: Relay, code: BundleCode, spans: list[Span]) -> None:
-        self._ask(relay)
-        session, options = relay.session, relay.session.options
+    def _offer(self, tracker: TaskTracker, code: BundleCode, spans: list[Span]) -> None:
+        self._ask(tracker)
+        session, options = tracker.session, tracker.session.options
         workspace = session.files.current_workspace()
         prelude = donor_prelude(options.has_streams, options.seed is not None)
         prelude = worker_call("refuse_differences").join([prelude, session.prelude()])
@@ -138,18 +144,20 @@ class Sender:
             key = job_key(session, prelude + worker_call("refuse_traces"), code, None)
         for batch in _batches([span for span in spans if span.is_awaited]):
             for span in batch:
-                span.workspace, span.on_result = workspace, functools.partial(self._keep, relay)
-                span.future = CallFuture(CallGroup(id), functools.partial(self._lose, relay, span))  # type: ignore[arg-type]
-            self._out.update(dict.fromkeys(batch, relay))
+                span.workspace, span.on_result = workspace, functools.partial(self._keep, tracker)
+                span.future = CallFuture(
+                    CallGroup(id), functools.partial(self._lose, tracker, span)
+                )  # type: ignore[arg-type]
+            self._out.update(dict.fromkeys(batch, tracker))
             self._current, is_new = send_calls(key, batch, self._current, is_optional=True)
             self._jobs += [] if self._current in self._jobs else [self._current]
             if is_new and options.shows_links:
-                show_link(session.gateway, self._current.id, relay.tally.show)
+                show_link(session.gateway, self._current.id, tracker.reporter.show)
             # Exit handlers run in reverse order, and the one that ends jobs has just been added.
             atexit.unregister(self.flush)
             atexit.register(self.flush)
 
-    def _keep(self, relay: Relay, span: Span, job: str, line: dict[str, Any]) -> None:
+    def _keep(self, tracker: TaskTracker, span: Span, job: str, line: dict[str, Any]) -> None:
         """A worker will decode it, when its turn comes."""
         workload, rows = span.task.workload, span.end - span.start
         with self._lock:
@@ -158,9 +166,9 @@ class Sender:
             self.pending -= 1
             if "error" in line:
                 texts = {key: printable(line["error"].get(key, "")) for key in ("name", "message")}
-                return self._fail(relay, span, _reason_of({"stack": "", **texts}))
-            if relay.tally.reason == _NO_ANSWER:
-                relay.tally.reason = _UNUSED_ANSWERS
+                return self._fail(tracker, span, _reason_of({"stack": "", **texts}))
+            if tracker.reporter.reason == _NO_ANSWER:
+                tracker.reporter.reason = _UNUSED_ANSWERS
             value = line.get("value")
             span.answer = job, line
             span.answer_bytes = len(value.get(ENCODED_VALUE, "")) if type(value) is dict else 0
@@ -170,24 +178,24 @@ class Sender:
             seconds = rows * workload.seconds_per_row
             self._payoff.donated += seconds - receiving_cost(seconds)
 
-    def _lose(self, relay: Relay, span: Span, future: CallFuture) -> None:
+    def _lose(self, tracker: TaskTracker, span: Span, future: CallFuture) -> None:
         """Its job has ended."""
         with self._lock:
             if span.is_awaited and not span.task.is_cancelled:
-                self._fail(relay, span, str(future.exception()))
+                self._fail(tracker, span, str(future.exception()))
 
-    def _fail(self, relay: Relay, span: Span, reason: str) -> None:
+    def _fail(self, tracker: TaskTracker, span: Span, reason: str) -> None:
         del span.task.spans[span.start]
-        relay.span_count -= 1
-        self._on_failure(relay, span.task.workload, reason)
+        tracker.span_count -= 1
+        self._on_failure(tracker, span.task.workload, reason)
 
     def _withdraw(self) -> None:
         now, is_used = time.monotonic(), dict[JobCall, bool]()
         with self._lock:
-            relays = set(self._out.values())
-            for relay in relays:
+            trackers = set(self._out.values())
+            for tracker in trackers:
                 share = OPEN_JOB_SHARE * min(now - self._reported_at, 2 * _REPORT_EVERY_SECONDS)
-                relay.tally.saved_seconds -= share / relay.processes
+                tracker.reporter.saved_seconds -= share / tracker.processes
             for span in [span for span in self._out if not span.is_awaited]:
                 del self._out[span]
                 is_used[span] = span.is_used
@@ -199,8 +207,8 @@ class Sender:
         for job in self._jobs:
             job.conclude(is_used, int(count) if job is self._current else 0)
         if self._current:
-            for relay in relays:
-                self._current.report_reuse(relay.receiver.reused)
+            for tracker in trackers:
+                self._current.report_reuse(tracker.receiver.reused)
             if retires:
                 self._current.close()
                 self._current = None

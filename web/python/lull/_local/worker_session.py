@@ -17,9 +17,9 @@ from lull._local.messages import (
     Scope,
 )
 from lull._local.offers import Offers
-from lull._local.relay import Relay
 from lull._local.router import Router
 from lull._local.task import Span, Task
+from lull._local.task_tracker import TaskTracker
 from lull._local.worker import broken_pool, cancellation
 from lull._local.worker_answers import CHECK_ANSWER, DROP_ANSWER, USE_ANSWER
 from lull._local.worker_files import FileUse
@@ -31,8 +31,13 @@ _applying = threading.Lock()
 
 
 class WorkerSession:
-    def __init__(self, relay: Relay, offers: Offers, router: Router) -> None:
-        self._relay, self._offers, self._router, self._tally = relay, offers, router, relay.tally
+    def __init__(self, tracker: TaskTracker, offers: Offers, router: Router) -> None:
+        self._tracker, self._offers, self._router, self._reporter = (
+            tracker,
+            offers,
+            router,
+            tracker.reporter,
+        )
         self._warm: set[Workload] = set()
         """The worker has run these, and so has imported and cached what they need."""
         self._ordered: list[Span] = []
@@ -48,34 +53,34 @@ class WorkerSession:
     def __exit__(self, *_: object) -> None:
         """The worker may have died."""
         self.offer(None)
-        self._relay.on_disconnect()
+        self._tracker.on_disconnect()
         if self._saving:
             error = broken_pool("A local process ended abruptly.")
             self._unsaved.__exit__(type(error), error, None)
 
     def check_in(self, id: int, row: int) -> Directions:
-        relay, answer = self._relay, None
-        with relay.lock:
-            task = relay.tasks.get(id)
+        tracker, answer = self._tracker, None
+        with tracker.lock:
+            task = tracker.tasks.get(id)
             if task is None or task.is_cancelled:
                 return Directions(is_cancelled=True, wants_next_task=True)
-            relay.advance(task, row)
+            tracker.advance(task, row)
             if (span := task.spans.get(row)) and span.answer:
-                outputs, may_unpickle = span.workspace.outputs, relay.session.options.unpickles
+                outputs, may_unpickle = span.workspace.outputs, tracker.session.options.unpickles
                 answer = Answer(span.end, span.answer[1], span.premise, may_unpickle, outputs)
             else:
-                relay.advance(task, row + 1)
-        ordered = self._offers.order(relay, task) if task.workload in self._warm else None
+                tracker.advance(task, row + 1)
+        ordered = self._offers.order(tracker, task) if task.workload in self._warm else None
         order, self._ordered = ordered or (None, [])
-        with relay.lock:
+        with tracker.lock:
             stop = min((start for start in task.spans if start > row), default=None)
             return Directions(
-                False, stop, bool(relay.span_count or relay.cancelled_count), answer, order
+                False, stop, bool(tracker.span_count or tracker.cancelled_count), answer, order
             )
 
     def report_work(self, id: int, rows: int, seconds: float) -> None:
-        with self._relay.lock:
-            if task := self._relay.tasks.get(id):
+        with self._tracker.lock:
+            if task := self._tracker.tasks.get(id):
                 self._warm.add(task.workload)
                 task.workload.record(rows, seconds)
                 self._offers.payoff.computed += seconds
@@ -84,20 +89,20 @@ class WorkerSession:
     def offer(self, encoded: EncodedCalls | None) -> None:
         spans, self._ordered = self._ordered, []
         if spans:
-            self._offers.take(self._relay, spans, encoded)
+            self._offers.take(self._tracker, spans, encoded)
 
     def refuse(self, id: int, start: int, reason: str) -> None:
         """The worker cannot use the answer that begins at this row."""
         task = self._task(id)
-        self._relay.advance(task, start + 1)
-        self._offers.note_failure(self._relay, task.workload, reason)
+        self._tracker.advance(task, start + 1)
+        self._offers.note_failure(self._tracker, task.workload, reason)
 
     def accept(self, id: int, start: int, effects: Effects, seconds: float) -> int:
         """The worker took `seconds` to find that it can use that answer.
 
         Its outputs are written, unless it is to be checked.
         """
-        task, files = self._task(id), self._relay.session.files
+        task, files = self._task(id), self._tracker.session.files
         with _applying:
             if not ((span := task.spans.get(start)) and (answer := span.answer)):
                 return DROP_ANSWER
@@ -107,13 +112,13 @@ class WorkerSession:
                 files.detect_conflict(effects, span.workspace)
                 self.refuse(id, start, str(refusal))
                 return DROP_ANSWER
-            if task.workload.needs_check and self._relay.session.options.verifies_donors:
-                self._relay.advance(task, span.end)
+            if task.workload.needs_check and self._tracker.session.options.verifies_donors:
+                self._tracker.advance(task, span.end)
                 return CHECK_ANSWER
             if task.saved:
                 task.saved.note_donated(answer[0], effects, span.workspace)
             files.effects.write(effects, span.workspace)
-        self._offers.note_use(self._relay, span, seconds)
+        self._offers.note_use(self._tracker, span, seconds)
         return USE_ANSWER
 
     def report_check(
@@ -132,18 +137,18 @@ class WorkerSession:
             workload.note_check()
         else:
             reason = "Its calls return, write and print nothing by which donors could be checked."
-            self._offers.note_failure(self._relay, workload, reason)
+            self._offers.note_failure(self._tracker, workload, reason)
 
     def report_trace(self, id: int, reason: str) -> None:
         """The function's calls must stay on this machine."""
         self.offer(None)
-        self._offers.keep_local(self._relay, self._task(id).workload, reason)
+        self._offers.keep_local(self._tracker, self._task(id).workload, reason)
 
     def say(self, line: str) -> None:
-        self._tally.say(line)
+        self._reporter.say(line)
 
     def print(self, printed: Printed) -> None:
-        self._tally.display.write_own(*printed)
+        self._reporter.display.write_own(*printed)
         if self._saving and self._saving.saved:
             self._saving.saved.printed.append((printed.stream, printed.data))
 
@@ -175,14 +180,14 @@ class WorkerSession:
                 self._saving, self._unsaved = task, running.pop_all()
                 return True
             outcome = task.saved.replay()
-        self._relay.receiver.reused.add(outcome.job)
+        self._tracker.receiver.reused.add(outcome.job)
         for printed in task.saved.printed:
-            self._tally.display.write_own(*printed)
-        self._tally.display.write_output(outcome.effects.stdout)
+            self._reporter.display.write_own(*printed)
+        self._reporter.display.write_output(outcome.effects.stdout)
         task.outcome = outcome.value, outcome.error
-        with self._relay.lock:
-            self._tally.submitted -= task.rows
-            self._tally.finished -= task.rows
+        with self._tracker.lock:
+            self._reporter.submitted -= task.rows
+            self._reporter.finished -= task.rows
         return False
 
     def permit(self, use: FileUse) -> str | None:
@@ -198,10 +203,10 @@ class WorkerSession:
             task.saved.drawn = {*task.saved.drawn, *drawn}
             task.outcome = task.load(parcel)
             if not task.saved.save_local(*task.outcome):
-                self._relay.has_failure = True
+                self._tracker.has_failure = True
 
     def _task(self, id: int) -> Task:
-        task = self._relay.tasks.get(id)
+        task = self._tracker.tasks.get(id)
         if task is None or task.is_cancelled:
             raise cancellation()
         return task

@@ -45,8 +45,8 @@ def mix_sides(chance):
     """Makes the client ask donors from the first call on, and lose some of their results."""
     keep = Sender._keep
 
-    def keep_or_lose(self, relay, span, job, line):
-        keep(self, relay, span, job, line if chance.random() < 0.8 else {"error": {}})
+    def keep_or_lose(self, tracker, span, job, line):
+        keep(self, tracker, span, job, line if chance.random() < 0.8 else {"error": {}})
 
     Sender._keep = keep_or_lose
     ask_eagerly(setattr, 3, needs_warm_worker=False)

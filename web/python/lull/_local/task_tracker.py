@@ -12,7 +12,7 @@ from typing import Any, Callable
 
 from lull._base.errors import LullError
 from lull._local.link import Endpoint, LinkServer
-from lull._local.tally import Tally
+from lull._local.reporter import Reporter
 from lull._local.task import Task
 from lull._local.workload import Workload
 from lull._receiving.receiver import Receiver
@@ -20,16 +20,21 @@ from lull._receiving.receiver import Receiver
 _FORK_WAIT_SECONDS_MAX = 1
 
 
-class Relay:
+class TaskTracker:
     """`lock` is that of the script's offers. `pickler` is the class that the pool pickles with."""
 
     open_session: Callable[[], contextlib.AbstractContextManager[Any]]
 
     def __init__(
-        self, receiver: Receiver, processes: int, tally: Tally, lock: threading.RLock, pickler: Any
+        self,
+        receiver: Receiver,
+        processes: int,
+        reporter: Reporter,
+        lock: threading.RLock,
+        pickler: Any,
     ) -> None:
         self.receiver, self.session, self.processes = receiver, receiver.session, processes
-        self.tally, self.lock, self.pickler = tally, lock, pickler
+        self.reporter, self.lock, self.pickler = reporter, lock, pickler
         self.tasks: dict[int, Task] = {}
         """By id, in the order of their submission."""
         self.waiting_rows: collections.Counter[Workload] = collections.Counter()
@@ -66,7 +71,7 @@ class Relay:
                 self._begin_stage()
             task.endpoint, self.tasks[task.id] = self.endpoint, task
             self.waiting_rows[task.workload] += task.rows
-            self.tally.submitted += task.rows
+            self.reporter.submitted += task.rows
             if task.group and task.group.is_interrupted:
                 self._mark_cancelled([task])
         return task
@@ -89,7 +94,7 @@ class Relay:
         with self.lock:
             if row > task.next_row:
                 self.waiting_rows[task.workload] -= row - task.next_row
-                self.tally.finished += row - task.next_row
+                self.reporter.finished += row - task.next_row
                 task.next_row = row
                 self.drop_spans(task, row)
 
@@ -102,7 +107,7 @@ class Relay:
         """A script need not read its results, and would then never learn of a refusal."""
         self.has_failure |= error is not None
         if isinstance(error, LullError) and error.code == "refused":
-            self.tally.refusal = self.tally.refusal or str(error)
+            self.reporter.refusal = self.reporter.refusal or str(error)
 
     def finish(self, task: Task, *_: object) -> None:
         with self.lock:
@@ -116,7 +121,7 @@ class Relay:
             task.body, task.route, task.cancel_in_pool = (), None, None
             is_idle = not self.tasks
         if is_idle:
-            self.tally.end_bar()
+            self.reporter.end_bar()
             self.on_idle()
             if self._is_closing:
                 self.close()
@@ -157,7 +162,7 @@ class Relay:
             abandoned = list(self.tasks.values())
             self._mark_cancelled(abandoned)
             for task in abandoned:
-                self.tally.finished -= task.rows - task.next_row
+                self.reporter.finished -= task.rows - task.next_row
             forks, self.forks = list(self.forks), weakref.WeakSet()
         for executor in forks:
             executor.kill({task.id for task in abandoned})
@@ -175,11 +180,11 @@ class Relay:
     def _announce(self, workload: Workload, rows: int) -> None:
         with self.lock:
             self.waiting_rows[workload] += rows
-            self.tally.submitted += rows
+            self.reporter.submitted += rows
 
     def _begin_stage(self) -> None:
         """Later calls see the files as they are now."""
         if "files" in vars(self.session):
             self.session.files.begin_stage()
         if self.session.options.has_bar:
-            self.tally.begin_bar()
+            self.reporter.begin_bar()

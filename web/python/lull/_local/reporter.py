@@ -30,7 +30,7 @@ _LOCAL_ADVICE = {
 _said_lines: set[str] = set()
 
 
-class Tally:
+class Reporter:
     """It belongs to one pool, or to all pools of a program that `python -m lull` has launched."""
 
     def __init__(self, is_quiet: bool, is_launched: bool = False) -> None:
