@@ -18,7 +18,7 @@ from lull._jobs.dispatcher import Dispatcher
 from lull._local.calls import Calls
 from lull._local.local_side import LocalSide, end_side
 from lull._local.request import LocalRequest
-from lull._local.roster import Roster
+from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
 from lull._local.task_executor import open_task_executor, usable_processes
 from lull._local.worker_start import WorkerStart, script_setting
@@ -111,8 +111,10 @@ def _kept_executor(processes: int) -> Any:
     key = ascii([processes, start, setting])
     if key not in _kept_executors or _kept_executors[key]._broken:
         _kept_executors.clear()
-        roster = Roster(multiprocessing.get_context("spawn"), start, imports_script=False)
-        executor = _kept_executors[key] = open_task_executor(roster, processes)
+        supervisor = WorkerSupervisor(
+            multiprocessing.get_context("spawn"), start, imports_script=False
+        )
+        executor = _kept_executors[key] = open_task_executor(supervisor, processes)
         # A child of multiprocessing waits for its own children before its executors end.
         multiprocessing.util.Finalize(None, _kept_executors.clear, exitpriority=20)
         return executor

@@ -47,9 +47,9 @@ class LocalExecutor(TaskExecutor):
         )
         self._side = side = LocalSide(options, setup, reduction.ForkingPickler)
         if options.is_explicit:
-            self.roster = side.open_roster(tasks_max)
-            super().__init__(max_workers, self.roster, initializer, initargs, **limits)
-            side.tracker.on_disconnect = self.roster.break_if_torn
+            self.supervisor = side.open_supervisor(tasks_max)
+            super().__init__(max_workers, self.supervisor, initializer, initargs, **limits)
+            side.tracker.on_disconnect = self.supervisor.break_if_torn
         weakref.finalize(self, end_side, side)
 
     def submit(self, fn: Any, /, *args: Any, **kwargs: Any) -> concurrent.futures.Future[Any]:

@@ -58,8 +58,8 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         setup = WorkerSetup(initializer, initargs, None, processes, context)
         pickler = self._package.reduction.ForkingPickler
         self._side = side = LocalSide(self._options, setup, pickler)
-        self._roster = roster = side.open_roster()
-        self.Process = lambda _context, **arguments: roster.Process(**arguments)
+        self._supervisor = supervisor = side.open_supervisor()
+        self.Process = lambda _context, **arguments: supervisor.Process(**arguments)
         self._iterations: dict[int, _Mapping] = {}
         """By thread. A chunked `imap` hands its function on only with the first chunk."""
         self._latest_iteration: tuple[Hashable, CallGroup] | None = None
@@ -75,12 +75,12 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
     def _setup_queues(self) -> None:
         super()._setup_queues()
         self._pipes = pipes = PoolPipes(
-            self._side.tracker, self._roster, self._inqueue, self._outqueue
+            self._side.tracker, self._supervisor, self._inqueue, self._outqueue
         )
         self._quick_put, self._quick_get = pipes.put, pipes.get
-        self._roster.on_vacancy = pipes.report_losses
+        self._supervisor.before_new_process = pipes.report_deaths
         # The pool may be gone by the time that it is terminated, but its queues are not.
-        self._inqueue.lull = self._side, self._roster, pipes
+        self._inqueue.lull = self._side, self._supervisor, pipes
 
     def apply_async(
         self,
@@ -195,13 +195,13 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
 
     @classmethod
     def _terminate_pool(cls, taskqueue: Any, inqueue: Any, *more: Any) -> None:
-        side, roster, pipes = inqueue.lull
+        side, supervisor, pipes = inqueue.lull
         pipes.stop()
         # A worker that has just died may have held the lock that the next step takes.
-        if pipes.damage or any(loss.has_torn_pipe for loss in roster.losses()):
+        if pipes.damage or any(death.has_torn_pipe for death in supervisor.deaths()):
             worker_handler = more[3]
             worker_handler._state = "TERMINATE"
-            roster.kill()
+            supervisor.kill()
         else:
             super()._terminate_pool(taskqueue, inqueue, *more)
         if side.options.is_explicit:

@@ -23,9 +23,9 @@ from lull._local.calls import Calls
 from lull._local.offers import script_offers
 from lull._local.reporter import Reporter
 from lull._local.request import LocalRequest
-from lull._local.roster import Roster
 from lull._local.router import FORKED, SCRIPTLESS, SPAWNED, Router
 from lull._local.spool import Spool
+from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
 from lull._local.task_executor import open_task_executor
 from lull._local.task_tracker import TaskTracker
@@ -70,7 +70,7 @@ class LocalSide(CallEncoder):
         tracker.wants_more = self._offers.is_due
         tracker.on_idle = self._offers.end_round
 
-    def open_roster(self, tasks_max: int | None = None) -> Roster:
+    def open_supervisor(self, tasks_max: int | None = None) -> WorkerSupervisor:
         """Returns the context for a pool whose deaths are to fail only their own tasks."""
         context, start = self._setup.context, self._worker_start()._replace(tasks_max=tasks_max)
         if self._kind == SCRIPTLESS:
@@ -85,9 +85,12 @@ class LocalSide(CallEncoder):
                 pickled = bytes(self.tracker.pickler.dumps(function)) if is_named else None
                 start = start._replace(initializer=pickled, initargs=start.initargs * is_named)
             self.tracker.listen()
-        roster = Roster(context, start, imports_script=self._kind != SCRIPTLESS)
-        self.tracker.kill, self.router.has_failed_start = roster.kill, roster.has_failed_start
-        return roster
+        supervisor = WorkerSupervisor(context, start, imports_script=self._kind != SCRIPTLESS)
+        self.tracker.kill, self.router.has_failed_start = (
+            supervisor.kill,
+            supervisor.has_failed_start,
+        )
+        return supervisor
 
     def request(self, function: Any, arguments: Any, *inputs: Iterable[Any]) -> LocalRequest | None:
         """Begins a step of the script. Returns None if its calls need no packing."""
@@ -197,11 +200,13 @@ class LocalSide(CallEncoder):
         import multiprocessing
 
         start = self._worker_start()._replace(inherited=objects, is_explicit=True)
-        roster = Roster(multiprocessing.get_context("fork"), start)
+        supervisor = WorkerSupervisor(multiprocessing.get_context("fork"), start)
         # A `Parallel` or a graph is one step, but does not say how many calls it has.
         count = calls if self.options.front_end.inherits_globals else self.tracker.processes
         self.tracker.wait_for_fewer_routes(self.tracker.processes + _WAITING_FORKS_MAX)
-        forks = open_task_executor(roster, min(count, self.tracker.processes), is_for_route=True)
+        forks = open_task_executor(
+            supervisor, min(count, self.tracker.processes), is_for_route=True
+        )
         self.tracker.forks.add(forks)
         return forks
 

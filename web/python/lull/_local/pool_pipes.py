@@ -8,7 +8,7 @@ import threading
 from typing import Any, NamedTuple
 
 from lull._local.messages import Parcel
-from lull._local.roster import Roster
+from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
 from lull._local.task_tracker import TaskTracker
 
@@ -24,8 +24,15 @@ class _LostTask(NamedTuple):
 class PoolPipes:
     """A pool reads its input only as far as its pipe has room. For donors, this reads further."""
 
-    def __init__(self, tracker: TaskTracker, roster: Roster, tasks: Any, results: Any) -> None:
-        self._tracker, self._roster, self._tasks, self._results = tracker, roster, tasks, results
+    def __init__(
+        self, tracker: TaskTracker, supervisor: WorkerSupervisor, tasks: Any, results: Any
+    ) -> None:
+        self._tracker, self._supervisor, self._tasks, self._results = (
+            tracker,
+            supervisor,
+            tasks,
+            results,
+        )
         self._sent: dict[tuple[int, int], Task] = {}
         self._held: collections.deque[bytes] = collections.deque()
         self._held_bytes, self._changed = 0, threading.Condition()
@@ -58,7 +65,7 @@ class PoolPipes:
                 message = *keys[0], (False, message.error)
                 break
         if message and (task := self._sent.pop(message[:2], None)):
-            self._roster.last_answered = task.id
+            self._supervisor.last_answered = task.id
             if type(parcel := message[2][1]) is Parcel:
                 value, error = task.open(parcel)
                 message = *message[:2], (True, value) if error is None else (False, error)
@@ -66,16 +73,16 @@ class PoolPipes:
             self._tracker.finish(task)
         return message
 
-    def report_losses(self) -> None:
+    def report_deaths(self) -> None:
         """Runs in the thread that replaces dead workers. A standard pool would wait for ever."""
-        for loss in self._roster.losses():
-            if loss.has_torn_pipe:
-                self.damage = loss.error
-            if loss.has_torn_pipe or not loss.has_started:
-                self.fail_unfinished(loss.error)
-            elif loss.task:
+        for death in self._supervisor.deaths():
+            if death.has_torn_pipe:
+                self.damage = death.error
+            if death.has_torn_pipe or not death.has_started:
+                self.fail_unfinished(death.error)
+            elif death.task:
                 # It must follow any result that the worker has sent.
-                self._results.put(_LostTask(loss.task, loss.error))
+                self._results.put(_LostTask(death.task, death.error))
         if self.damage:
             # This ends the thread, before it starts a worker that could get no task.
             raise SystemExit

@@ -1,4 +1,4 @@
-"""A standard `ProcessPoolExecutor` that opens parcels, and with a roster survives a death."""
+"""A standard `ProcessPoolExecutor` that opens parcels, and with a supervisor survives a death."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from collections.abc import Container
 from typing import Any
 
 from lull._local.messages import Parcel
-from lull._local.roster import Roster
+from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
 
 _WINDOWS_PROCESSES_MAX = 61
@@ -22,12 +22,12 @@ _StandardClass: Any = object
 class TaskExecutor(_StandardClass):  # type: ignore[misc]
     """It is mixed into the standard class, which is slow to import."""
 
-    roster: Roster | None = None
+    supervisor: WorkerSupervisor | None = None
     opens_parcels = True
 
     def kill(self, tasks: Container[int]) -> None:
-        if self.roster:
-            self.roster.kill(tasks)
+        if self.supervisor:
+            self.supervisor.kill(tasks)
 
     def start(self, task: Task) -> concurrent.futures.Future[Any]:
         return super().submit(task, *task.body)  # type: ignore[no-any-return]
@@ -36,7 +36,7 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
         """Every version of Python stores the manager thread here just before it starts it."""
         if name == "_executor_manager_thread" and value is not None:
             value.wait_result_broken_or_wakeup = _ResultWaiter(
-                value, self.roster, self.opens_parcels
+                value, self.supervisor, self.opens_parcels
             )
         super().__setattr__(name, value)
 
@@ -44,10 +44,12 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
 class _ResultWaiter:
     """It takes the place of the manager thread's wait for its next event."""
 
-    def __init__(self, manager: Any, roster: Roster | None, opens_parcels: bool) -> None:
+    def __init__(
+        self, manager: Any, supervisor: WorkerSupervisor | None, opens_parcels: bool
+    ) -> None:
         # A cycle would keep an ended thread and its queues until the next garbage collection.
         self._manager = weakref.proxy(manager)
-        self._roster, self._opens_parcels = roster, opens_parcels
+        self._supervisor, self._opens_parcels = supervisor, opens_parcels
         self._lost: list[Any] = []
         self._standard = type(manager).wait_result_broken_or_wakeup
 
@@ -62,31 +64,31 @@ class _ResultWaiter:
         return self._lost.pop() if self._lost else None, False, None
 
     def _receive(self, task: Task, item: Any) -> None:
-        if self._roster:
-            self._roster.last_answered = task.id
+        if self._supervisor:
+            self._supervisor.last_answered = task.id
         if self._opens_parcels and type(item.result) is Parcel:
             item.result, item.exception = task.open(item.result)
 
     def _replaces_dead_workers(self) -> bool:
         from concurrent.futures.process import _ResultItem
 
-        manager, roster = self._manager, self._roster
-        if roster is None:
+        manager, supervisor = self._manager, self._supervisor
+        if supervisor is None:
             return False
         dead = [process for process in list(manager.processes.values()) if _has_ended(process)]
         # A worker's last result comes before the news of its death.
         if manager.result_queue._reader.poll():
             return True
-        losses = roster.losses(dead)
-        if any(loss.has_torn_pipe or not loss.has_started for loss in losses):
+        deaths = supervisor.deaths(dead)
+        if any(death.has_torn_pipe or not death.has_started for death in deaths):
             return False
-        errors = {loss.task: loss.error for loss in losses}
+        errors = {death.task: death.error for death in deaths}
         for work_id, work in list(manager.pending_work_items.items()):
             if error := errors.get(getattr(work.fn, "id", None) or -1):
                 self._lost.append(_ResultItem(work_id, exception=error))
         for process in dead:
             del manager.processes[process.pid]
-            replacement = roster.replacement()
+            replacement = supervisor.replacement()
             manager.processes[replacement.pid] = replacement
         return True
 
@@ -100,10 +102,12 @@ def _has_ended(process: Any) -> bool:
     return has_ended
 
 
-def open_task_executor(roster: Roster, processes: int, is_for_route: bool = False) -> Any:
+def open_task_executor(
+    supervisor: WorkerSupervisor, processes: int, is_for_route: bool = False
+) -> Any:
     """Returns one that belongs to Lull alone. The forks of a route work for another pool."""
-    executor = _task_executor_class()(processes, roster)
-    executor.roster, executor.opens_parcels = roster, not is_for_route
+    executor = _task_executor_class()(processes, supervisor)
+    executor.supervisor, executor.opens_parcels = supervisor, not is_for_route
     # Python 3.9 starts a process only for a call that finds none idle.
     for _ in range(processes if is_for_route else 0):
         executor.submit(int)

@@ -21,12 +21,12 @@ from lull._local.calls import Calls
 from lull._local.link import Endpoint, Link
 from lull._local.messages import Directions, EncodingOrder, Packed, Parcel, Printed
 from lull._local.pickles import reduce_exception
-from lull._local.seat import Seat
 from lull._local.worker_answers import AnswerJudge
 from lull._local.worker_code import WorkerCode
 from lull._local.worker_encoding import encode_order
 from lull._local.worker_files import FileUse, observing_uses, unseen_readers, watch_files
 from lull._local.worker_output import ForwardedOutput
+from lull._local.worker_status import WorkerStatus
 from lull._local.worker_streams import LocalStreams
 from lull._shipping.pickler import is_importable
 from lull._traces.state import StateReader
@@ -44,8 +44,10 @@ _workers: dict[int, PoolWorker] = {}
 class PoolWorker:
     """`inherited` has the objects of a route for which this process was forked."""
 
-    def __init__(self, seat: Seat | None = None, inherited: Mapping[int, Any] | None = None):
-        self.seat, self._is_forked = seat, inherited is not None
+    def __init__(
+        self, status: WorkerStatus | None = None, inherited: Mapping[int, Any] | None = None
+    ):
+        self.status, self._is_forked = status, inherited is not None
         self._code = WorkerCode(inherited or {}, self.run_initializer)
         self._streams: LocalStreams | None = None
         self._reader: StateReader | None = None
@@ -245,8 +247,8 @@ class PoolWorker:
 
 def open_task(task: int, address: str, key: bytes) -> Callable[..., Any]:
     """A task unpickles as this. That happens before its calls do, which may end the process."""
-    if (worker := _workers.get(os.getpid())) and worker.seat:
-        worker.seat.claim(task)
+    if (worker := _workers.get(os.getpid())) and worker.status:
+        worker.status.claim(task)
     return functools.partial(_run_task, task, Endpoint(address, key))
 
 

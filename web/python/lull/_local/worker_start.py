@@ -15,8 +15,8 @@ from typing import Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of
 from lull._local.link import Endpoint
-from lull._local.seat import Seat
 from lull._local.worker import PoolWorker
+from lull._local.worker_status import WorkerStatus
 from lull._traces.state import StateReader
 
 _PARENT_POLL_SECONDS = 0.5
@@ -40,7 +40,9 @@ class WorkerStart(NamedTuple):
     inherited: Mapping[int, Any] | None = None
 
 
-def start_worker(start: WorkerStart, seat: Seat, loop: Any, queues: Any, *more: Any) -> None:
+def start_worker(
+    start: WorkerStart, status: WorkerStatus, loop: Any, queues: Any, *more: Any
+) -> None:
     """`loop` is the standard pool's. It takes the queues, an initializer and further arguments."""
     os.environ.update(start.variables)
     name_script(start.script_file)
@@ -48,7 +50,7 @@ def start_worker(start: WorkerStart, seat: Seat, loop: Any, queues: Any, *more: 
     getattr(sys.modules.get("concurrent.futures.process"), "_threads_wakeups", {}).clear()
     if start.inherited is not None:
         _avoid_openmp_hang()
-    worker = PoolWorker(seat, start.inherited)
+    worker = PoolWorker(status, start.inherited)
     if start.is_explicit:
         _follow_script()
     if start.endpoint:
@@ -59,7 +61,7 @@ def start_worker(start: WorkerStart, seat: Seat, loop: Any, queues: Any, *more: 
         if worker.tasks_run == start.tasks_max:
             sys.exit()
 
-    seat.take(queues[0], queues[1], retire_if_due)
+    status.attach(queues[0], queues[1], retire_if_due)
     loop(*queues, _initialize, (worker, start), *more)
 
 

@@ -12,7 +12,7 @@ STARTING, WORKING, AWAITING_TASK, READING_TASK, WRITING_RESULT = range(5)
 _PHASE_FIELD, _TASK_FIELD = range(2)
 
 
-class Seat:
+class WorkerStatus:
     """`heap` is the module of that name in the pool's package."""
 
     def __init__(self, heap: Any) -> None:
@@ -24,7 +24,7 @@ class Seat:
         phase, task = self._buffer.create_memoryview().cast("q")
         return phase, task
 
-    def take(self, tasks: Any, results: Any, before_task: Callable[[], None]) -> None:
+    def attach(self, tasks: Any, results: Any, before_task: Callable[[], None]) -> None:
         """Runs in the worker, and has its copies of the pool's queues keep the note."""
         self._fields = fields = self._buffer.create_memoryview().cast("q")
         fields[_PHASE_FIELD] = WORKING

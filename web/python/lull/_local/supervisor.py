@@ -9,9 +9,15 @@ import threading
 from collections.abc import Container, Iterator
 from typing import Any, Callable, NamedTuple
 
-from lull._local.seat import AWAITING_TASK, READING_TASK, STARTING, WRITING_RESULT, Seat
 from lull._local.worker import broken_pool
 from lull._local.worker_start import WorkerStart, start_worker
+from lull._local.worker_status import (
+    AWAITING_TASK,
+    READING_TASK,
+    STARTING,
+    WRITING_RESULT,
+    WorkerStatus,
+)
 
 _EXIT_SECONDS_MAX = 1
 
@@ -19,7 +25,7 @@ _scriptless_starts: set[int] = set()
 """The threads that are starting a process which must not import the script."""
 
 
-class Loss(NamedTuple):
+class WorkerDeath(NamedTuple):
     error: Exception
     task: int
     """The id of the task that it has taken with it, or 0."""
@@ -28,7 +34,7 @@ class Loss(NamedTuple):
     """It left half of a message in one of the pool's pipes, which are then of no use."""
 
 
-class Roster:
+class WorkerSupervisor:
     """It stands in for a `context` of multiprocessing, whose processes it creates."""
 
     def __init__(self, context: Any, start: WorkerStart, imports_script: bool = True) -> None:
@@ -36,9 +42,9 @@ class Roster:
         self._heap = importlib.import_module(f"{type(context).__module__.partition('.')[0]}.heap")
         # It has the error for a dead worker, and cannot be imported once the script is exiting.
         importlib.import_module("concurrent.futures.process")
-        self._seats: dict[Any, Seat] = {}
+        self._statuses: dict[Any, WorkerStatus] = {}
         self._lock = threading.RLock()
-        self.on_vacancy: Callable[[], None] = lambda: None
+        self.before_new_process: Callable[[], None] = lambda: None
         """Precedes the creation of each process."""
         self.last_answered: int | None = None
         """The task whose result the script has read last. Its worker has written all of that."""
@@ -49,14 +55,20 @@ class Roster:
 
     def Process(self, target: Any, args: tuple[Any, ...]) -> Any:
         """Both standard pools pass their two queues, the initializer, its arguments and more."""
-        self.on_vacancy()
+        self.before_new_process()
         self._queues, self._last = args[:2], (target, args)
-        arguments = self._start, (seat := Seat(self._heap)), target, self._queues, *args[4:]
+        arguments = (
+            self._start,
+            (status := WorkerStatus(self._heap)),
+            target,
+            self._queues,
+            *args[4:],
+        )
         process = self._context.Process(target=start_worker, args=arguments)
         if not self._imports_script:
             process.start = functools.partial(_start_without_script, process)
         with self._lock:
-            self._seats[process] = seat
+            self._statuses[process] = status
         return process
 
     def replacement(self) -> Any:
@@ -65,24 +77,25 @@ class Roster:
 
     def has_failed_start(self) -> bool:
         with self._lock:
-            starting = (p for p, seat in self._seats.items() if seat.read()[0] == STARTING)
+            starting = (p for p, status in self._statuses.items() if status.read()[0] == STARTING)
             return any(process.exitcode for process in starting) or self._has_failed_start
 
-    def losses(self, dead: list[Any] | None = None) -> list[Loss]:
+    def deaths(self, dead: list[Any] | None = None) -> list[WorkerDeath]:
         """Reports each dead process once, and releases the lock that it held."""
         with self._lock:
             if dead is None:
-                dead = [process for process in self._seats if process.exitcode is not None]
+                dead = [process for process in self._statuses if process.exitcode is not None]
             return [
-                self._loss(process.exitcode, *self._seats.pop(process).read()) for process in dead
+                self._death(process.exitcode, *self._statuses.pop(process).read())
+                for process in dead
             ]
 
     def kill(self, tasks: Container[int] | None = None) -> None:
         """Kills the workers that run these tasks, or all of them."""
         with self._lock:
-            for process, seat in self._seats.items():
+            for process, status in self._statuses.items():
                 with contextlib.suppress(AttributeError, OSError), self._quiet_results(tasks):
-                    if tasks is None or seat.read()[1] in tasks:
+                    if tasks is None or status.read()[1] in tasks:
                         process.kill()
 
     def break_if_torn(self) -> None:
@@ -90,9 +103,13 @@ class Roster:
         from multiprocessing.connection import wait
 
         with self._lock:
-            writers = {p: seat for p, seat in self._seats.items() if self._is_writing(*seat.read())}
-        dead = (seat for p, seat in writers.items() if wait([p.sentinel], _EXIT_SECONDS_MAX))
-        if any(self._is_writing(*seat.read()) for seat in dead):
+            writers = {
+                p: status
+                for p, status in self._statuses.items()
+                if self._is_writing(*status.read())
+            }
+        dead = (status for p, status in writers.items() if wait([p.sentinel], _EXIT_SECONDS_MAX))
+        if any(self._is_writing(*status.read()) for status in dead):
             self.kill()
             self._queues[1]._writer.close()
 
@@ -110,7 +127,7 @@ class Roster:
     def _is_writing(self, phase: int, task: int) -> bool:
         return phase == WRITING_RESULT and task != self.last_answered
 
-    def _loss(self, code: int, phase: int, task: int) -> Loss:
+    def _death(self, code: int, phase: int, task: int) -> WorkerDeath:
         is_writing = self._is_writing(phase, task)
         if phase in (AWAITING_TASK, READING_TASK):
             self._queues[0]._rlock.release()
@@ -121,7 +138,7 @@ class Roster:
         self._has_failed_start |= not has_started
         what = "ended abruptly" if has_started else "could not start, and ended"
         error = broken_pool(f"A local process {what}, with {cause}.")
-        return Loss(error, task, has_started, phase == READING_TASK or is_writing)
+        return WorkerDeath(error, task, has_started, phase == READING_TASK or is_writing)
 
 
 def _start_without_script(process: Any) -> None:
