@@ -29,7 +29,7 @@ def ask_eagerly(patch, rows, waits_for_answers=True, needs_warm_worker=True):
     patch(offers, "is_worth_sending", lambda *_: True)
     for module in (offers, sender):
         patch(module, "rows_per_item", lambda _: 1)
-    changed, check_in = threading.Condition(), worker_session.WorkerSession.check_in
+    changed, poll = threading.Condition(), worker_session.WorkerSession.poll
 
     def notify_after(owner, name):
         def notifying(*args, method=getattr(owner, name)):  # noqa: B008
@@ -59,14 +59,14 @@ def ask_eagerly(patch, rows, waits_for_answers=True, needs_warm_worker=True):
         answers = (span.answer for task in tasks for span in list(task.spans.values()))
         return has_all and (all(answers) or not waits_for_answers)
 
-    def check_in_late(session, id, row):
+    def poll_late(session, id, row):
         with changed:
             assert changed.wait_for(lambda: is_ready(session._tracker), 120)
         if not needs_warm_worker:
             session.report_work(id, 1, 0.001)
-        return check_in(session, id, row)._replace(next_stop=row + 1, wants_next_task=True)
+        return poll(session, id, row)._replace(next_stop=row + 1, wants_next_task=True)
 
-    patch(worker_session.WorkerSession, "check_in", check_in_late)
+    patch(worker_session.WorkerSession, "poll", poll_late)
 
 
 if __name__ == "__main__":

@@ -140,7 +140,7 @@ def test_a_process_that_died_just_after_its_result_is_replaced(script, kind):
             Connection = multiprocessing.connection.Connection
             def send_and_stall(self, data, send=Connection._send):
                 send(self, data)
-                if b"Parcel" in bytes(data): signal.pause()
+                if b"PackedResult" in bytes(data): signal.pause()
             Connection._send = send_and_stall
             return os.getpid()
     """)

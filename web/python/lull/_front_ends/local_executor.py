@@ -106,7 +106,7 @@ class LocalExecutor(TaskExecutor):
 
     def _start_workers(self) -> None:
         """The choice of a route may need the state with which a worker starts."""
-        if self._side.router.awaits_origin and not self._processes:
+        if self._side.router.awaits_initial_state and not self._processes:
             super().submit(int)
 
 

@@ -28,7 +28,7 @@ CALLS_PER_MAP_MAX = 4096
 _StandardPool: Any = object
 
 
-class _Mapping(NamedTuple):
+class _MapSpec(NamedTuple):
     """It passes through the standard methods in place of a function, to where tasks are made."""
 
     request: LocalRequest | None
@@ -60,7 +60,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         self._side = side = LocalSide(self._options, setup, pickler)
         self._supervisor = supervisor = side.open_supervisor()
         self.Process = lambda _context, **arguments: supervisor.Process(**arguments)
-        self._iterations: dict[int, _Mapping] = {}
+        self._iterations: dict[int, _MapSpec] = {}
         """By thread. A chunked `imap` hands its function on only with the first chunk."""
         self._latest_iteration: tuple[Hashable, CallGroup] | None = None
         side.router.note_start()
@@ -162,10 +162,10 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
             # A saved chunk is found only if the next run makes the same one.
             limit = size if self._maxtasksperchild else None
             size = min(math.ceil(len(items) / CALLS_PER_MAP_MAX) or 1, limit or sys.maxsize)
-        mapping = _Mapping(request, function, shape, len(items), is_waited_for)
+        mapping = _MapSpec(request, function, shape, len(items), is_waited_for)
         return super()._map_async(function, items, mapping, size, *args, **kwargs)
 
-    def _iteration(self, function: Any, items: Iterable[Any], size: int) -> _Mapping:
+    def _iteration(self, function: Any, items: Iterable[Any], size: int) -> _MapSpec:
         self._check_running()
         latest, key = self._latest_iteration, function_key(function)
         # With `resume=`, a loop that an error has ended gives way to its next attempt.
@@ -174,13 +174,13 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         request = self._side.request(function, (), items)
         self._latest_iteration = (key, request.calls) if request else None
         shape = ONE_ITEM if size == 1 else MAP_CHUNK
-        mapping = _Mapping(request, function, shape, operator.length_hint(items), True)
+        mapping = _MapSpec(request, function, shape, operator.length_hint(items), True)
         self._iterations[threading.get_ident()] = mapping
         return mapping
 
     def _guarded_task_generation(self, job: int, func: Any, iterable: Any, *more: Any) -> Any:
         iteration = self._iterations.pop(threading.get_ident(), None)
-        mapping: Any = func if type(func) is _Mapping else iteration
+        mapping: Any = func if type(func) is _MapSpec else iteration
         request, function, _, rows, is_lazy = mapping
         if request and self._options.is_explicit and job in self._cache:
             guard_result(self._cache[job], request.calls)
@@ -215,7 +215,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         inqueue.lull[2].drain()
 
 
-def _calls_of(mapping: _Mapping, task: Any) -> Calls:
+def _calls_of(mapping: _MapSpec, task: Any) -> Calls:
     """A `task` with a chunk is a pair of the function and the items."""
     items = (task,) if mapping.shape == ONE_ITEM else task[1]
     if mapping.request and mapping.shape == STARMAP_CHUNK:

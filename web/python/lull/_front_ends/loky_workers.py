@@ -60,7 +60,7 @@ class LokyWorkers:
 
 def _open(task: Task, opened: concurrent.futures.Future[Any], done: Any) -> None:
     error = concurrent.futures.CancelledError() if done.cancelled() else done.exception()
-    value, error = (None, error) if error else task.open(done.result()[0])
+    value, error = (None, error) if error else task.unpack(done.result()[0])
     opened.set_exception(error) if error else opened.set_result(value)
 
 

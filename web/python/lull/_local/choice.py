@@ -37,7 +37,7 @@ def spans_for_donors(tracker: TaskTracker, current: Task, size: int) -> Iterator
 
 def _offerable(tracker: TaskTracker, current: Task, backwards: bool = False) -> Iterator[Task]:
     for task in reversed(tracker.tasks.values()) if backwards else tracker.tasks.values():
-        is_open = task.offered_from > task.next_row and not (task.obstacle or task.is_cancelled)
+        is_open = task.offered_from > task.next_row and not (task.local_reason or task.is_cancelled)
         if is_open and task.workload is current.workload and task.has_code_of(current):
             yield task
 

@@ -26,7 +26,7 @@ class Packed(NamedTuple):
     """The large arrays in `calls`, which loky shares with its workers through memory maps."""
 
 
-class Parcel(NamedTuple):
+class PackedResult(NamedTuple):
     """The outcome of packed calls. Without `data`, the script has it already."""
 
     data: bytes = b""
@@ -81,7 +81,7 @@ class EncodingOrder(NamedTuple):
     seconds_max: float
 
 
-class Premise(NamedTuple):
+class Precondition(NamedTuple):
     """The state from which a donor computes some calls, and what their result may refer to."""
 
     variables: dict[str, bytes]
@@ -95,7 +95,7 @@ class Premise(NamedTuple):
 
 class EncodedCalls(NamedTuple):
     code: BundleCode
-    items: list[tuple[SplitItem, Premise]]
+    items: list[tuple[SplitItem, Precondition]]
     """There may be fewer than were ordered."""
     seconds: float
 
@@ -105,12 +105,12 @@ class Answer(NamedTuple):
 
     end: int
     line: dict[str, Any]
-    premise: Premise
+    precondition: Precondition
     may_unpickle: bool
     outputs: list[str]
 
 
-class Directions(NamedTuple):
+class PollReply(NamedTuple):
     """The script's reply to a worker that is about to run a row."""
 
     is_cancelled: bool = False

@@ -105,8 +105,8 @@ class Offers:
             if not encoded:
                 return
             rows, size = 0, 0
-            for span, (item, premise) in zip(spans, items):
-                span.item, span.premise = item, premise
+            for span, (item, precondition) in zip(spans, items):
+                span.item, span.precondition = item, precondition
                 rows, size = rows + span.end - span.start, size + span.item.weight
                 if span.start >= span.task.next_row and not workload.is_local:
                     span.task.spans[span.start] = span
@@ -174,8 +174,8 @@ class Offers:
             if upload > start / 2:
                 reporter.reason = "The work was too short to repay sending its shared files."
             return []
-        if current.obstacle:
-            reporter.explain(workload.name, current.obstacle)
+        if current.local_reason:
+            reporter.explain(workload.name, current.local_reason)
             return []
         count = int(min(payoff.allowance(waiting) / cost, _SPANS_OUT_MAX - tracker.span_count))
         # Each order has a cost of its own, so it waits until it is worth making.

@@ -7,7 +7,7 @@ import contextlib
 import threading
 from typing import Any, NamedTuple
 
-from lull._local.messages import Parcel
+from lull._local.messages import PackedResult
 from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
 from lull._local.task_tracker import TaskTracker
@@ -66,8 +66,8 @@ class PoolPipes:
                 break
         if message and (task := self._sent.pop(message[:2], None)):
             self._supervisor.last_answered = task.id
-            if type(parcel := message[2][1]) is Parcel:
-                value, error = task.open(parcel)
+            if type(result := message[2][1]) is PackedResult:
+                value, error = task.unpack(result)
                 message = *message[:2], (True, value) if error is None else (False, error)
             self._tracker.note_error(None if message[2][0] else message[2][1])
             self._tracker.finish(task)

@@ -29,7 +29,7 @@ from lull._shipping.call_bundle import Invocation
 from lull._shipping.call_seeds import Seed, captured_seed
 
 
-class _Way(NamedTuple):
+class _Routing(NamedTuple):
     """What the calls that have the same functions and classes share."""
 
     route: Route
@@ -47,7 +47,7 @@ class LocalRequest(Request):
     def __init__(self, encoder: CallEncoder, router: Router, *inputs: Iterable[Any]) -> None:
         super().__init__(encoder, *inputs)
         self._router, self._options = router, encoder.options
-        self._ways: dict[tuple[int, ...], _Way] = {}
+        self._routings: dict[tuple[int, ...], _Routing] = {}
         self._refusals: dict[tuple[Any, ...], str] = {}
         """By the code that could not be bundled. Trying again for each call would be slow."""
         self.refusal: LullError | None = None
@@ -58,10 +58,10 @@ class LocalRequest(Request):
         # Its calls will report what is wrong.
         with contextlib.suppress(Exception), self._encoder.encoding:
             calls = Calls.single(function, (), {})
-            way = self._way(calls, self._copy(calls, id).roots)
-            if is_only and way.prepared:
-                self._moment.pinned = way.prepared.bundle, way.prepared.capture
-                self._seeds = way.seeds
+            routing = self._routing(calls, self._copy(calls, id).roots)
+            if is_only and routing.prepared:
+                self._moment.pinned = routing.prepared.bundle, routing.prepared.capture
+                self._seeds = routing.seeds
 
     def pack(self, task: Task, spool: Spool | None, position: int = 0) -> Task:
         """An error becomes the task's failure. `position` tells equal calls apart."""
@@ -80,32 +80,38 @@ class LocalRequest(Request):
 
     def _pack(self, task: Task, calls: Calls, pickled: SpooledPickle, position: int) -> None:
         copier = self._copy(calls, pickled.write)
-        way = self._way(calls, copier.roots)
+        routing = self._routing(calls, copier.roots)
         # Without keys for each row, nothing needs the rows as tuples.
-        call = (calls if way.seeds or way.prepared else calls.part(0, 1)).invocation()
-        streams = self._streams(call, position, way.seeds, way.prepared)
+        call = (calls if routing.seeds or routing.prepared else calls.part(0, 1)).invocation()
+        streams = self._streams(call, position, routing.seeds, routing.prepared)
         keys = streams.for_context if self._options.has_streams else None
         arrays = copier.large_arrays or []
-        task.body = (Packed(way.route.id, way.extent, way.pickled_roots, pickled, keys, arrays),)
-        task.route = way.route
-        task.objects = collections.ChainMap(numbered_roots(way.roots), way.route.objects)  # type: ignore[arg-type]
-        task.obstacle = "It is passed a pipe or the like." if copier.has_handles else way.refusal
+        task.body = (
+            Packed(routing.route.id, routing.extent, routing.pickled_roots, pickled, keys, arrays),
+        )
+        task.route = routing.route
+        task.objects = collections.ChainMap(numbered_roots(routing.roots), routing.route.objects)  # type: ignore[arg-type]
+        task.local_reason = (
+            "It is passed a pipe or the like." if copier.has_handles else routing.refusal
+        )
         if calls.is_chunk and calls.rows:
             # A checkpoint belongs to one call.
             first = call.args[0]
             task.is_divisible = not (lacks_task(calls.function, first) or has_item_task(first))
         if self._receiver.saved:
-            task.saved = self._look_up(task, call, way, streams)
+            task.saved = self._look_up(task, call, routing, streams)
             task.offered_from = 0 if task.saved.is_saved else task.rows
 
-    def _look_up(self, task: Task, call: Invocation, way: _Way, streams: StreamKeys) -> SavedCall:
-        results, prepared = self._receiver.saved, way.prepared
+    def _look_up(
+        self, task: Task, call: Invocation, routing: _Routing, streams: StreamKeys
+    ) -> SavedCall:
+        results, prepared = self._receiver.saved, routing.prepared
         assert results
         try:
-            if task.obstacle or not prepared or prepared.bundle.job.substitutes:
-                raise LullError(task.obstacle or "It reaches a value that cannot be copied.")
-            if way.is_named:
-                self._router.require_unchanged(way.roots)
+            if task.local_reason or not prepared or prepared.bundle.job.substitutes:
+                raise LullError(task.local_reason or "It reaches a value that cannot be copied.")
+            if routing.is_named:
+                self._router.require_unchanged(routing.roots)
             identity = self._identify(call, b"", prepared, streams)
         except LullError as error:
             message = f"resume= cannot tell what {call.name}() depends on. {error}"
@@ -134,8 +140,8 @@ class LocalRequest(Request):
         copier.dump(tuple(calls))
         return copier
 
-    def _way(self, calls: Calls, roots: list[Any]) -> _Way:
-        known = self._ways.get(key := tuple([id(root) for root in roots]))
+    def _routing(self, calls: Calls, roots: list[Any]) -> _Routing:
+        known = self._routings.get(key := tuple([id(root) for root in roots]))
         if known and not (known.prepared and known.prepared.bundle.job.reads_arguments):
             return known
         router, has_streams = self._router, self._options.has_streams
@@ -161,8 +167,10 @@ class LocalRequest(Request):
         )
         route, pickled = router.route(roots, scope, prepared, is_named, self._moment.expected_calls)
         extent = route.bundle.job.output.tell() if route.bundle else 0
-        self._ways[key] = _Way(route, roots, pickled, extent, prepared, seeds, refusal, is_named)
-        return self._ways[key]
+        self._routings[key] = _Routing(
+            route, roots, pickled, extent, prepared, seeds, refusal, is_named
+        )
+        return self._routings[key]
 
     def _capture(self, calls: Calls, roots: list[Any]) -> tuple[Prepared | None, str]:
         """Bundles the code and its variables now, since the script may change them later."""

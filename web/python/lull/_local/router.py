@@ -30,7 +30,7 @@ from lull._shipping.pickler import is_importable
 from lull._traces.state import UNREADABLE_SUFFIX, StateReader, changed_name
 from lull._traces.variables import short_name
 
-_ORIGIN_POLL_SECONDS = 0.1
+_INITIAL_STATE_POLL_SECONDS = 0.1
 
 FORKED, SPAWNED, SCRIPTLESS = range(3)
 """How the pool's workers start: as forks, by importing the script, or without it."""
@@ -46,20 +46,20 @@ class Router:
         open_forks: Callable[[dict[int, Any], int], Any] | None,
     ) -> None:
         self._encoder, self._kind, self._open_forks = encoder, kind, open_forks
-        self._origin: dict[str, bytes] = {}
+        self._initial_state: dict[str, bytes] = {}
         """The state with which the workers have started, where it is needed."""
-        self._has_origin = threading.Event()
+        self._has_initial_state = threading.Event()
         self.has_failed_start: Callable[[], bool] = bool
         self._script_names: set[str] | None = None
-        self._verdicts: dict[Hashable, tuple[Any, bool]] = {}
+        self._check_results: dict[Hashable, tuple[Any, bool]] = {}
         self._routes: weakref.WeakValueDictionary[Hashable, Route] = weakref.WeakValueDictionary()
         self._last_route: Route | None = None
         """A script that waits for each call should not make workers follow a new route for each."""
 
     @property
-    def awaits_origin(self) -> bool:
+    def awaits_initial_state(self) -> bool:
         is_asked = self._kind == SPAWNED and self._encoder.options.is_explicit
-        return is_asked and not self._has_origin.is_set()
+        return is_asked and not self._has_initial_state.is_set()
 
     @property
     def can_fork(self) -> bool:
@@ -71,11 +71,11 @@ class Router:
             self._script_names = set(vars(sys.modules["__main__"]))
             self._encoder.inherit()
             if self._kind == FORKED and self._encoder.options.resume:
-                self._origin = StateReader().read_all()
+                self._initial_state = StateReader().read_all()
 
-    def note_origin(self, state: dict[str, bytes]) -> None:
-        self._origin = state
-        self._has_origin.set()
+    def note_initial_state(self, state: dict[str, bytes]) -> None:
+        self._initial_state = state
+        self._has_initial_state.set()
 
     def can_find(self, definition: Any) -> bool:
         """Whether the standard pool's workers would find this function or class by its name."""
@@ -94,17 +94,17 @@ class Router:
         inheritance.note_redefinitions()
         if any(type(root) is types.ModuleType for root in roots) or not inheritance.has_code(roots):
             return False
-        # The workers of a launched program report no origin, and keep the standard pool's values.
+        # The workers of a launched program report no state, and keep the standard pool's values.
         is_standard = self._kind == FORKED or not self._encoder.options.is_explicit
-        return is_standard or self._verdict(self._fits_origin, roots)
+        return is_standard or self._check_once(self._fits_initial_state, roots)
 
     def has_generators(self, roots: list[Any]) -> bool:
-        return self._verdict(self._reaches_generators, roots)
+        return self._check_once(self._reaches_generators, roots)
 
     def require_unchanged(self, roots: list[Any]) -> None:
         """A key for `resume=` has the script's values, whereas forks keep their first ones."""
         if self._kind == FORKED:
-            self._verdict(self._is_as_forked, roots)
+            self._check_once(self._is_as_forked, roots)
 
     def route(
         self, roots: list[Any], scope: Scope, prepared: Prepared | None, is_named: bool, calls: int
@@ -170,13 +170,13 @@ class Router:
             raise pickle.PicklingError("Other processes cannot import it. Move it to a module.")
         return bytes((cloudpickle or pickle).dumps(roots))
 
-    def _verdict(self, judge: Callable[[list[Any]], bool], roots: list[Any]) -> bool:
+    def _check_once(self, check: Callable[[list[Any]], bool], roots: list[Any]) -> bool:
         """Named code keeps its first values, so it is judged only once."""
         if not all(callable(root) for root in roots):
-            return judge(roots)
-        if (key := (judge, *(id(root) for root in roots))) not in self._verdicts:
-            self._verdicts[key] = roots, judge(roots)
-        return self._verdicts[key][1]
+            return check(roots)
+        if (key := (check, *(id(root) for root in roots))) not in self._check_results:
+            self._check_results[key] = roots, check(roots)
+        return self._check_results[key][1]
 
     def _with_initializer(self, roots: list[Any]) -> list[Any]:
         initializer = self._encoder.initializer
@@ -186,8 +186,8 @@ class Router:
         initializer = self._encoder.initializer
         return any(find_generators([*roots, *(initializer or ())], ()))
 
-    def _fits_origin(self, roots: list[Any]) -> bool:
-        while not self._has_origin.wait(_ORIGIN_POLL_SECONDS):
+    def _fits_initial_state(self, roots: list[Any]) -> bool:
+        while not self._has_initial_state.wait(_INITIAL_STATE_POLL_SECONDS):
             if self.has_failed_start():
                 return True
         code = [one for one in self._with_initializer(roots) if callable(one)]
@@ -197,7 +197,9 @@ class Router:
             for one in code
             if is_own_module(str(one.__module__)) and hasattr(one, "__qualname__")
         )
-        return all(name in self._origin for name in names) and reader.fits(state, self._origin)
+        return all(name in self._initial_state for name in names) and reader.fits(
+            state, self._initial_state
+        )
 
     def _is_as_forked(self, roots: list[Any]) -> bool:
         state = StateReader().read(None, self._with_initializer(roots))
@@ -205,7 +207,7 @@ class Router:
         # An unreadable entry of a cache only keeps the calls from being saved.
         for entry in [k for k in variables if " #" in k and k.endswith(UNREADABLE_SUFFIX)]:
             del variables[entry], variables[entry.removesuffix(UNREADABLE_SUFFIX)]
-        if name := changed_name(self._origin, variables):
+        if name := changed_name(self._initial_state, variables):
             raise LullError(f"{name} has changed since the pool's processes started.")
         return True
 

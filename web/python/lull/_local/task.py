@@ -12,7 +12,7 @@ from lull._files.workspace import Workspace
 from lull._jobs.call import CallGroup, JobCall
 from lull._local.calls import ONE_ITEM, Calls
 from lull._local.link import Endpoint
-from lull._local.messages import Parcel, Premise
+from lull._local.messages import PackedResult, Precondition
 from lull._local.pickles import load_local
 from lull._local.route import Route
 from lull._local.worker import open_task
@@ -25,7 +25,7 @@ _task_ids = itertools.count(1)
 class Span(JobCall):
     """Consecutive rows of a task that are one item for donors."""
 
-    premise: Premise
+    precondition: Precondition
     workspace: Workspace
 
     def __init__(self, task: Task, start: int, end: int) -> None:
@@ -55,7 +55,7 @@ class Task:
     """Its value and its error, if `resume=` has got them before the pool has."""
     failure: Exception | None = None
     """Why it cannot be sent to a worker."""
-    obstacle = ""
+    local_reason = ""
     """Why donors cannot help with it."""
     is_cancelled = False
     cancel_in_pool: Callable[[], object] | None = None
@@ -95,17 +95,17 @@ class Task:
         has_roots = own.roots == other.roots or not self.route.scope.streams.generators
         return self.route is running.route and own.extent <= other.extent and has_roots
 
-    def open(self, parcel: Parcel) -> tuple[Any, BaseException | None]:
+    def unpack(self, result: PackedResult) -> tuple[Any, BaseException | None]:
         """Returns the value and the error for its pool."""
-        value, error = self.outcome or self.load(parcel)
+        value, error = self.outcome or self.load(result)
         return value[0] if self._is_one_item and error is None else value, error
 
-    def load(self, parcel: Parcel) -> tuple[Any, BaseException | None]:
+    def load(self, result: PackedResult) -> tuple[Any, BaseException | None]:
         try:
-            loaded = load_local(parcel.data, self.objects)
+            loaded = load_local(result.data, self.objects)
         except Exception as error:
             return None, error
-        if not parcel.traceback:
+        if not result.traceback:
             return loaded, None
-        BaseException.__setattr__(loaded, "__cause__", RemoteTraceback(parcel.traceback))
+        BaseException.__setattr__(loaded, "__cause__", RemoteTraceback(result.traceback))
         return None, loaded

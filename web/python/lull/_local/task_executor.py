@@ -10,7 +10,7 @@ import weakref
 from collections.abc import Container
 from typing import Any
 
-from lull._local.messages import Parcel
+from lull._local.messages import PackedResult
 from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
 
@@ -23,7 +23,7 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
     """It is mixed into the standard class, which is slow to import."""
 
     supervisor: WorkerSupervisor | None = None
-    opens_parcels = True
+    unpacks_results = True
 
     def kill(self, tasks: Container[int]) -> None:
         if self.supervisor:
@@ -36,7 +36,7 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
         """Every version of Python stores the manager thread here just before it starts it."""
         if name == "_executor_manager_thread" and value is not None:
             value.wait_result_broken_or_wakeup = _ResultWaiter(
-                value, self.supervisor, self.opens_parcels
+                value, self.supervisor, self.unpacks_results
             )
         super().__setattr__(name, value)
 
@@ -45,11 +45,11 @@ class _ResultWaiter:
     """It takes the place of the manager thread's wait for its next event."""
 
     def __init__(
-        self, manager: Any, supervisor: WorkerSupervisor | None, opens_parcels: bool
+        self, manager: Any, supervisor: WorkerSupervisor | None, unpacks_results: bool
     ) -> None:
         # A cycle would keep an ended thread and its queues until the next garbage collection.
         self._manager = weakref.proxy(manager)
-        self._supervisor, self._opens_parcels = supervisor, opens_parcels
+        self._supervisor, self._unpacks_results = supervisor, unpacks_results
         self._lost: list[Any] = []
         self._standard = type(manager).wait_result_broken_or_wakeup
 
@@ -66,8 +66,8 @@ class _ResultWaiter:
     def _receive(self, task: Task, item: Any) -> None:
         if self._supervisor:
             self._supervisor.last_answered = task.id
-        if self._opens_parcels and type(item.result) is Parcel:
-            item.result, item.exception = task.open(item.result)
+        if self._unpacks_results and type(item.result) is PackedResult:
+            item.result, item.exception = task.unpack(item.result)
 
     def _replaces_dead_workers(self) -> bool:
         from concurrent.futures.process import _ResultItem
@@ -107,7 +107,7 @@ def open_task_executor(
 ) -> Any:
     """Returns one that belongs to Lull alone. The forks of a route work for another pool."""
     executor = _task_executor_class()(processes, supervisor)
-    executor.supervisor, executor.opens_parcels = supervisor, not is_for_route
+    executor.supervisor, executor.unpacks_results = supervisor, not is_for_route
     # Python 3.9 starts a process only for a call that finds none idle.
     for _ in range(processes if is_for_route else 0):
         executor.submit(int)

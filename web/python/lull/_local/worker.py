@@ -19,12 +19,12 @@ from typing import Any, Callable
 from lull._base.errors import LullError
 from lull._local.calls import Calls
 from lull._local.link import Endpoint, Link
-from lull._local.messages import Directions, EncodingOrder, Packed, Parcel, Printed
+from lull._local.messages import EncodingOrder, Packed, PackedResult, PollReply, Printed
 from lull._local.pickles import reduce_exception
 from lull._local.worker_answers import AnswerJudge
 from lull._local.worker_code import WorkerCode
 from lull._local.worker_encoding import encode_order
-from lull._local.worker_files import FileUse, observing_uses, unseen_readers, watch_files
+from lull._local.worker_files import FileUse, observing_uses, take_collected_uses, watch_files
 from lull._local.worker_output import ForwardedOutput
 from lull._local.worker_status import WorkerStatus
 from lull._local.worker_streams import LocalStreams
@@ -32,7 +32,7 @@ from lull._shipping.pickler import is_importable
 from lull._traces.state import StateReader
 
 # A check-in takes about a hundredth of this.
-_CHECK_IN_SECONDS = 0.05
+_WORKER_POLL_SECONDS = 0.05
 # Quick calls run in slices, because reading the clock for each would show.
 _SLICE_SECONDS_MAX = 0.001
 _SLICE_ROWS_MAX = 64
@@ -55,7 +55,7 @@ class PoolWorker:
         self._output: ForwardedOutput | None = None
         self._script: Any = None
         self._task = self.tasks_run = 0
-        self._directions, self._checked_in_at = Directions(), time.perf_counter()
+        self._reply, self._polled_at = PollReply(), time.perf_counter()
         self._unreported_rows, self._unreported_seconds = 0, 0.0
         self._early_uses: list[FileUse] | None = None
         """With `resume=`, the files that it has read outside any task."""
@@ -65,7 +65,7 @@ class PoolWorker:
 
     def link_to(self, endpoint: Endpoint) -> Any:
         if self._script is None or self._script.endpoint != endpoint:
-            self._script, self._directions = Link(endpoint), Directions(wants_next_task=True)
+            self._script, self._reply = Link(endpoint), PollReply(wants_next_task=True)
             self._code.leave()
         return self._script
 
@@ -106,7 +106,7 @@ class PoolWorker:
         finally:
             self._task = 0
 
-    def _run_packed(self, packed: Packed) -> Parcel:
+    def _run_packed(self, packed: Packed) -> PackedResult:
         script, code, is_saving = self._script, self._code, False
         try:
             if code.lacks(packed):
@@ -115,21 +115,21 @@ class PoolWorker:
                 self._reader = None
                 code.follow(packed.route, scope, update)
             if code.scope.needs_fork and not self._is_forked:
-                forked: Parcel = script.run_in_fork(self._task)
+                forked: PackedResult = script.run_in_fork(self._task)
                 return forked
             if code.scope.resumes and not (is_saving := script.begin_saved(self._task)):
-                return Parcel()
-            parcel = code.parcel(self._compute(packed))
+                return PackedResult()
+            result = code.pack_result(self._compute(packed))
         except BaseException as error:
-            parcel = code.error_parcel(error)
+            result = code.pack_error(error)
         finally:
             if self._output:
                 self._output.flush()
         if not is_saving:
-            return parcel
+            return result
         assert self._streams
-        script.end_saved(parcel, self._streams.drawn(), unseen_readers())
-        return Parcel()
+        script.end_saved(result, self._streams.drawn(), take_collected_uses())
+        return PackedResult()
 
     def _compute(self, packed: Packed) -> Any:
         code, streams = self._code, self._streams
@@ -150,14 +150,14 @@ class PoolWorker:
     def _run_rows(self, calls: Calls, run: Callable[[int, int], list[Any]]) -> Any:
         values, size, count, streams = list[Any](), 1, len(calls.rows), self._streams
         assert streams
-        stop = 0 if self._directions.wants_next_task else count
+        stop = 0 if self._reply.wants_next_task else count
         if calls.function is not self._last_function:
             self._reader, self._last_function = None, _if_named(calls.function)
         while (row := len(values)) < count:
-            if row >= stop or time.perf_counter() - self._checked_in_at > _CHECK_IN_SECONDS:
+            if row >= stop or time.perf_counter() - self._polled_at > _WORKER_POLL_SECONDS:
                 with observing_uses(False):
-                    settled = self._follow_directions(calls, row, run)
-                stop = self._directions.next_stop or count
+                    settled = self._poll_for_answer(calls, row, run)
+                stop = self._reply.next_stop or count
                 if settled:
                     values += settled
                     continue
@@ -165,16 +165,16 @@ class PoolWorker:
             values += self._run_slice(run, row, min(row + size, stop))
             is_quick = 0 < self._unreported_seconds - before < _SLICE_SECONDS_MAX
             size = min(2 * size, _SLICE_ROWS_MAX) if is_quick else 1
-            if self._unreported_seconds > _CHECK_IN_SECONDS:
+            if self._unreported_seconds > _WORKER_POLL_SECONDS:
                 self._report_work()
         return calls.result(values)
 
-    def _follow_directions(
+    def _poll_for_answer(
         self, calls: Calls, row: int, run: Callable[[int, int], list[Any]]
     ) -> list[Any] | None:
         """Returns the values of the next rows, if a donor's answer has settled them."""
-        self._check_in(row)
-        if not (answer := self._directions.answer):
+        self._poll(row)
+        if not (answer := self._reply.answer):
             return None
         assert self._streams
         rerun = observing_uses(True)(functools.partial(self._run_slice, run, row, answer.end))
@@ -201,18 +201,18 @@ class PoolWorker:
         self._reader = self._reader or StateReader(self._streams.managed_ids())
         return self._reader
 
-    def _check_in(self, row: int) -> None:
-        self._directions = Directions()
+    def _poll(self, row: int) -> None:
+        self._reply = PollReply()
         if self._unreported_rows:
             self._report_work()
         # Without the script, the pool still works as the standard one does.
         with contextlib.suppress(EOFError, OSError):
-            self._directions = self._script.check_in(self._task, row)
-            if order := self._directions.order:
-                self._directions = self._directions._replace(order=None)
+            self._reply = self._script.poll(self._task, row)
+            if order := self._reply.order:
+                self._reply = self._reply._replace(order=None)
                 self._encode(order)
-        self._checked_in_at = time.perf_counter()
-        if self._directions.is_cancelled:
+        self._polled_at = time.perf_counter()
+        if self._reply.is_cancelled:
             raise cancellation()
 
     def _report_work(self) -> None:

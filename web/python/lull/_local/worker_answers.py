@@ -30,8 +30,8 @@ USE_ANSWER, CHECK_ANSWER, DROP_ANSWER = range(3)
 _UNPICKLING_HOOKS = ("__reduce__", "__reduce_ex__", "__setstate__", "__getnewargs__")
 
 
-def premise_of(state: State) -> tuple[dict[str, bytes], bytes]:
-    """Returns the first two fields of a `Premise`."""
+def state_digests(state: State) -> tuple[dict[str, bytes], bytes]:
+    """Returns the first two fields of a `Precondition`."""
     return {**state.variables, **state.settings}, state.function + state.arguments
 
 
@@ -67,13 +67,17 @@ class AnswerJudge:
 
     def _outcome(self, answer: Answer, part: Calls, state: State) -> Outcome:
         """Raises if the answer does not count."""
-        premise, (variables, arguments) = answer.premise, premise_of(state)
-        if name := changed_name(premise.variables, variables):
+        precondition, (variables, arguments) = answer.precondition, state_digests(state)
+        if name := changed_name(precondition.variables, variables):
             raise LullError(f"Donors got another value of {name} than this worker has.")
-        if arguments != premise.arguments or len(state.definitions) != len(premise.numbers):
+        if arguments != precondition.arguments or len(state.definitions) != len(
+            precondition.numbers
+        ):
             raise LullError("Its arguments changed after donors got them.")
-        objects = {n: one for n, one in zip(premise.numbers, state.definitions) if n is not None}
-        known: Any = types.SimpleNamespace(objects=objects, file_aliases=premise.file_aliases)
+        objects = {
+            n: one for n, one in zip(precondition.numbers, state.definitions) if n is not None
+        }
+        known: Any = types.SimpleNamespace(objects=objects, file_aliases=precondition.file_aliases)
         decoder = OutcomeDecoder(known, {}, (lambda: True) if answer.may_unpickle else None)
         rows = len(part.rows) if part.is_chunk else None
         outcome = decoder.outcome("", answer.line, part.invocation().name, rows)
@@ -105,7 +109,10 @@ class AnswerJudge:
         run: Callable[[], list[Any]],
     ) -> list[Any]:
         try:
-            with self._streams.checking(answer.premise.context), Watch(answer.outputs) as watch:
+            with (
+                self._streams.checking(answer.precondition.context),
+                Watch(answer.outputs) as watch,
+            ):
                 values = run()
         except Exception as error:
             self._script.report_check(
@@ -115,7 +122,7 @@ class AnswerJudge:
         reader.forget()
         part = self._calls.part(answer.end - len(values), answer.end)
         after = reader.read(part.function, part.rows)
-        changed = changed_name(premise_of(before)[0], premise_of(after)[0])
+        changed = changed_name(state_digests(before)[0], state_digests(after)[0])
         changed = changed or "the state of its function" * (before.function != after.function)
         if trace := watch.trace or (changed and f"changed {changed}"):
             self._script.report_trace(self._task, f"A call {trace}.")

@@ -14,7 +14,7 @@ from typing import Any, Callable
 from lull._base.errors import LullError, is_lull_module
 from lull._checking.cross_check import LocalTask
 from lull._local.calls import MAP_CHUNK, STARMAP_CHUNK, Calls
-from lull._local.messages import CodeUpdate, Packed, Parcel, Scope
+from lull._local.messages import CodeUpdate, Packed, PackedResult, Scope
 from lull._local.pickles import dump_local, find_cloudpickle, load_local, numbered_roots
 from lull._local.worker_loader import NativeLoader
 from lull._protocol.call_context import lacks_task, with_item_task
@@ -100,9 +100,9 @@ class WorkerCode:
 
         return run
 
-    def parcel(self, value: Any) -> Parcel:
+    def pack_result(self, value: Any) -> PackedResult:
         try:
-            return Parcel(self._dump(value))
+            return PackedResult(self._dump(value))
         except Exception:
             if not self.scope.catches_errors:
                 raise
@@ -111,15 +111,17 @@ class WorkerCode:
                 self._dump(row)
             except Exception as error:
                 value[at] = RowFailure("ResultError", str(error), "")
-        return Parcel(self._dump(value))
+        return PackedResult(self._dump(value))
 
-    def error_parcel(self, error: BaseException) -> Parcel:
+    def pack_error(self, error: BaseException) -> PackedResult:
         """`error` is the exception that is being handled."""
         text = _own_traceback()
         try:
-            return Parcel(self._dump(error), text)
+            return PackedResult(self._dump(error), text)
         except Exception as failure:
-            return Parcel(self._dump(LullError(f"{error!r} cannot be returned: {failure}")), text)
+            return PackedResult(
+                self._dump(LullError(f"{error!r} cannot be returned: {failure}")), text
+            )
 
     def _dump(self, value: Any) -> bytes:
         numbers = self._numbers if self._roots_pickle else {}

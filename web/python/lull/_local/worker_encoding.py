@@ -15,8 +15,8 @@ from lull._base.generators import is_generator
 from lull._jobs.job_code import BundleCode
 from lull._jobs.pieces import ItemSplitter, SplitItem
 from lull._local.calls import Calls
-from lull._local.messages import EncodedCalls, EncodingOrder, Packed, Premise
-from lull._local.worker_answers import premise_of
+from lull._local.messages import EncodedCalls, EncodingOrder, Packed, Precondition
+from lull._local.worker_answers import state_digests
 from lull._local.worker_code import WorkerCode
 from lull._local.worker_streams import LocalStreams
 from lull._protocol.call_context import PackedKeys
@@ -41,7 +41,7 @@ def encode_order(
     session.wheel_names, session.local_limits = order.wheel_names, LocalLimits(can_fork=True)
     moment, splitter = Moment(1, is_map=False), ItemSplitter(lambda: True)
     moment.mapped_generators = {id(one): one for one in code.roots.values() if is_generator(one)}
-    bundle, items, size = None, list[tuple[SplitItem, Premise]](), 0
+    bundle, items, size = None, list[tuple[SplitItem, Precondition]](), 0
     variables: dict[str, bytes] = {}
     with held_warnings([]):
         for part, keys, start in _ordered_parts(order, code):
@@ -51,12 +51,12 @@ def encode_order(
                 break
             context = streams.donor_context(keys, start, start + len(part.rows))
             item = splitter.split(added[0], splitter.cut(pack(added[1].changes)), context)
-            own, arguments = premise_of(state)
+            own, arguments = state_digests(state)
             # Equal ones then travel once.
             variables = variables if own == variables else own
             numbers = [bundle.job.numbers.get(id(one)) for one in state.definitions]
             items.append(
-                (item, Premise(variables, arguments, numbers, bundle.file_aliases, context))
+                (item, Precondition(variables, arguments, numbers, bundle.file_aliases, context))
             )
             size += item.weight
             if size > ORDER_BYTES_MAX or time.perf_counter() - began_at > order.seconds_max:

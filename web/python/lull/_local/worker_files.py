@@ -69,7 +69,7 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
     sys.argv = _WatchedArguments(sys.argv)
 
 
-def unseen_readers() -> list[FileUse]:
+def take_collected_uses() -> list[FileUse]:
     """Returns the uses that were collected, for the call that has just ended.
 
     Compiled libraries raise no audit events, so having loaded one counts as using it.

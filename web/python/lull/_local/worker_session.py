@@ -10,9 +10,9 @@ from collections.abc import Collection, Iterable
 from lull._local.messages import (
     Answer,
     CodeUpdate,
-    Directions,
     EncodedCalls,
-    Parcel,
+    PackedResult,
+    PollReply,
     Printed,
     Scope,
 )
@@ -58,23 +58,23 @@ class WorkerSession:
             error = broken_pool("A local process ended abruptly.")
             self._unsaved.__exit__(type(error), error, None)
 
-    def check_in(self, id: int, row: int) -> Directions:
+    def poll(self, id: int, row: int) -> PollReply:
         tracker, answer = self._tracker, None
         with tracker.lock:
             task = tracker.tasks.get(id)
             if task is None or task.is_cancelled:
-                return Directions(is_cancelled=True, wants_next_task=True)
+                return PollReply(is_cancelled=True, wants_next_task=True)
             tracker.advance(task, row)
             if (span := task.spans.get(row)) and span.answer:
                 outputs, may_unpickle = span.workspace.outputs, tracker.session.options.unpickles
-                answer = Answer(span.end, span.answer[1], span.premise, may_unpickle, outputs)
+                answer = Answer(span.end, span.answer[1], span.precondition, may_unpickle, outputs)
             else:
                 tracker.advance(task, row + 1)
         ordered = self._offers.order(tracker, task) if task.workload in self._warm else None
         order, self._ordered = ordered or (None, [])
         with tracker.lock:
             stop = min((start for start in task.spans if start > row), default=None)
-            return Directions(
+            return PollReply(
                 False, stop, bool(tracker.span_count or tracker.cancelled_count), answer, order
             )
 
@@ -152,8 +152,8 @@ class WorkerSession:
         if self._saving and self._saving.saved:
             self._saving.saved.printed.append((printed.stream, printed.data))
 
-    def report_origin(self, variables: dict[str, bytes]) -> None:
-        self._router.note_origin(variables)
+    def report_initial_state(self, variables: dict[str, bytes]) -> None:
+        self._router.note_initial_state(variables)
 
     def route(self, id: int) -> tuple[Scope, CodeUpdate | None]:
         route = self._task(id).route
@@ -163,11 +163,11 @@ class WorkerSession:
         update, self._loaded = self._router.code_update(route.bundle, self._loaded)
         return route.scope, update
 
-    def run_in_fork(self, id: int) -> Parcel:
+    def run_in_fork(self, id: int) -> PackedResult:
         task = self._task(id)
         assert task.route
-        parcel: Parcel = task.route.forks.start(task).result()
-        return parcel
+        result: PackedResult = task.route.forks.start(task).result()
+        return result
 
     def begin_saved(self, id: int) -> bool:
         """Returns whether the worker is to compute the task. Otherwise it has been replayed."""
@@ -194,14 +194,16 @@ class WorkerSession:
         """Returns why a use of a file is refused, or None if no task is being saved."""
         return self._saving.saved.permit(use) if self._saving and self._saving.saved else None
 
-    def end_saved(self, parcel: Parcel, drawn: Collection[str], uses: Iterable[FileUse]) -> None:
+    def end_saved(
+        self, result: PackedResult, drawn: Collection[str], uses: Iterable[FileUse]
+    ) -> None:
         task, self._saving = self._saving, None
         assert task and task.saved
         with self._unsaved:
             for use in uses:
                 task.saved.permit(use)
             task.saved.drawn = {*task.saved.drawn, *drawn}
-            task.outcome = task.load(parcel)
+            task.outcome = task.load(result)
             if not task.saved.save_local(*task.outcome):
                 self._tracker.has_failure = True
 
