@@ -1,1 +1,1 @@
-"""The interfaces that scripts call."""
+"""This package has the interfaces that scripts call."""

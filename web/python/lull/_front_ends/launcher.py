@@ -1,4 +1,4 @@
-"""`python -m lull script.py`: the process pools of a program become pools with `local=True`."""
+"""Implements `python -m lull script.py`, which gives a program's process pools `local=True`."""
 
 from __future__ import annotations
 
@@ -33,6 +33,7 @@ _JOBLIB_NOTICE = (
 
 
 def launch() -> None:
+    """Parses the command line, patches the standard pools, and runs the user's program."""
     import argparse
     import concurrent.futures.process
     import multiprocessing.pool
@@ -88,7 +89,7 @@ class _LaunchedPools:
         self.counts: collections.Counter[FrontEnd] = collections.Counter()
 
     def substitute(self, standard: Any, front_end: FrontEnd, local: type) -> None:
-        """Other subclasses, such as ThreadPool, stay as they are."""
+        """Makes the class `standard` create a `local` pool. Subclasses like ThreadPool do not."""
 
         def create(cls: type, *_: Any, **__: Any) -> Any:
             if cls is not standard or os.getpid() != self._script_id:
@@ -118,7 +119,10 @@ class _LaunchedPools:
 
 
 def _run_as_main(script: str, is_module: bool) -> None:
-    """`runpy.run_path` would take the module away while a pool's calls may still need it."""
+    """Runs the program as `__main__`.
+
+    `runpy.run_path` would take that module away while a pool's calls may still need it.
+    """
     import runpy
 
     # Results from spawned workers name the script's classes by the second name.

@@ -34,7 +34,10 @@ _kept_executors: dict[str, Any] = {}
 
 
 class LocalDispatcher(LocalSide):
-    """`open_workers` takes a number of processes. By default, they are a standard executor's."""
+    """Runs the calls of one map, loop or graph in local workers, with the help of donors.
+
+    `open_workers` returns the given number of workers. By default, they are a standard executor's.
+    """
 
     def __init__(
         self, options: Options, setup: WorkerSetup = NO_SETUP, open_workers: Any = None
@@ -65,7 +68,7 @@ class LocalDispatcher(LocalSide):
         return future
 
     def end(self) -> None:
-        """Follows a loop or a graph, however that has ended."""
+        """Cancels what is left of a loop or a graph, however that has ended, and reports on it."""
         self.tracker.cancel()
         self.leave()
         # A callback would wait for its own thread.
@@ -78,7 +81,7 @@ class LocalDispatcher(LocalSide):
 
 
 class LocalSubmitter:
-    """It has the methods of a request whose calls all go to donors."""
+    """Gives a `LocalRequest` the methods of a `DonorRequest`, so that front ends can use either."""
 
     def __init__(self, dispatcher: LocalDispatcher, request: LocalRequest) -> None:
         self._dispatcher, self.request, self.declare = dispatcher, request, request.declare
@@ -99,11 +102,14 @@ def open_dispatcher(
 
 
 def _kept_executor(processes: int) -> Any:
-    """It is replaced if new processes would start with other variables, folders or arguments."""
+    """Returns the executor that is kept from one loop to the next.
+
+    It is replaced if new processes would start with other variables, folders or arguments.
+    """
     import multiprocessing.util
 
     threads = str(max(usable_processes(None) // processes, 1))
-    # As joblib's own processes do, they share the cores, and run its nested loops in threads.
+    # Like joblib's own processes, the workers share the cores, and run nested loops in threads.
     defaults = {**dict.fromkeys(_THREAD_VARIABLES, threads), "JOBLIB_MULTIPROCESSING": "0"}
     variables = {name: value for name, value in defaults.items() if name not in os.environ}
     file, setting = script_setting()

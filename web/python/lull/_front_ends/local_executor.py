@@ -1,4 +1,4 @@
-"""A standard `ProcessPoolExecutor`, whose waiting calls donors may compute ahead of their turn."""
+"""Extends `ProcessPoolExecutor`, so that donors may compute waiting calls ahead of their turn."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from lull._options.options import Options
 
 
 class LocalExecutor(TaskExecutor):
-    """It is mixed into the standard class."""
+    """A mixin for `ProcessPoolExecutor` that turns each submission into a `Task`."""
 
     _options: Options
 
@@ -36,7 +36,7 @@ class LocalExecutor(TaskExecutor):
 
         options, tasks_max = self._options, None
         if options.is_explicit:
-            # Its workers count their tasks themselves, with any start method and any Python.
+            # Lull's workers count their tasks themselves, with any start method and any Python.
             tasks_max = limits.pop("max_tasks_per_child", None)
             max_workers = usable_processes(options.processes or max_workers)
         else:
@@ -105,13 +105,13 @@ class LocalExecutor(TaskExecutor):
             self._side.leave()
 
     def _start_workers(self) -> None:
-        """The choice of a route may need the state with which a worker starts."""
+        """Starts the workers early, if choosing a route needs the state that they start with."""
         if self._side.router.awaits_initial_state and not self._processes:
             super().submit(int)
 
 
 class ExplicitExecutor(LocalExecutor):
-    """It has these two methods on every version of Python."""
+    """The mixin for `lull.Executor(local=True)`, which can stop its workers on any Python."""
 
     def terminate_workers(self) -> None:
         self._side.tracker.cancel()
@@ -121,7 +121,7 @@ class ExplicitExecutor(LocalExecutor):
 
 
 def _submitted_task(task: Task) -> None:
-    """It marks the tasks of a map on their way through the standard `map` to `submit`."""
+    """Marks the tasks of a map on their way through the standard `map` to `submit`."""
 
 
 @functools.cache

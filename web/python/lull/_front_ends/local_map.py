@@ -1,4 +1,4 @@
-"""`lull.map(local=True)`. Its items are a pool's calls, since a closed job cannot give any back."""
+"""Runs `lull.map(local=True)` as a pool's calls, since a closed job cannot give items back."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def _values_of(dispatcher: LocalDispatcher, function: Any, rows: list[Any]) -> l
 def _chunks(
     dispatcher: LocalDispatcher, function: Any, rows: list[Any], count: int
 ) -> Iterator[Calls]:
-    """They grow once workers have reported that the items are quick."""
+    """Yields the rows in chunks, which grow once workers have reported that items are quick."""
     workload, start = script_offers().workload_of(function, dispatcher.options), 0
     size_max = count / (_CHUNKS_PER_PROCESS_MIN * dispatcher.tracker.processes)
     while start < len(rows):

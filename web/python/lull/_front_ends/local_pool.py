@@ -1,4 +1,4 @@
-"""A standard `Pool`, whose waiting tasks donors may compute ahead of their turn."""
+"""Extends the standard `Pool`, so that donors may compute waiting tasks ahead of their turn."""
 
 from __future__ import annotations
 
@@ -29,7 +29,10 @@ _StandardPool: Any = object
 
 
 class _MapSpec(NamedTuple):
-    """It passes through the standard methods in place of a function, to where tasks are made."""
+    """Describes a map, and passes through `Pool`'s methods in place of a function or mapper.
+
+    `_guarded_task_generation` then makes the map's tasks from it.
+    """
 
     request: LocalRequest | None
     function: Callable[..., Any]
@@ -39,7 +42,7 @@ class _MapSpec(NamedTuple):
 
 
 class LocalPool(_StandardPool):  # type: ignore[misc]
-    """It is mixed into the `Pool` of multiprocessing, or of its copy `multiprocess`."""
+    """A mixin for the `Pool` of multiprocessing or `multiprocess` that turns calls into tasks."""
 
     _options: Options
     _package: Any
@@ -61,7 +64,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         self._supervisor = supervisor = side.open_supervisor()
         self.Process = lambda _context, **arguments: supervisor.Process(**arguments)
         self._iterations: dict[int, _MapSpec] = {}
-        """By thread. A chunked `imap` hands its function on only with the first chunk."""
+        """Each thread's latest `imap`. A chunked one names its function only in the first chunk."""
         self._latest_iteration: tuple[Hashable, CallGroup] | None = None
         side.router.note_start()
         try:
@@ -216,7 +219,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
 
 
 def _calls_of(mapping: _MapSpec, task: Any) -> Calls:
-    """A `task` with a chunk is a pair of the function and the items."""
+    """Returns the calls of a standard task: one item, or a pair of a function and a chunk."""
     items = (task,) if mapping.shape == ONE_ITEM else task[1]
     if mapping.request and mapping.shape == STARMAP_CHUNK:
         items = [tuple(row) for row in items]
@@ -224,7 +227,7 @@ def _calls_of(mapping: _MapSpec, task: Any) -> Calls:
 
 
 def _pool_messages(messages: Iterator[Any], side: LocalSide) -> Iterator[Any]:
-    """The standard ones have each task as their only argument."""
+    """Makes each `Task` the function of its message, in which the pool had made it the argument."""
     for job, index, function, args, kwargs in messages:
         if type(task := args[0]) is Task:
             function, args = task, task.body
@@ -234,7 +237,7 @@ def _pool_messages(messages: Iterator[Any], side: LocalSide) -> Iterator[Any]:
 
 @functools.cache
 def local_pool_class(package: str, *interfaces: type) -> Any:
-    """`package` is "multiprocessing" or "multiprocess"."""
+    """Returns the `Pool` of `package`, "multiprocessing" or "multiprocess", with Lull's mixin."""
     standard = importlib.import_module(f"{package}.pool").Pool
     members = {"__module__": standard.__module__, "_package": sys.modules[package]}
     return type("Pool", (LocalPool, standard, *interfaces), members)

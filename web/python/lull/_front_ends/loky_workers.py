@@ -1,4 +1,4 @@
-"""joblib's own workers, for `backend="lull"` with `local=True` and for `python -m lull`."""
+"""Runs tasks in joblib's own workers, for its backend with `local=True` and `python -m lull`."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _BYTES_AHEAD_MAX = 64 * 2**20
 
 
 class LokyWorkers:
-    """It runs packed tasks for one `Parallel` at a time. `options` are those of loky's backend."""
+    """Runs packed tasks in loky for one `Parallel` at a time. `options` are `LokyBackend`'s."""
 
     def __init__(self, processes: int, parallel: Any, options: dict[str, Any]) -> None:
         import joblib.executor
@@ -66,7 +66,7 @@ def _open(task: Task, opened: concurrent.futures.Future[Any], done: Any) -> None
 
 def patch_loky_backend(backend: Any, create_options: Callable[[], Options | None]) -> None:
     """Lets donors help the class `LokyBackend`, whose batches and workers stay as they are."""
-    # Its name before joblib 1.5 is `apply_async`.
+    # Before joblib 1.5, the method is named `apply_async`.
     name = "submit" if "submit" in vars(backend) else "apply_async"
     standard_submit, standard_terminate = getattr(backend, name), backend.terminate
 
@@ -90,6 +90,8 @@ def _only_value(batch: Callable[[], list[Any]]) -> Any:
 
 
 class _TrackedLoop:
+    """One `Parallel` loop under `python -m lull`, whose batches become tasks."""
+
     def __init__(self, backend: Any, options: Options) -> None:
         self._parallel, reduction = (
             backend.parallel,
@@ -112,7 +114,7 @@ class _TrackedLoop:
         return future
 
     def _read_ahead(self, finished: Task, _future: Any) -> None:
-        """A `Parallel` dispatches only two batches for each process, which leaves none to offer."""
+        """Dispatches further batches, since joblib's two for each process leave none to offer."""
         parallel, sizes = self._parallel, self._sizes
         with parallel._lock:
             del sizes[finished]

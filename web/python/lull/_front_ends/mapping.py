@@ -1,4 +1,4 @@
-"""`lull.map`, `lull.submit` and `lull.run`, whose items all travel at once in a closed job."""
+"""Submits the closed job of `lull.map`, `lull.submit` or `lull.run`, with all items at once."""
 
 from __future__ import annotations
 
@@ -62,7 +62,10 @@ def submit_function(function: Any, inputs: Inputs, options: Options, is_detached
 
 
 def _resume(job: Job, spec: dict[str, Any], saved: SavedResults, identities: MapIdentities) -> None:
-    """An index determines random numbers, so the job keeps all, and donors skip the saved ones."""
+    """Starts the job for a map with `resume=`, unless all of its results are saved.
+
+    An index determines random numbers, so the job keeps all items, and donors skip the saved ones.
+    """
     job.stream.look_up(identities.of, identities.known_count)
     is_saved = bytes(index in job.stream.arrived for index in range(identities.known_count))
     is_table = isinstance(spec["inputs"], dict) and "table" in spec["inputs"]
@@ -79,7 +82,7 @@ def _resume(job: Job, spec: dict[str, Any], saved: SavedResults, identities: Map
         job.stream.look_up(identities.of, count := job.status()["progress"]["items"])
         saved.journal.put(identities.count_key, count)
         if not job.stream.needs_donors:
-            # It serves only to provide `inputs()`.
+            # The job serves only to provide `inputs()`.
             job.cancel()
     if job.stream.needs_donors:
         job.link_to_earlier_run()
@@ -100,7 +103,10 @@ def _as_arguments(item: Any, command: str = "") -> Any:
 
 
 def _uses_column(command: str, column: object) -> bool:
-    """As {name} or {name/.}, or a numbered column through {.}, {0} or {-1}."""
+    """Whether the command uses a column, as in {name} or {name/.}.
+
+    It may use a numbered column through {.}, {0} or {-1}.
+    """
     name = re.escape(str(column))
     source = rf"(?:{name}|0|-\d+|(?=[./]))" if name.isdigit() else name
     return re.search(rf"\{{{source}[./]{{0,2}}\}}", command) is not None

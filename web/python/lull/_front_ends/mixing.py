@@ -8,7 +8,10 @@ from lull._options.options import Options
 
 
 def become(pool: Any, local: Any, options: Options, *args: Any, **kwargs: Any) -> None:
-    """It stays an instance of its class, which may be the user's subclass with its own methods."""
+    """Mixes the class `local` into `pool`, and initializes that part with the arguments.
+
+    The pool stays an instance of its class, which may be the user's subclass with its own methods.
+    """
     own = type(pool)
     pool.__class__ = local if issubclass(local, own) else type(own.__name__, (own, local), {})
     pool._options = options

@@ -1,1 +1,1 @@
-"""`local=True`: processes on this machine compute, and donors help where that pays."""
+"""This package runs `local=True`: local processes compute, and donors help where that pays."""

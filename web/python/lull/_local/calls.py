@@ -1,4 +1,4 @@
-"""The calls of one task of a pool, in the form in which the user's pool has them."""
+"""Holds the calls of one task of a pool, in the form in which the user's pool has them."""
 
 from __future__ import annotations
 
@@ -8,14 +8,16 @@ from typing import Any, Callable, NamedTuple
 from lull._shipping.call_bundle import Invocation
 
 ONE_CALL, CALL_BATCH, STARMAP_CHUNK, MAP_CHUNK, ONE_ITEM = range(5)
-"""The shapes of tasks. The result of the first and the last is a value, not a list of them."""
+"""The shapes of tasks. `ONE_CALL` and `ONE_ITEM` return a value, and the others a list."""
 
 
 class Calls(NamedTuple):
+    """The calls that a pool hands to a worker as one task. Each call is called a row."""
+
     shape: int
     function: Callable[..., Any]
     rows: Sequence[Any]
-    """The items of a chunk. Otherwise each is a function with its `args` and `kwargs`."""
+    """The items of a chunk, or for other shapes each call's function, `args` and `kwargs`."""
 
     @staticmethod
     def single(function: Any, args: Any, kwargs: Any, shape: int = ONE_CALL) -> Calls:
@@ -30,7 +32,7 @@ class Calls(NamedTuple):
         return Calls(self.shape, function, self.rows[start:end])
 
     def invocation(self) -> Invocation:
-        """The form in which donors get them. Only a chunk may have several rows."""
+        """Returns the calls in the form that donors get. Only a chunk may have several rows."""
         if not self.is_chunk:
             [(function, args, kwargs)] = self.rows
             return Invocation(function, tuple(args), dict(kwargs))

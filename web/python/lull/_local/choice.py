@@ -14,7 +14,7 @@ _PROBE_SECONDS = (10, 40, 160)
 
 
 def spans_for_donors(tracker: TaskTracker, current: Task, size: int) -> Iterator[Span]:
-    """Yields spans of `size` rows that the worker of `current` can encode, the best first."""
+    """Yields spans of `size` rows that the worker running `current` can encode, best first."""
     workload = current.workload
     if not workload.was_offered:
         yield from _probes(tracker, current, size)
@@ -22,7 +22,7 @@ def spans_for_donors(tracker: TaskTracker, current: Task, size: int) -> Iterator
     left = sum(task.offered_from - task.next_row for task in _offerable(tracker, current))
     left -= tracker.processes * size
     backwards = _offerable(tracker, current, backwards=True)
-    # Workers run that many tasks side by side, so all of them must get shorter.
+    # Each worker runs a task of its own, so that many tasks must get shorter together.
     while tasks := list(itertools.islice(backwards, tracker.processes)):
         while tasks := [task for task in tasks if task.offered_from > task.next_row]:
             for task in tasks:
@@ -43,6 +43,7 @@ def _offerable(tracker: TaskTracker, current: Task, backwards: bool = False) -> 
 
 
 def _probes(tracker: TaskTracker, current: Task, size: int) -> Iterator[Span]:
+    """Yields a few early spans, whose results soon show whether donors can help."""
     rows_per_second = tracker.processes / current.workload.seconds_per_row
     targets, passed = [int(seconds * rows_per_second) for seconds in _PROBE_SECONDS], 0
     for task in _offerable(tracker, current):

@@ -1,4 +1,4 @@
-"""Has Ctrl-C in a wait for a result cancel the calls of its step, since the pool may live on.
+"""Makes Ctrl-C during a wait for a result cancel its map or call, since the pool may live on.
 
 These classes are mixed into the standard ones, after a pool has created its result.
 """
@@ -17,11 +17,14 @@ _StandardResult: Any = object
 
 
 def guard_result(result: Any, group: CallGroup) -> None:
+    """Makes Ctrl-C cancel `group` while the script waits for this result, iterator or future."""
     standard: type = type(result)
     result._group, result.__class__ = group, _guarded_class(standard)
 
 
 class _GuardedAsyncResult(_StandardResult):  # type: ignore[misc]
+    """A mixin for the result of a `Pool`'s `apply_async` or `map_async`."""
+
     def wait(self, timeout: float | None = None) -> None:
         with self._group.blocking():
             wait_interruptibly(self._event.wait, timeout)
@@ -34,6 +37,8 @@ class _GuardedAsyncResult(_StandardResult):  # type: ignore[misc]
 
 
 class _GuardedIterator(_StandardResult):  # type: ignore[misc]
+    """A mixin for the iterator of a `Pool`'s `imap` or `imap_unordered`."""
+
     def next(self, timeout: float | None = None) -> Any:
         def has_news(seconds: float) -> Any:
             with self._cond:
@@ -51,6 +56,8 @@ class _GuardedIterator(_StandardResult):  # type: ignore[misc]
 
 
 class _GuardedFuture(_StandardResult):  # type: ignore[misc]
+    """A mixin for the future of an executor."""
+
     def exception(self, timeout: float | None = None) -> Any:
         def has_ended(seconds: float) -> bool:
             with contextlib.suppress(concurrent.futures.TimeoutError):

@@ -19,17 +19,22 @@ from lull._jobs.call import CallThread
 _WAITING_CONNECTIONS_MAX = 128
 _THREAD_EXIT_SECONDS_MAX = 5
 
-# A fork must not keep these open, or nobody would notice when their owner dies.
+# A fork closes these sockets, or nobody would notice when their owner dies.
 _uninherited: weakref.WeakSet[Any] = weakref.WeakSet()
 
 
 class Endpoint(NamedTuple):
+    """The address of a `LinkServer`, and the key that a worker needs to connect to it."""
+
     address: str
     key: bytes
 
 
 class LinkServer:
-    """Calls the methods of one `open_session()` for each worker, each in a thread of its own."""
+    """The script's server for the workers of one pool.
+
+    Each worker gets a thread and a session from `open_session()`, whose methods it calls.
+    """
 
     def __init__(self, open_session: Callable[[], contextlib.AbstractContextManager[Any]]) -> None:
         from multiprocessing.connection import Listener, Pipe
@@ -42,7 +47,10 @@ class LinkServer:
         _uninherited.add(self._listener)
 
     def start(self) -> None:
-        """Is separate from creating it, because a pool should fork before it has threads."""
+        """Starts accepting workers.
+
+        The constructor does not, because a pool should fork before the script has threads.
+        """
         try:
             if not self._threads:
                 self._start_thread(self._accept)
@@ -109,7 +117,7 @@ def _reply(method: Callable[..., Any], arguments: tuple[Any, ...]) -> bytes:
 
 
 class Link:
-    """Stands for the worker's session in the script. It connects when it is first used."""
+    """A worker's proxy for its `WorkerSession` in the script, which connects on first use."""
 
     def __init__(self, endpoint: Endpoint) -> None:
         self.endpoint, self._lock = endpoint, threading.RLock()
@@ -123,7 +131,8 @@ class Link:
 
         request = pickle.dumps((name, arguments))
         with self._lock:
-            # After an exception from a signal handler, its next reply would be the wrong one.
+            # If a signal handler raises in here, the connection is dropped, because its next reply
+            # would be the wrong one.
             connection, self._connection = self._connection, None
             if connection is None:
                 connection = Client(self.endpoint.address, authkey=self.endpoint.key)

@@ -1,4 +1,4 @@
-"""What Lull adds to one standard pool: it makes the pool's tasks, and answers its workers."""
+"""Adds Lull to one standard pool, by making the pool's tasks and answering its workers."""
 
 from __future__ import annotations
 
@@ -39,8 +39,9 @@ _WAITING_FORKS_MAX = 16
 
 
 class LocalSide(CallEncoder):
-    """Without a context in `setup`, the workers are Lull's to choose, and start without the script.
+    """The script's side of one pool with `local=True`, which turns calls into tasks.
 
+    If `setup` has no context, Lull chooses the workers, and they start without the script.
     `pickler` is the class with which the pool pickles its tasks.
     """
 
@@ -71,7 +72,7 @@ class LocalSide(CallEncoder):
         tracker.on_idle = self._offers.end_round
 
     def open_supervisor(self, tasks_max: int | None = None) -> WorkerSupervisor:
-        """Returns the context for a pool whose deaths are to fail only their own tasks."""
+        """Returns a multiprocessing context in which a worker's death fails only its own task."""
         context, start = self._setup.context, self._worker_start()._replace(tasks_max=tasks_max)
         if self._kind == SCRIPTLESS:
             context, start = (
@@ -93,7 +94,7 @@ class LocalSide(CallEncoder):
         return supervisor
 
     def request(self, function: Any, arguments: Any, *inputs: Iterable[Any]) -> LocalRequest | None:
-        """Begins a step of the script. Returns None if its calls need no packing."""
+        """Begins a map or a submission. Returns None if its calls need no packing."""
         self.router.note_start()
         if not self.options.is_explicit and self._can_name(function, arguments):
             return None
@@ -117,9 +118,9 @@ class LocalSide(CallEncoder):
         rows: int,
         is_lazy: bool,
     ) -> Iterable[Task]:
-        """Returns those of a map. Unless it `is_lazy`, packing copies its arguments at once.
+        """Returns the tasks of a map, which has `rows` calls, or 0 if their number is unknown.
 
-        `rows` is 0 if their number is unknown.
+        Unless the map `is_lazy`, packing copies its arguments at once.
         """
         workload = self._offers.workload_of(function, self.options)
         # If `resume=` may refuse one of its calls, none starts before all are looked up.
@@ -143,7 +144,7 @@ class LocalSide(CallEncoder):
         return self.tracker.add_all(workload, tasks, rows)
 
     def follow(self, task: Task, future: Any) -> None:
-        """Follows giving the task to an executor."""
+        """Ties a task to the future that an executor has returned for it."""
         task.cancel_in_pool = future.cancel
         self.tracker.listen()
         future.add_done_callback(functools.partial(_finish_future, self.tracker, task))
@@ -160,24 +161,24 @@ class LocalSide(CallEncoder):
             raise
 
     def leave(self) -> None:
-        """The script may be leaving the pool by an exception, and may then try again."""
+        """Lets `resume=` treat a retry as the same calls, if an exception is ending the pool."""
         has_error = isinstance(sys.exc_info()[1], Exception) and self.tracker.has_failure
         if is_interrupted() or has_error:
             self.receiver.abandon()
 
     def wait_for_undoing(self) -> None:
-        """What cancelled calls wrote is undone before the script exits or tries again."""
+        """Waits until the writes of cancelled calls are undone, before an exit or a retry."""
         if self.receiver.saved and not isinstance(threading.current_thread(), CallThread):
             self.receiver.saved.ledger.wait_for_cancelled()
 
     def report(self) -> None:
-        """Follows the end of the pool."""
+        """Prints how much donors have helped, once the pool has ended."""
         if not self.options.is_launched and sys.exc_info()[1] is None:
             self._reporter.report()
         self._reporter = Reporter(is_quiet=True)
 
     def _can_name(self, function: Any, arguments: Iterable[Any]) -> bool:
-        """Whether the pool's own pickler can send this, as far as a glance tells."""
+        """Whether the pool's own pickler can send this call, judging only its outer objects."""
         parts = [function, *arguments]
         for part in () if self._pickles_code else parts:
             if type(part) is functools.partial:
@@ -197,6 +198,7 @@ class LocalSide(CallEncoder):
         return WorkerStart(*layers, setup.initializer, initargs)
 
     def _open_forks(self, objects: dict[int, Any], calls: int) -> Any:
+        """Returns an executor of new forks, which inherit `objects` and know them by number."""
         import multiprocessing
 
         start = self._worker_start()._replace(inherited=objects, is_explicit=True)
@@ -212,7 +214,7 @@ class LocalSide(CallEncoder):
 
 
 def end_side(side: LocalSide) -> None:
-    """Its executor takes no more tasks, but may still be running some."""
+    """Reports on an executor that takes no more tasks, and closes its side once it is idle."""
     # A fork may collect its copy of the executor, whose locks another thread held at that moment.
     if os.getpid() != side.process_id:
         return
@@ -231,7 +233,7 @@ def _cancel_group(tracker: TaskTracker, find_group: Callable[[], CallGroup | Non
 
 @functools.cache
 def launch_reporter() -> Reporter:
-    """The pools of a launched program have one account, which is reported when it exits."""
+    """Returns the reporter that all pools under `python -m lull` share, which reports at exit."""
     reporter = Reporter(is_quiet=False, is_launched=True)
     atexit.register(reporter.report)
     return reporter
@@ -246,7 +248,10 @@ def _kind_of_workers(context: Any, options: Options) -> int:
 
 
 def _can_fork(setup: WorkerSetup) -> bool:
-    """Since Python 3.14, Linux has another default, but forks still work there."""
+    """Whether Lull may fork workers.
+
+    Since Python 3.14, Linux has another default start method, but forks still work there.
+    """
     import multiprocessing
 
     method = (setup.context or multiprocessing).get_start_method(allow_none=True)

@@ -1,4 +1,4 @@
-"""What the script and the workers of its pools tell each other."""
+"""Defines the messages between the script and the workers of its pools."""
 
 from __future__ import annotations
 
@@ -12,35 +12,35 @@ from lull._protocol.call_context import PackedKeys
 
 
 class Packed(NamedTuple):
-    """Calls that need more than the standard pool offers: code by value, streams or `resume=`."""
+    """Pickled calls that need what a standard pool lacks: code by value, streams or `resume=`."""
 
     route: int
     extent: int
-    """The size of the route's bundle that has all of their code."""
+    """The number of bytes of the route's bundle that a worker needs for these calls."""
     roots: bytes
-    """A pickled list of their functions and classes, which `calls` names by negative numbers."""
+    """A pickle of the calls' functions and classes, which `calls` names by negative numbers."""
     calls: Any
-    """Pickled `Calls`. It is a `SpooledPickle` until it leaves the script."""
+    """The pickled `Calls`: a `SpooledPickle` in the script, and bytes in a worker."""
     keys: PackedKeys | None
     arrays: list[Any]
     """The large arrays in `calls`, which loky shares with its workers through memory maps."""
 
 
 class PackedResult(NamedTuple):
-    """The outcome of packed calls. Without `data`, the script has it already."""
+    """The pickled outcome of packed calls. `data` is empty if the script already has it."""
 
     data: bytes = b""
     traceback: str = ""
-    """If it has one, `data` is an exception."""
+    """The traceback of a failure. If it is not empty, `data` is the exception."""
 
 
 class Scope(NamedTuple):
-    """What the tasks of one route have in common."""
+    """The settings that all tasks of one route share."""
 
     streams: StreamScope
     changes: list[bytes]
     catches_errors: bool
-    """A chunk goes on after an error, and has a `RowFailure` in its place."""
+    """Whether a chunk goes on after an error, with a `RowFailure` as that row's value."""
     resumes: bool
     needs_fork: bool = False
 
@@ -63,15 +63,17 @@ class CodeUpdate(NamedTuple):
 
 
 class Printed(NamedTuple):
+    """Bytes that a worker has written to "stdout" or "stderr"."""
+
     stream: str
     data: bytes
 
 
 class EncodingOrder(NamedTuple):
-    """Asks a worker to encode waiting calls for donors, with its own state."""
+    """A request that a worker encode waiting calls for donors, with its own state."""
 
     calls: bytes
-    """Consecutive pickles, each with `Calls` or `Packed`, and a start and an end among its rows."""
+    """Consecutive pickles of triples: `Calls` or `Packed`, the first row, and the end row."""
     options: Options
     wheel_names: list[str]
     folder: str
@@ -82,7 +84,10 @@ class EncodingOrder(NamedTuple):
 
 
 class Precondition(NamedTuple):
-    """The state from which a donor computes some calls, and what their result may refer to."""
+    """The state from which a donor computes, which a worker must have to use the answer.
+
+    It also names the definitions and files that the result may refer to.
+    """
 
     variables: dict[str, bytes]
     arguments: bytes
@@ -90,18 +95,20 @@ class Precondition(NamedTuple):
     """The job's number for each of the state's definitions."""
     file_aliases: dict[str, str]
     context: bytes
-    """The seeds."""
+    """The packed seeds from which the donor draws its random numbers."""
 
 
 class EncodedCalls(NamedTuple):
+    """A worker's response to an `EncodingOrder`, with the code and the items for donors."""
+
     code: BundleCode
     items: list[tuple[SplitItem, Precondition]]
-    """There may be fewer than were ordered."""
+    """One item for each encoded span. The worker may stop before the end of the order."""
     seconds: float
 
 
 class Answer(NamedTuple):
-    """What a donor has returned for the rows from the worker's next one up to `end`."""
+    """A donor's result for the rows from the worker's next one up to `end`."""
 
     end: int
     line: dict[str, Any]
@@ -111,12 +118,12 @@ class Answer(NamedTuple):
 
 
 class PollReply(NamedTuple):
-    """The script's reply to a worker that is about to run a row."""
+    """The script's reply to the poll of a worker that is about to run a row."""
 
     is_cancelled: bool = False
     next_stop: int | None = None
-    """A later row of this task, before which the worker must ask again."""
+    """A later row of this task, before which the worker must poll again."""
     wants_next_task: bool = False
-    """Whether it must ask before its next task, however soon that comes."""
+    """Whether the worker must poll before its next task, however soon that comes."""
     answer: Answer | None = None
     order: EncodingOrder | None = None

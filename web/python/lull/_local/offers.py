@@ -42,15 +42,17 @@ _ENCODING_SECONDS_MIN = 0.2
 
 
 class Offers:
+    """Chooses the calls that donors get, and accounts for what they cost and save."""
+
     def __init__(self) -> None:
         self.lock = threading.RLock()
-        """It guards the accounts, and the tasks of all pools."""
+        """The lock that guards the accounts, the sender's state and the tasks of all pools."""
         self.payoff = Payoff()
         self.sender = Sender(self.lock, self.payoff, self.keep_local, self.note_failure)
         self._workloads: dict[Hashable, Workload] = {}
         self._encoding: set[Workload] = set()
         self.is_due = False
-        """Whether the script's work has repaid asking donors."""
+        """Whether the script has had enough work to repay asking donors."""
 
     def workload_of(self, function: Any, options: Options) -> Workload:
         if (key := (function_key(function), options.donor_view)) not in self._workloads:
@@ -58,12 +60,15 @@ class Offers:
         return self._workloads[key]
 
     def end_round(self) -> None:
-        """A pool has finished all of its tasks."""
+        """Notes that a pool has finished all of its tasks."""
         self.payoff.in_earlier_rounds = self.payoff.computed
         self.sender.wake()
 
     def order(self, tracker: TaskTracker, current: Task) -> tuple[EncodingOrder, list[Span]] | None:
-        """Follows a check-in of a worker that has run calls of this task's function."""
+        """Returns an order to encode waiting calls, and its spans, if donors should get more.
+
+        The order is for the worker that runs `current`, which has run that function before.
+        """
         workload = current.workload
         with self.lock:
             if workload in self._encoding or not (spans := self._choose(tracker, current)):
@@ -97,7 +102,7 @@ class Offers:
         return order, spans[:count]
 
     def take(self, tracker: TaskTracker, spans: list[Span], encoded: EncodedCalls | None) -> None:
-        """Takes what a worker has made of an order."""
+        """Passes the calls that a worker has encoded to the sender, and releases the rest."""
         items, workload = encoded.items if encoded else [], spans[0].task.workload
         with self.lock:
             self._encoding.discard(workload)
@@ -120,6 +125,7 @@ class Offers:
             self.sender.send(tracker, encoded.code, spans[: len(items)])
 
     def note_use(self, tracker: TaskTracker, span: Span, judging_seconds: float) -> None:
+        """Counts a donor's answer that a worker has used in place of running the span."""
         with self.lock:
             rows, workload = span.end - span.start, span.task.workload
             seconds = rows * workload.seconds_per_row
@@ -138,13 +144,14 @@ class Offers:
                 )
 
     def note_failure(self, tracker: TaskTracker, workload: Workload, reason: str) -> None:
-        """The calls still run here."""
+        """Counts a span that donors failed to help with. After many, the function stays local."""
         with self.lock:
             tracker.reporter.reason = reason
             if workload.note_failure():
                 self.keep_local(tracker, workload, reason)
 
     def keep_local(self, tracker: TaskTracker, workload: Workload, reason: str) -> None:
+        """Withdraws a function's calls from donors, pauses its offers, and tells the user why."""
         with self.lock:
             workload.pause()
             tracker.wants_more = False
@@ -156,6 +163,7 @@ class Offers:
         tracker.reporter.explain(workload.name, reason)
 
     def _choose(self, tracker: TaskTracker, current: Task) -> list[Span]:
+        """Returns the spans to offer now, which are none unless sending them is likely to pay."""
         workload, payoff, reporter = current.workload, self.payoff, tracker.reporter
         if workload.is_local or not payoff.knows_pace(tracker.processes):
             return []
@@ -189,7 +197,7 @@ class Offers:
         return spans
 
     def _return(self, spans: list[Span]) -> None:
-        """They may be chosen again."""
+        """Releases spans that were chosen but not sent, so that a later order may choose them."""
         with self.lock:
             for span in spans:
                 if span in span.task.probes:
@@ -204,7 +212,7 @@ def _upload_cost(tracker: TaskTracker) -> float:
 
 
 def _pickled_calls(tracker: TaskTracker, spans: list[Span], bodies: list[Any]) -> tuple[bytes, int]:
-    """Returns the `calls` of an order, and how many of the spans they have."""
+    """Returns the `calls` field of an order, and the number of spans that fit into it."""
     pickler, count = offer_pickler(tracker.pickler, output := io.BytesIO()), 0
     for count, (span, body) in enumerate(zip(spans, bodies), 1):  # noqa: B007
         calls = body.part(span.start, span.end) if type(body) is Calls else body[0]
@@ -220,5 +228,5 @@ def script_offers() -> Offers:
 
 @functools.cache
 def _offers_of_process(_id: int) -> Offers:
-    """A fork has none of its parent's threads and jobs."""
+    """Returns the offers of a process. A fork gets new ones, as it has no threads or jobs yet."""
     return Offers()

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-# What the script and its gateway spend.
+# These are the costs to the script and its gateway.
 GATEWAY_SECONDS = 2.5
 JOB_SECONDS = 0.25
 SECONDS_PER_CALL = 0.002
 SECONDS_PER_ROW = 20e-6
 SECONDS_PER_PART = 0.04
 OPEN_JOB_SHARE = 0.02
-"""The share of the time for which a job is open."""
+"""The cost of keeping a job open, as a share of the time for which it is open."""
 SECONDS_PER_BYTE = 0.25e-6
 
 # A part is about a second of a donor's time, or one longer call.
@@ -17,15 +17,15 @@ _PART_SECONDS = 0.4
 _ITEM_SECONDS = 0.1
 _START_PAYBACK = 10
 _CALL_PAYBACK = 4
-# Of the local work, this much may go into calls that no donor returns.
+# This share of the local work may be spent on sending calls that no donor returns.
 _RISKED_SHARE = 0.02
-# In wall time: the first calls are slowed by imports, and donors must load Python.
+# These two are wall times. The first calls are slowed by imports, and donors must load Python.
 _OBSERVED_SECONDS_MIN = 2
 _DONOR_DELAY_SECONDS = 6
 
 
 def sending_cost(rows: int, size: float) -> float:
-    """The cost of one item, given its `size` in bytes."""
+    """Returns the cost of sending one item, given its `size` in bytes."""
     return SECONDS_PER_CALL + rows * SECONDS_PER_ROW + size * SECONDS_PER_BYTE
 
 
@@ -34,7 +34,7 @@ def rows_per_item(seconds_per_row: float) -> int:
 
 
 def receiving_cost(seconds: float) -> float:
-    """The cost of the result of a call that would take that long here."""
+    """Returns the cost of receiving the result of a call that would take `seconds` here."""
     return SECONDS_PER_PART * min(1, seconds / _PART_SECONDS)
 
 
@@ -43,7 +43,7 @@ def is_worth_sending(seconds: float, cost: float) -> bool:
 
 
 class Payoff:
-    """The account of a whole script, so that many short pools add up."""
+    """The account of work and costs, which covers a whole script so that short pools add up."""
 
     def __init__(self) -> None:
         self.computed = self.donated = self.spent = 0.0
@@ -51,10 +51,14 @@ class Payoff:
         """The part of `computed` that was done before a pool last ran out of calls."""
 
     def knows_pace(self, processes: int) -> bool:
+        """Whether the workers have computed for long enough to tell how long calls take."""
         return self.computed >= _OBSERVED_SECONDS_MIN * processes
 
     def repays_start(self, processes: int, waiting: float, cost: float) -> bool:
-        """A script that has long worked in short rounds is likely to go on."""
+        """Whether the expected work repays the `cost` of starting to ask donors.
+
+        Earlier rounds count extra, because a script that has long worked in rounds tends to go on.
+        """
         expected = waiting + self.computed + self.in_earlier_rounds / 2
         return (
             self.knows_pace(processes)
@@ -63,5 +67,5 @@ class Payoff:
         )
 
     def allowance(self, waiting: float) -> float:
-        """What sending further calls may cost. It grows with what donors return."""
+        """Returns what sending further calls may cost, which grows with what donors return."""
         return _RISKED_SHARE * (waiting + self.computed) + self.donated / 2 - self.spent

@@ -1,4 +1,4 @@
-"""Pickles between the script and its own processes, which know some objects by number."""
+"""Pickles values between the script and its own processes, which know some objects by number."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _LARGE_ARRAY_BYTES = 2**20
 
 
 def _numbered_object(number: int | str) -> Any:
-    """Pickles refer to this name, and `load_local` substitutes its own lookup."""
+    """Stands for a numbered object in a pickle. `load_local` replaces it with a lookup."""
 
 
 def _default_generator(module: str) -> Any:
@@ -36,7 +36,7 @@ def _default_generator(module: str) -> Any:
 
 
 def reduce_exception(error: BaseException) -> Any:
-    """Pickle would call the constructor with `args`, which it may not accept."""
+    """Reduces an exception so that loading skips its constructor, which may refuse `args`."""
     return new_instance, (type(error), error.args), vars(error)
 
 
@@ -45,7 +45,7 @@ def numbered_roots(roots: Iterable[Any]) -> dict[int, Any]:
 
 
 class LocalPickler(pickle.Pickler):
-    """`numbers` are by id."""
+    """A pickler that writes only a number for each object whose id is a key of `numbers`."""
 
     def __init__(self, write: Callable[[Any], Any], numbers: Mapping[int, int]) -> None:
         super().__init__(types.SimpleNamespace(write=write))
@@ -62,7 +62,10 @@ class LocalPickler(pickle.Pickler):
 
 
 def _handle_reducer(kind: type) -> Any:
-    """For what multiprocessing passes on as a handle, such as a pipe. That loads only once."""
+    """Returns multiprocessing's reducer for a handle such as a pipe, if `kind` is one.
+
+    The pickle of a handle can be loaded only once.
+    """
     package = (
         "multiprocess" if str(kind.__module__).startswith("multiprocess.") else "multiprocessing"
     )
@@ -72,7 +75,10 @@ def _handle_reducer(kind: type) -> Any:
 
 
 class CallPickler(LocalPickler):
-    """Takes the user's functions and classes out of a call. `roots` starts with further objects."""
+    """Pickles calls without the user's functions and classes, which it collects as `roots`.
+
+    The argument `roots` has further objects to leave out.
+    """
 
     def __init__(self, write: Callable[[Any], Any], session: Session, roots: Iterable[Any]) -> None:
         self.roots, self._session = list(roots), session
@@ -81,7 +87,7 @@ class CallPickler(LocalPickler):
         self.generators: list[Any] = []
         self.has_handles = False
         self.large_arrays: list[Any] | None = None
-        """If it is a list, it gets those that the pool's own pickler is to send."""
+        """A list that collects large arrays for the pool's own pickler, or None to pickle them."""
 
     def reducer_override(self, value: Any) -> Any:
         kind = type(value)
@@ -118,7 +124,7 @@ def _is_of_library(definition: Any) -> bool:
 
 
 def _reduce_to_mapping(view: Any) -> Any:
-    """As joblib does, so that what a call writes to it reaches the file."""
+    """Reduces a memory map to its file, as joblib does, so that a call's writes reach the file."""
     whole = view
     while hasattr(whole.base, "base"):
         whole = whole.base
@@ -141,14 +147,14 @@ class _LocalUnpickler(pickle.Unpickler):
 
 
 def load_local(data: bytes, objects: Mapping[Any, Any]) -> Any:
-    """It must never get what a donor has sent."""
+    """Unpickles data from the script or its workers. It must never get what a donor has sent."""
     unpickler = _LocalUnpickler(io.BytesIO(data))
     unpickler.objects = objects
     return unpickler.load()
 
 
 def dump_local(value: Any, numbers: Mapping[int, int], fallback: Any = None) -> bytes:
-    """`fallback` is a class of pickler that can do more, and gets what has no number."""
+    """Pickles a value. `fallback` is a more capable pickler class for objects without a number."""
     output = io.BytesIO()
     pickler = LocalPickler(output.write, numbers)
     if fallback:
@@ -158,7 +164,7 @@ def dump_local(value: Any, numbers: Mapping[int, int], fallback: Any = None) -> 
 
 
 def offer_pickler(kind: Any, output: io.BytesIO) -> pickle.Pickler:
-    """Like a pool's own `kind` of pickler, but it refuses what only one process may load."""
+    """Returns a pickler of the pool's `kind` that refuses what only one process may load."""
 
     def refuse_handles(value: Any) -> Any:
         refuse_shared_state(value)
@@ -181,7 +187,11 @@ def _with_override(kind: Any, override: Callable[[Any], Any]) -> Any:
 
 
 def find_cloudpickle() -> Any:
-    """joblib, Dask and multiprocess bring one, and their own processes accept all that it does."""
+    """Returns cloudpickle or dill, if one is installed.
+
+    joblib, Dask and multiprocess each bring one, and their own processes accept all that it can
+    pickle.
+    """
     for name in ("cloudpickle", "joblib.externals.cloudpickle", "dill"):
         with contextlib.suppress(ImportError):
             return importlib.import_module(name)

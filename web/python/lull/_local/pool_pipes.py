@@ -1,4 +1,4 @@
-"""Stands at the script's ends of a `Pool`'s two pipes, through which tasks and results pass."""
+"""Wraps the script's ends of the two pipes through which a `Pool`'s tasks and results pass."""
 
 from __future__ import annotations
 
@@ -17,12 +17,18 @@ _HELD_BYTES_MAX = 64 * 2**20
 
 
 class _LostTask(NamedTuple):
+    """A message that the script puts into the result pipe for a task whose worker has died."""
+
     id: int
     error: Exception
 
 
 class PoolPipes:
-    """A pool reads its input only as far as its pipe has room. For donors, this reads further."""
+    """Sends a `Pool`'s tasks and receives its results.
+
+    A standard pool reads its input only as far as its pipe has room. This class buffers further
+    tasks, so that donors can get them.
+    """
 
     def __init__(
         self, tracker: TaskTracker, supervisor: WorkerSupervisor, tasks: Any, results: Any
@@ -41,7 +47,7 @@ class PoolPipes:
         self.cache: dict[int, Any] = {}
         """The pool's unfinished results."""
         self.damage: Exception | None = None
-        """It is set if the pipes are of no more use."""
+        """The error of a worker whose death has left the pipes unusable, if there was one."""
 
     def put(self, message: Any) -> None:
         if message and type(task := message[2]) is Task:
@@ -74,14 +80,17 @@ class PoolPipes:
         return message
 
     def report_deaths(self) -> None:
-        """Runs in the thread that replaces dead workers. A standard pool would wait for ever."""
+        """Fails the tasks of dead workers, for which a standard pool would wait for ever.
+
+        It runs in the pool's thread that replaces them.
+        """
         for death in self._supervisor.deaths():
             if death.has_torn_pipe:
                 self.damage = death.error
             if death.has_torn_pipe or not death.has_started:
                 self.fail_unfinished(death.error)
             elif death.task:
-                # It must follow any result that the worker has sent.
+                # The pipe puts this message after any result that the worker has sent.
                 self._results.put(_LostTask(death.task, death.error))
         if self.damage:
             # This ends the thread, before it starts a worker that could get no task.
@@ -105,13 +114,13 @@ class PoolPipes:
     def stop(self) -> None:
         with self._changed:
             self._is_stopped = True
-            # The first is on its way, and the pool will drain it.
+            # The first task is already being written, and the pool will drain it.
             while len(self._held) > 1:
                 self._held.pop()
             self._changed.notify_all()
 
     def drain(self) -> None:
-        """The caller must have stopped the workers from reading."""
+        """Empties the task pipe until the feeder ends. The workers must have stopped reading."""
         while self._feeder and self._feeder.is_alive():
             if self._tasks._reader.poll(0.01):
                 self._tasks._reader.recv_bytes()

@@ -18,7 +18,7 @@ _FLAGS = {
     "resume=": "--resume",
     "unpickle=True": "--unpickle",
 }
-# Its sentences name options that the command has no flag for, or a call to make instead.
+# This matches advice that names an option without a flag, or a call to make instead.
 _ADVICE_WITHOUT_FLAG = re.compile(r"(?<=\.) [^.]*(\b(limits|mirror|strict)=|lull\.run\b)[^.]*\.")
 # Donors get a worker's state instead of running the initializer, and may change no setting.
 _LOCAL_ADVICE = {
@@ -31,26 +31,29 @@ _said_lines: set[str] = set()
 
 
 class Reporter:
-    """It belongs to one pool, or to all pools of a program that `python -m lull` has launched."""
+    """Counts calls, and prints the notices, the progress bar and the final summary.
+
+    There is one for each pool, or one for all pools of a program under `python -m lull`.
+    """
 
     def __init__(self, is_quiet: bool, is_launched: bool = False) -> None:
         self._is_quiet, self._owner = is_quiet, os.getpid()
         self._is_launched, self.seed_remedy = is_launched, ""
         self.display = Display(None, progress=False)
         self.submitted = self.finished = self.donated = 0
-        """Each call of a chunk counts."""
+        """The numbers of calls, in which each call of a chunk counts."""
         self.saved_seconds = 0.0
         """The wall time that donors have saved, less what asking them has cost."""
         self.reason = "The work was too short to repay sending it."
         self._is_explained = self.has_asked = False
         self.refusal = ""
-        """Why `resume=` has refused a call."""
+        """The reason why `resume=` has refused a call, or ""."""
 
     def show(self, line: str) -> None:
         self.display.write_own("stderr", f"lull: {line}\n".encode(errors="replace"))
 
     def begin_bar(self) -> None:
-        """It shows the calls from now on, until `end_bar`."""
+        """Shows a progress bar for the calls from now on, until `end_bar`."""
         before, began_at = (self.submitted, self.finished, self.donated), time.monotonic()
 
         def status() -> Any:
@@ -72,7 +75,7 @@ class Reporter:
         self.say(f"{name}() runs on this machine only. {self._for_user(reason)}")
 
     def say(self, line: str) -> None:
-        """Shows it once, whatever its numbers, since a script may open thousands of like pools."""
+        """Shows a line once, whatever its numbers, since a script may open thousands of pools."""
         if (pattern := re.sub(r"\d+", "", line)) not in _said_lines:
             _said_lines.add(pattern)
             self.show(line)
@@ -94,7 +97,7 @@ class Reporter:
         return f"about {seconds:.0f} s" if seconds < 120 else f"about {seconds / 60:,.0f} min"
 
     def _for_user(self, reason: str) -> str:
-        """Its remedy must exist for the way in which Lull was started."""
+        """Rewords a reason so that its remedy exists for the way in which Lull was started."""
         line = _first_line(reason)
         for general, local in _LOCAL_ADVICE.items():
             line = line.replace(general, local)
@@ -106,7 +109,7 @@ class Reporter:
 
 
 def _first_line(text: str) -> str:
-    """Omits a last sentence that only leads to the next lines."""
+    """Returns a text's first line, without a last sentence that only leads to the next lines."""
     line = text.strip().partition("\n")[0]
     if line.endswith(":") and ". " in line:
         line = f"{line.rpartition('. ')[0]}."

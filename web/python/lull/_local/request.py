@@ -1,4 +1,4 @@
-"""Packs the calls of one step of the script, if they need more than the standard pool offers."""
+"""Packs the calls of one map or submission, if they need more than the standard pool offers."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from lull._shipping.call_seeds import Seed, captured_seed
 
 
 class _Routing(NamedTuple):
-    """What the calls that have the same functions and classes share."""
+    """The route, code and seeds that calls with the same functions and classes share."""
 
     route: Route
     roots: list[Any]
@@ -39,23 +39,25 @@ class _Routing(NamedTuple):
     prepared: Prepared | None
     seeds: dict[str, Seed]
     refusal: str
-    """Why they could not be bundled, if they had to be."""
+    """The reason why the code could not be bundled, or "" if it was or did not need to be."""
     is_named: bool
 
 
 class LocalRequest(Request):
+    """One map or submission, whose calls it packs with their code, seeds and saved results."""
+
     def __init__(self, encoder: CallEncoder, router: Router, *inputs: Iterable[Any]) -> None:
         super().__init__(encoder, *inputs)
         self._router, self._options = router, encoder.options
         self._routings: dict[tuple[int, ...], _Routing] = {}
         self._refusals: dict[tuple[Any, ...], str] = {}
-        """By the code that could not be bundled. Trying again for each call would be slow."""
+        """The reasons why bundling has failed, by code. Trying again for each call is slow."""
         self.refusal: LullError | None = None
-        """Why `resume=` has refused one of its calls."""
+        """The error with which `resume=` has refused one of this request's calls, if any."""
 
     def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
         """Captures the code and variables of a function that will be called later."""
-        # Its calls will report what is wrong.
+        # The function's calls will report any error.
         with contextlib.suppress(Exception), self._encoder.encoding:
             calls = Calls.single(function, (), {})
             routing = self._routing(calls, self._copy(calls, id).roots)
@@ -64,7 +66,7 @@ class LocalRequest(Request):
                 self._seeds = routing.seeds
 
     def pack(self, task: Task, spool: Spool | None, position: int = 0) -> Task:
-        """An error becomes the task's failure. `position` tells equal calls apart."""
+        """Packs a task's calls, or sets its `failure`. `position` tells equal calls apart."""
         task.group = self.calls
         task.failure = cancellation() if self.calls.is_interrupted else self.refusal
         if task.failure:
@@ -105,6 +107,7 @@ class LocalRequest(Request):
     def _look_up(
         self, task: Task, call: Invocation, routing: _Routing, streams: StreamKeys
     ) -> SavedCall:
+        """Looks the task up in the journal of `resume=`, and raises if that refuses it."""
         results, prepared = self._receiver.saved, routing.prepared
         assert results
         try:

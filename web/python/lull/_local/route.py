@@ -1,4 +1,4 @@
-"""The way in which workers get the code of packed calls."""
+"""Describes how workers get the code of packed calls."""
 
 from __future__ import annotations
 
@@ -15,12 +15,15 @@ _route_ids = itertools.count(1)
 
 @dataclasses.dataclass(eq=False)
 class Route:
-    """With neither a `bundle` nor `forks`, the roots' own pickle is all that workers need."""
+    """The source from which workers get some calls' code: a bundle, new forks, or neither.
+
+    With neither, they need only the pickle of the calls' functions and classes.
+    """
 
     scope: Scope
     objects: Mapping[int, Any] = dataclasses.field(default_factory=dict)
-    """What its calls and their results may name by number, besides their roots."""
+    """The objects that the route's calls and results may name by number, besides their roots."""
     bundle: CallBundle | None = None
     forks: Any = None
-    """An executor whose workers were forked for it, and so have all of its code and values."""
+    """An executor whose workers were forked for this route, and so have its code and values."""
     id: int = dataclasses.field(default_factory=lambda: next(_route_ids))

@@ -33,11 +33,15 @@ from lull._traces.variables import short_name
 _INITIAL_STATE_POLL_SECONDS = 0.1
 
 FORKED, SPAWNED, SCRIPTLESS = range(3)
-"""How the pool's workers start: as forks, by importing the script, or without it."""
+"""The ways in which workers start: as forks, by importing the script, or without it."""
 
 
 class Router:
-    """`open_forks` returns an executor of new forks that know these objects, where that can be."""
+    """Chooses the `Route` for the code of each packed call of one pool.
+
+    `open_forks` returns an executor of new forks that know the given objects. It is None if the
+    pool may not fork.
+    """
 
     def __init__(
         self,
@@ -47,14 +51,14 @@ class Router:
     ) -> None:
         self._encoder, self._kind, self._open_forks = encoder, kind, open_forks
         self._initial_state: dict[str, bytes] = {}
-        """The state with which the workers have started, where it is needed."""
+        """The state with which the workers have started. It is read only if it is needed."""
         self._has_initial_state = threading.Event()
         self.has_failed_start: Callable[[], bool] = bool
         self._script_names: set[str] | None = None
         self._check_results: dict[Hashable, tuple[Any, bool]] = {}
         self._routes: weakref.WeakValueDictionary[Hashable, Route] = weakref.WeakValueDictionary()
         self._last_route: Route | None = None
-        """A script that waits for each call should not make workers follow a new route for each."""
+        """The latest route, kept alive so that calls made one at a time can share it."""
 
     @property
     def awaits_initial_state(self) -> bool:
@@ -66,7 +70,7 @@ class Router:
         return self._open_forks is not None
 
     def note_start(self) -> None:
-        """Precedes the start of the pool's workers."""
+        """Records the script's names and state, just before the pool's workers start."""
         if self._script_names is None:
             self._script_names = set(vars(sys.modules["__main__"]))
             self._encoder.inherit()
@@ -102,14 +106,20 @@ class Router:
         return self._check_once(self._reaches_generators, roots)
 
     def require_unchanged(self, roots: list[Any]) -> None:
-        """A key for `resume=` has the script's values, whereas forks keep their first ones."""
+        """Raises if a variable that the code reaches has changed since the workers were forked.
+
+        A key for `resume=` has the script's values, whereas forks keep their first ones.
+        """
         if self._kind == FORKED:
             self._check_once(self._is_as_forked, roots)
 
     def route(
         self, roots: list[Any], scope: Scope, prepared: Prepared | None, is_named: bool, calls: int
     ) -> tuple[Route, bytes]:
-        """Also returns the pickled roots. `prepared` is None if the code cannot be bundled."""
+        """Returns the route and the pickle of `roots`, the functions and classes of some calls.
+
+        `prepared` is None if the code cannot be bundled.
+        """
         if is_named:
             return self._shared(scope, None), dump_local(roots, {})
         is_doubtful = prepared and self._open_forks and prepared.bundle.warnings
@@ -154,7 +164,7 @@ class Router:
         return self._shared(scope, prepared.bundle), dump_local(roots, prepared.bundle.job.numbers)
 
     def _shared(self, scope: Scope, bundle: CallBundle | None) -> Route:
-        """Workers keep their state from task to task while the route stays the same."""
+        """Returns an equal route if one exists, since workers keep their state within a route."""
         key = bundle, repr(scope.streams), *scope.changes
         objects = bundle.job.objects if bundle else {}
         self._last_route = self._routes.get(key) or Route(scope, objects, bundle)
@@ -171,7 +181,7 @@ class Router:
         return bytes((cloudpickle or pickle).dumps(roots))
 
     def _check_once(self, check: Callable[[list[Any]], bool], roots: list[Any]) -> bool:
-        """Named code keeps its first values, so it is judged only once."""
+        """Caches `check(roots)`, because code that is sent by name keeps its first values."""
         if not all(callable(root) for root in roots):
             return check(roots)
         if (key := (check, *(id(root) for root in roots))) not in self._check_results:
@@ -213,7 +223,10 @@ class Router:
 
 
 def _loaded_modules() -> set[str]:
-    """One that is still loading has made this call, and would make it again."""
+    """Returns the names of the modules that have finished loading.
+
+    A module that is still loading has made this call, and importing it would make the call again.
+    """
     modules = {name: one for name, one in sys.modules.copy().items() if type(one) is type(sys)}
     specs = {name: vars(module).get("__spec__") for name, module in modules.items()}
     loading = tuple(f"{k}." for k, spec in specs.items() if getattr(spec, "_initializing", False))

@@ -45,6 +45,8 @@ _FailureCallback = Callable[[TaskTracker, Workload, str], None]
 
 
 class Sender:
+    """The script's only contact with donors for `local=True`. `lock` is `Offers.lock`."""
+
     def __init__(
         self,
         lock: threading.RLock,
@@ -58,13 +60,13 @@ class Sender:
             collections.deque()
         )
         self._out: dict[Span, TaskTracker] = {}
-        """The spans that have been sent, and that their job has not been told the end of."""
+        """The spans that were sent, until their job is told that they are used or withdrawn."""
         self._jobs: list[OpenJob] = []
         self._current: OpenJob | None = None
         self._local_items, self._reported_at = 0.0, 0.0
         self.has_asked = self._is_due = self._retires_job = False
         self.pending = self.answer_bytes = 0
-        """The number of spans that await an answer, and the size of the answers that wait."""
+        """The number of spans that await an answer, and the bytes of the unused answers."""
         self._is_idle = threading.Event()
         self._is_idle.set()
 
@@ -74,18 +76,18 @@ class Sender:
         self.wake()
 
     def note_work(self, workload: Workload, rows: int) -> None:
-        """The job's page counts local work in items of the size that donors get."""
+        """Counts local work for the job's page, in items of the size that donors get."""
         self._local_items += rows / rows_per_item(workload.seconds_per_row)
         if time.monotonic() - self._reported_at > _REPORT_EVERY_SECONDS:
             self.wake()
 
     def retire_job(self) -> None:
-        """Its donors may have kept what went wrong, so later calls get a new one."""
+        """Gives later calls a new job, since this one's donors may have kept what went wrong."""
         self._retires_job = True
         self.wake()
 
     def wake(self) -> None:
-        """Returns at once."""
+        """Has the sender's thread do its pending work, and returns without waiting for it."""
         with self._lock:
             # A busy thread may be submitting the first job, whose calls are then to be withdrawn.
             self._is_due = bool(self._queue or self._jobs) or not self._is_idle.is_set()
@@ -96,7 +98,7 @@ class Sender:
                     self._is_idle.clear()
 
     def flush(self) -> None:
-        """Gives the job's page a chance to get the last counts."""
+        """Waits briefly at exit, so that the job's page can get the last counts."""
         if self._jobs:
             self._is_idle.wait(_FLUSH_SECONDS_MAX)
 
@@ -158,7 +160,7 @@ class Sender:
             atexit.register(self.flush)
 
     def _keep(self, tracker: TaskTracker, span: Span, job: str, line: dict[str, Any]) -> None:
-        """A worker will decode it, when its turn comes."""
+        """Stores a donor's answer, which a worker will decode when it reaches those rows."""
         workload, rows = span.task.workload, span.end - span.start
         with self._lock:
             if not span.is_awaited:
@@ -179,7 +181,7 @@ class Sender:
             self._payoff.donated += seconds - receiving_cost(seconds)
 
     def _lose(self, tracker: TaskTracker, span: Span, future: CallFuture) -> None:
-        """Its job has ended."""
+        """Counts a span as failed, because its job has ended without an answer."""
         with self._lock:
             if span.is_awaited and not span.task.is_cancelled:
                 self._fail(tracker, span, str(future.exception()))
@@ -190,6 +192,7 @@ class Sender:
         self._on_failure(tracker, span.task.workload, reason)
 
     def _withdraw(self) -> None:
+        """Tells the jobs which spans were used or are no longer needed, and how much ran here."""
         now, is_used = time.monotonic(), dict[JobCall, bool]()
         with self._lock:
             trackers = set(self._out.values())

@@ -17,7 +17,7 @@ _SEGMENT_FILE_BYTES = 512 * 2**20
 
 
 class _Segment:
-    """Is deleted with the last block that it holds."""
+    """A temporary file of blocks, which is deleted once the last of them is dropped."""
 
     def __init__(self) -> None:
         self._file, self._lock = tempfile.TemporaryFile(buffering=0), threading.Lock()  # noqa: SIM115
@@ -39,7 +39,7 @@ class _Segment:
 
 
 class Spool:
-    """A block is a function that returns its data."""
+    """Stores data in memory or in temporary files, as blocks: functions that return the data."""
 
     def __init__(self) -> None:
         self.blocks: weakref.WeakValueDictionary[bytes, Any] = weakref.WeakValueDictionary()
@@ -60,7 +60,7 @@ class Spool:
 
 
 class SpooledPickle:
-    """Without a `spool`, it is about to be sent, and stays in memory."""
+    """A pickle whose large parts wait in a spool. One that is about to be sent needs no `spool`."""
 
     def __init__(self, spool: Spool | None) -> None:
         self._spool, self._parts = spool, list[Any]()
@@ -76,5 +76,5 @@ class SpooledPickle:
         return b"".join([part if type(part) is bytes else part() for part in self._parts])
 
     def __reduce__(self) -> Any:
-        """It is read only when its pool sends it to a worker."""
+        """Pickles as plain bytes, so the data is read only when the pool sends it to a worker."""
         return bytes, (self.read(),)

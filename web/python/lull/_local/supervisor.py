@@ -22,20 +22,22 @@ from lull._local.worker_status import (
 _EXIT_SECONDS_MAX = 1
 
 _scriptless_starts: set[int] = set()
-"""The threads that are starting a process which must not import the script."""
+"""The ids of the threads that are starting a process which must not import the script."""
 
 
 class WorkerDeath(NamedTuple):
+    """What a worker was doing when it died, and the error that its task gets."""
+
     error: Exception
     task: int
-    """The id of the task that it has taken with it, or 0."""
+    """The id of the task that the worker was running, or 0."""
     has_started: bool
     has_torn_pipe: bool
-    """It left half of a message in one of the pool's pipes, which are then of no use."""
+    """Whether the worker left half of a message in one of the pool's pipes, which ruins it."""
 
 
 class WorkerSupervisor:
-    """It stands in for a `context` of multiprocessing, whose processes it creates."""
+    """A multiprocessing context that gives each worker a `WorkerStatus`, and reports deaths."""
 
     def __init__(self, context: Any, start: WorkerStart, imports_script: bool = True) -> None:
         self._context, self._start, self._imports_script = context, start, imports_script
@@ -45,16 +47,19 @@ class WorkerSupervisor:
         self._statuses: dict[Any, WorkerStatus] = {}
         self._lock = threading.RLock()
         self.before_new_process: Callable[[], None] = lambda: None
-        """Precedes the creation of each process."""
+        """The function that is called before each process is created."""
         self.last_answered: int | None = None
-        """The task whose result the script has read last. Its worker has written all of that."""
+        """The id of the task whose result was read last, and so was written completely."""
         self._has_failed_start = False
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._context, name)
 
     def Process(self, target: Any, args: tuple[Any, ...]) -> Any:
-        """Both standard pools pass their two queues, the initializer, its arguments and more."""
+        """Creates a worker for a `Pool` or an executor.
+
+        The `args` of both are their two queues, the initializer, its arguments and more.
+        """
         self.before_new_process()
         self._queues, self._last = args[:2], (target, args)
         arguments = (
@@ -81,7 +86,7 @@ class WorkerSupervisor:
             return any(process.exitcode for process in starting) or self._has_failed_start
 
     def deaths(self, dead: list[Any] | None = None) -> list[WorkerDeath]:
-        """Reports each dead process once, and releases the lock that it held."""
+        """Returns each worker's death once, and releases the pool's lock if the worker held it."""
         with self._lock:
             if dead is None:
                 dead = [process for process in self._statuses if process.exitcode is not None]
@@ -99,7 +104,10 @@ class WorkerSupervisor:
                         process.kill()
 
     def break_if_torn(self) -> None:
-        """An executor that reads half of a result notices no death, until that pipe ends."""
+        """Breaks the executor if a worker has died while writing a result.
+
+        An executor that reads half of a result notices no death until that pipe is closed.
+        """
         from multiprocessing.connection import wait
 
         with self._lock:
@@ -115,7 +123,7 @@ class WorkerSupervisor:
 
     @contextlib.contextmanager
     def _quiet_results(self, tasks: Container[int] | None) -> Iterator[None]:
-        """A pool that is to live on must not get half of a result."""
+        """Holds the result pipe's lock, so that a pool that lives on gets no half of a result."""
         lock = None if tasks is None else self._queues[1]._wlock
         is_held = lock is not None and lock.acquire(timeout=_EXIT_SECONDS_MAX)
         try:
@@ -142,7 +150,7 @@ class WorkerSupervisor:
 
 
 def _start_without_script(process: Any) -> None:
-    """A spawned process would run the script's top level, which may have no guard."""
+    """Starts a process without running the script's top level, which may have no guard."""
     import multiprocessing
 
     _omit_script_on_request()

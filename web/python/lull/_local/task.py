@@ -1,4 +1,4 @@
-"""The script's record of a task that it has given to a pool, and of its rows that donors have."""
+"""Records each task that the script has given to a pool, and which of its rows donors have."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _task_ids = itertools.count(1)
 
 
 class Span(JobCall):
-    """Consecutive rows of a task that are one item for donors."""
+    """A range of a task's rows, which donors get as one item."""
 
     precondition: Precondition
     workspace: Workspace
@@ -31,7 +31,7 @@ class Span(JobCall):
     def __init__(self, task: Task, start: int, end: int) -> None:
         self.task, self.start, self.end = task, start, end
         self.answer: tuple[str, dict[str, Any]] | None = None
-        """The job, and the line of its results."""
+        """The donor's answer, as the job's id and the line of its results, once it has arrived."""
         self.answer_bytes = 0
         self.is_used = False
 
@@ -41,43 +41,44 @@ class Span(JobCall):
 
 
 class Task:
-    """It takes the place of the user's function in the pool's task.
+    """The script's record of one task, which the pool gets in place of the user's function.
 
-    The elements of `body` are its arguments there.
+    The elements of `body` are its arguments. In a worker, it unpickles as a function that runs the
+    calls.
     """
 
     route: Route | None = None
     objects: Mapping[int, Any] = {}
-    """What its packed calls and their results name by number."""
+    """The objects that the task's packed calls and their results name by number."""
     saved: SavedCall | None = None
     group: CallGroup | None = None
     outcome: tuple[Any, BaseException | None] | None = None
-    """Its value and its error, if `resume=` has got them before the pool has."""
+    """The task's value and error, if `resume=` has got them before the pool has."""
     failure: Exception | None = None
-    """Why it cannot be sent to a worker."""
+    """The error that keeps the task from being sent to a worker."""
     local_reason = ""
-    """Why donors cannot help with it."""
+    """The reason why donors cannot help with this task, or ""."""
     is_cancelled = False
     cancel_in_pool: Callable[[], object] | None = None
     is_announced = False
-    """Its pool knew the number of its map's rows in advance."""
+    """Whether the length of the task's map was known in advance."""
     probes: tuple[Span, ...] = ()
-    """Its spans that lie before `offered_from`."""
+    """The spans that were offered early as a trial, and so lie before `offered_from`."""
     next_row = 0
-    """The rows before this one have begun, or have been answered."""
+    """The first row that has neither begun nor been answered."""
     endpoint: Endpoint
 
     def __init__(self, workload: Workload, calls: Calls) -> None:
         self.id, self.workload, self.rows = next(_task_ids), workload, len(calls.rows)
         self.body: tuple[Any, ...] = calls
-        """Its `Calls`, or a tuple with their `Packed` form."""
+        """The task's `Calls`, or a tuple with their `Packed` form."""
         self._is_one_item = calls.shape == ONE_ITEM
-        """If so, it is packed as a chunk, which is how `resume=` saves it."""
+        """Whether the task is one item of an `imap`. `resume=` packs and saves that as a chunk."""
         self.is_divisible = calls.is_chunk
         self.spans: dict[int, Span] = {}
-        """Those that donors have, by their first row."""
+        """The spans that donors have, by their first row."""
         self.offered_from = self.rows
-        """Donors get its rows from the end."""
+        """The first of the rows that were chosen for donors, who get them from the end."""
 
     def __reduce__(self) -> Any:
         if type(self.failure) is LullError:
@@ -88,7 +89,7 @@ class Task:
         return open_task, (self.id, *self.endpoint)
 
     def has_code_of(self, running: Task) -> bool:
-        """Whether the worker that runs that task can load this one without changing its state."""
+        """Whether the worker of `running` can load this task without changing its state."""
         if self.route is None or running.route is None:
             return self.route is running.route
         own, other = self.body[0], running.body[0]
@@ -96,7 +97,7 @@ class Task:
         return self.route is running.route and own.extent <= other.extent and has_roots
 
     def unpack(self, result: PackedResult) -> tuple[Any, BaseException | None]:
-        """Returns the value and the error for its pool."""
+        """Returns the value and the error that the pool is to deliver for a packed result."""
         value, error = self.outcome or self.load(result)
         return value[0] if self._is_one_item and error is None else value, error
 

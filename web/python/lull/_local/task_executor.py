@@ -1,4 +1,4 @@
-"""A standard `ProcessPoolExecutor` that opens parcels, and with a supervisor survives a death."""
+"""Lets a `ProcessPoolExecutor` unpack results and, with a supervisor, survive a worker's death."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ _StandardClass: Any = object
 
 
 class TaskExecutor(_StandardClass):  # type: ignore[misc]
-    """It is mixed into the standard class, which is slow to import."""
+    """A mixin that lets `ProcessPoolExecutor` run tasks.
+
+    It is no subclass, because the standard class is slow to import.
+    """
 
     supervisor: WorkerSupervisor | None = None
     unpacks_results = True
@@ -33,7 +36,7 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
         return super().submit(task, *task.body)  # type: ignore[no-any-return]
 
     def __setattr__(self, name: str, value: Any) -> None:
-        """Every version of Python stores the manager thread here just before it starts it."""
+        """Hooks into the manager thread, which every Python stores here just before starting it."""
         if name == "_executor_manager_thread" and value is not None:
             value.wait_result_broken_or_wakeup = _ResultWaiter(
                 value, self.supervisor, self.unpacks_results
@@ -42,7 +45,7 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
 
 
 class _ResultWaiter:
-    """It takes the place of the manager thread's wait for its next event."""
+    """Replaces the manager thread's wait for events, to unpack results and replace dead workers."""
 
     def __init__(
         self, manager: Any, supervisor: WorkerSupervisor | None, unpacks_results: bool
@@ -105,7 +108,10 @@ def _has_ended(process: Any) -> bool:
 def open_task_executor(
     supervisor: WorkerSupervisor, processes: int, is_for_route: bool = False
 ) -> Any:
-    """Returns one that belongs to Lull alone. The forks of a route work for another pool."""
+    """Returns an executor that the user never sees.
+
+    One that `is_for_route` leaves its results packed, because its forks work for another pool.
+    """
     executor = _task_executor_class()(processes, supervisor)
     executor.supervisor, executor.unpacks_results = supervisor, not is_for_route
     # Python 3.9 starts a process only for a call that finds none idle.
@@ -115,7 +121,7 @@ def open_task_executor(
 
 
 def usable_processes(wanted: int | None) -> int:
-    """By default, there is one for each core that this process may use."""
+    """Returns the number of workers, by default one for each core that this process may use."""
     affinity = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else None
     count = wanted or getattr(os, "process_cpu_count", lambda: affinity)() or os.cpu_count() or 1
     return min(count, _WINDOWS_PROCESSES_MAX) if sys.platform == "win32" else count

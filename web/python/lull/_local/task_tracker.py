@@ -21,7 +21,10 @@ _FORK_WAIT_SECONDS_MAX = 1
 
 
 class TaskTracker:
-    """`lock` is that of the script's offers. `pickler` is the class that the pool pickles with."""
+    """The unfinished tasks of one pool, and the server through which its workers reach them.
+
+    `lock` is `Offers.lock`, and `pickler` is the class that the pool pickles with.
+    """
 
     open_session: Callable[[], contextlib.AbstractContextManager[Any]]
 
@@ -36,19 +39,19 @@ class TaskTracker:
         self.receiver, self.session, self.processes = receiver, receiver.session, processes
         self.reporter, self.lock, self.pickler = reporter, lock, pickler
         self.tasks: dict[int, Task] = {}
-        """By id, in the order of their submission."""
+        """The unfinished tasks by their ids, in the order of their submission."""
         self.waiting_rows: collections.Counter[Workload] = collections.Counter()
-        """The rows that have not begun, including the announced ones that are no task yet."""
+        """The number of each function's rows that have not begun, including announced ones."""
         self.span_count = self.cancelled_count = 0
         self.wants_more = False
         """Whether the pool should read further ahead in its input than it otherwise would."""
         self.kill: Callable[[Container[int]], None] = lambda _: None
-        """Kills the workers that run these tasks."""
+        """The function that kills the workers which run the tasks with the given ids."""
         self.on_idle: Callable[[], None] = lambda: None
         self.on_disconnect: Callable[[], None] = lambda: None
         self.has_failure = False
         self.forks: weakref.WeakSet[Any] = weakref.WeakSet()
-        """The executors of its routes. Each ends with its route, or at the latest with the pool."""
+        """The executors that were forked for routes. Each ends with its route or the pool."""
         self._finished = threading.Condition(lock)
         self._server: LinkServer | None = None
         self._owner, self._is_closing = os.getpid(), False
@@ -60,7 +63,7 @@ class TaskTracker:
             return self._server.endpoint
 
     def listen(self) -> None:
-        """Must follow the pool's forks."""
+        """Starts serving the workers. The pool must have forked by now, as this starts a thread."""
         with self.lock:
             if self._server:
                 self._server.start()
@@ -77,7 +80,7 @@ class TaskTracker:
         return task
 
     def add_all(self, workload: Workload, tasks: Iterable[Task], rows: int) -> Iterator[Task]:
-        """A pool reads its input lazily, so the number of `rows` is announced ahead."""
+        """Adds a map's tasks as the pool reads them, and counts all of its `rows` in advance."""
         self._announce(workload, rows)
         try:
             for task in tasks:
@@ -90,7 +93,7 @@ class TaskTracker:
             self._announce(workload, -rows)
 
     def advance(self, task: Task, row: int) -> None:
-        """The rows before this one need no donor any more."""
+        """Notes that the task's rows before `row` have begun, and so need no donor any more."""
         with self.lock:
             if row > task.next_row:
                 self.waiting_rows[task.workload] -= row - task.next_row
@@ -104,7 +107,11 @@ class TaskTracker:
             self.span_count -= 1
 
     def note_error(self, error: BaseException | None) -> None:
-        """A script need not read its results, and would then never learn of a refusal."""
+        """Notes a task's error.
+
+        A refusal is kept for the final report, because a script that does not read its results
+        would never learn of it.
+        """
         self.has_failure |= error is not None
         if isinstance(error, LullError) and error.code == "refused":
             self.reporter.refusal = self.reporter.refusal or str(error)
@@ -141,7 +148,10 @@ class TaskTracker:
             self.kill({task.id for task in tasks})
 
     def wait_for_fewer_routes(self, limit: int) -> None:
-        """A route's forks live until its tasks have run. But those may wait for the script."""
+        """Waits until at most `limit` routes have forks, which live until their tasks have run.
+
+        The wait has a deadline, because those tasks may be waiting for the script.
+        """
         with self._finished:
             self._finished.wait_for(lambda: self._forked_routes() <= limit, _FORK_WAIT_SECONDS_MAX)
 
@@ -154,7 +164,7 @@ class TaskTracker:
             self.close()
 
     def close(self) -> None:
-        """No worker will run any of its tasks."""
+        """Cancels the remaining tasks, which no worker will run, and stops the server and forks."""
         if os.getpid() != self._owner:
             return
         with self.lock:
@@ -183,7 +193,7 @@ class TaskTracker:
             self.reporter.submitted += rows
 
     def _begin_stage(self) -> None:
-        """Later calls see the files as they are now."""
+        """Begins a batch of work, whose calls see the shared files as they are now."""
         if "files" in vars(self.session):
             self.session.files.begin_stage()
         if self.session.options.has_bar:

@@ -1,4 +1,4 @@
-"""Runs tasks inside a worker of the user's pool. Between their calls, it checks in with the script.
+"""Runs tasks inside a worker of the user's pool, and polls the script between their calls.
 
 The pool has started the worker, and brings it tasks and takes its results in the standard way.
 """
@@ -31,18 +31,21 @@ from lull._local.worker_streams import LocalStreams
 from lull._shipping.pickler import is_importable
 from lull._traces.state import StateReader
 
-# A check-in takes about a hundredth of this.
+# A poll takes about a hundredth of this interval.
 _WORKER_POLL_SECONDS = 0.05
 # Quick calls run in slices, because reading the clock for each would show.
 _SLICE_SECONDS_MAX = 0.001
 _SLICE_ROWS_MAX = 64
 
 _workers: dict[int, PoolWorker] = {}
-"""By process id, since a fork of a worker is not that worker."""
+"""The worker of each process id, since a fork of a worker is not that worker."""
 
 
 class PoolWorker:
-    """`inherited` has the objects of a route for which this process was forked."""
+    """Lull's state in one worker process, which runs each task's rows or uses donors' answers.
+
+    `inherited` has the objects of the route for which this process was forked, if it was.
+    """
 
     def __init__(
         self, status: WorkerStatus | None = None, inherited: Mapping[int, Any] | None = None
@@ -58,9 +61,9 @@ class PoolWorker:
         self._reply, self._polled_at = PollReply(), time.perf_counter()
         self._unreported_rows, self._unreported_seconds = 0, 0.0
         self._early_uses: list[FileUse] | None = None
-        """With `resume=`, the files that it has read outside any task."""
+        """The files that the worker has read outside any task, or None without `resume=`."""
         self.failure: Exception | None = None
-        """The error of its initializer."""
+        """The error of the pool's initializer, with which every task then fails."""
         _workers[os.getpid()] = self
 
     def link_to(self, endpoint: Endpoint) -> Any:
@@ -70,7 +73,7 @@ class PoolWorker:
         return self._script
 
     def prepare(self, has_streams: bool, is_explicit: bool, resumes: bool) -> LocalStreams:
-        """Installs the layers that a pool needs, unless it has them."""
+        """Sets up random streams, forwarded output and the watch on files, as the pool needs."""
         if self._streams is None or has_streams != self._streams.has_streams:
             self._streams = LocalStreams(has_streams, lambda line: self._script.say(line))
         if is_explicit and self._output is None:
@@ -196,7 +199,7 @@ class PoolWorker:
         return values
 
     def _state_reader(self) -> StateReader:
-        """It remembers the variables until this worker runs a call."""
+        """Returns the reader of the worker's state, which caches it until the next call runs."""
         assert self._streams
         self._reader = self._reader or StateReader(self._streams.managed_ids())
         return self._reader
@@ -246,7 +249,10 @@ class PoolWorker:
 
 
 def open_task(task: int, address: str, key: bytes) -> Callable[..., Any]:
-    """A task unpickles as this. That happens before its calls do, which may end the process."""
+    """Returns the function that a `Task` unpickles as, and notes the task in the worker's status.
+
+    That happens before its calls are unpickled, which may end the process.
+    """
     if (worker := _workers.get(os.getpid())) and worker.status:
         worker.status.claim(task)
     return functools.partial(_run_task, task, Endpoint(address, key))
@@ -259,12 +265,18 @@ def _run_task(task: int, endpoint: Endpoint, *body: Any) -> Any:
 
 
 def _if_named(function: Any) -> Any:
-    """Any other function is a copy that came with its task, and must not outlive that."""
+    """Returns the function if it can be imported by name, and otherwise None.
+
+    Any other function is a copy that came with its task, and must not outlive that.
+    """
     return function if type(function) is types.FunctionType and is_importable(function) else None
 
 
 def _make_loadable(error: Exception) -> None:
-    """A standard pool hangs or breaks on an exception whose constructor refuses its `args`."""
+    """Lets an exception be unpickled even if its constructor refuses its `args`.
+
+    A standard pool hangs or breaks on such an exception.
+    """
     kind = type(error)
     if kind.__reduce__ is BaseException.__reduce__ and inspect.isfunction(kind.__init__):
         try:
@@ -282,7 +294,7 @@ def cancellation() -> LullError:
 
 
 def broken_pool(message: str) -> Exception:
-    # Imported late, because it loads multiprocessing.
+    # This is imported late, because it loads multiprocessing.
     from concurrent.futures.process import BrokenProcessPool
 
     return BrokenProcessPool(message)

@@ -1,4 +1,4 @@
-"""The rule by which a worker uses a donor's answer in place of running the calls.
+"""Decides whether a worker may use a donor's answer in place of running the calls.
 
 The donor began with the state that this worker has now, and its calls left no trace but their
 results, their printed text and their outputs. The donor has observed the latter. For a sample, the
@@ -31,12 +31,12 @@ _UNPICKLING_HOOKS = ("__reduce__", "__reduce_ex__", "__setstate__", "__getnewarg
 
 
 def state_digests(state: State) -> tuple[dict[str, bytes], bytes]:
-    """Returns the first two fields of a `Precondition`."""
+    """Returns the `variables` and the `arguments` of a `Precondition` for this state."""
     return {**state.variables, **state.settings}, state.function + state.arguments
 
 
 class AnswerJudge:
-    """It judges the answers for one task. `script` is the worker's link."""
+    """Uses, checks or rejects the donors' answers for one task. `script` is the worker's link."""
 
     def __init__(self, script: Any, task: int, calls: Calls, streams: LocalStreams) -> None:
         self._script, self._task, self._calls, self._streams = script, task, calls, streams
@@ -66,7 +66,7 @@ class AnswerJudge:
         return list(outcome.value) if part.is_chunk else [outcome.value]
 
     def _outcome(self, answer: Answer, part: Calls, state: State) -> Outcome:
-        """Raises if the answer does not count."""
+        """Decodes a donor's answer, and raises if this worker may not use it."""
         precondition, (variables, arguments) = answer.precondition, state_digests(state)
         if name := changed_name(precondition.variables, variables):
             raise LullError(f"Donors got another value of {name} than this worker has.")
@@ -92,7 +92,7 @@ class AnswerJudge:
     def _require_own_arguments(
         self, start: int, end: int, changed: set[int], reader: StateReader
     ) -> None:
-        """Each task has copies of its arguments, but its rows may share them."""
+        """Raises if a donor's call has changed an argument that other rows of its task share."""
         parts = argument_parts(*self._calls.part(start, end).invocation()[1:])
         own = reader.read(None, [one for position, one in enumerate(parts) if position in changed])
         later = reader.read(None, self._calls.rows[end:])
@@ -108,6 +108,7 @@ class AnswerJudge:
         reader: StateReader,
         run: Callable[[], list[Any]],
     ) -> list[Any]:
+        """Runs the answer's rows here too, reports any difference, and returns the local values."""
         try:
             with (
                 self._streams.checking(answer.precondition.context),
@@ -133,7 +134,7 @@ class AnswerJudge:
         return values
 
     def _print(self, outcome: Outcome) -> None:
-        """It goes wherever this worker's own text would."""
+        """Prints what the donor's calls printed, wherever this worker's own text would go."""
         for text in outcome.line.get("logs", ()):
             if text.startswith("Lull: "):
                 self._script.say(f"a donor reports: {printable(text.removeprefix('Lull: '))}")
@@ -143,7 +144,7 @@ class AnswerJudge:
 
 
 class _PicklingHookFinder(pickle.Pickler):
-    """The pool will pickle the result, which must not run the user's code on a stranger's data."""
+    """Raises if the pool's pickling of a result would run the user's code on a donor's data."""
 
     def __init__(self) -> None:
         super().__init__(types.SimpleNamespace(write=len))
@@ -164,7 +165,7 @@ class _PicklingHookFinder(pickle.Pickler):
 
 
 def reason_for(error: BaseException) -> str:
-    """Explains to the user why a donor's answer is of no use."""
+    """Returns a sentence that tells the user why a donor's answer is of no use."""
     if type(error) is LullError:
         return str(error)
     return (

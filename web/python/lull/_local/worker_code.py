@@ -23,7 +23,10 @@ from lull._shipping.changed_variables import ChangedVariables
 
 
 class WorkerCode:
-    """`inherited` has the objects of a route for which this process was forked."""
+    """The code that a worker has loaded for its current route.
+
+    `inherited` has the objects of the route for which this process was forked, if it was.
+    """
 
     scope: Scope
 
@@ -46,11 +49,12 @@ class WorkerCode:
         return packed.route != self._route or packed.extent > self._extent
 
     def leave(self) -> None:
-        """Calls that name their code find the worker's own modules again."""
+        """Leaves the route, so that calls which name their code find the worker's own modules."""
         self._route, self._roots_pickle = 0, None
         self._loader.unload()
 
     def follow(self, route: int, scope: Scope, code: CodeUpdate | None) -> None:
+        """Switches to a route, and loads the part of its bundle that the worker lacks."""
         self.leave()
         self.scope, self._known = scope, self._inherited
         if code:
@@ -60,7 +64,7 @@ class WorkerCode:
         self._route = route
 
     def enter(self, packed: Packed) -> bool:
-        """Returns whether it has other roots than the last task."""
+        """Loads the functions and classes of packed calls, and returns whether they are new."""
         if packed.roots == self._roots_pickle:
             return False
         self.roots = numbered_roots(load_local(packed.roots, self._known))
@@ -69,7 +73,7 @@ class WorkerCode:
         return True
 
     def unpack(self, packed: Packed) -> Calls:
-        """It must be of the current route, but need not have been entered."""
+        """Unpickles calls of the current route, whether or not `enter` has been called for them."""
         objects = self._objects
         if packed.roots != self._roots_pickle:
             objects = {**self._known, **numbered_roots(load_local(packed.roots, self._known))}
@@ -80,7 +84,7 @@ class WorkerCode:
         return Calls(*load_local(packed.calls, collections.ChainMap[Any, Any](arrays, objects)))
 
     def runner(self, calls: Calls) -> Callable[[int, int], list[Any]]:
-        """Like `calls.run`, but gives functions their task, and awaits what they return."""
+        """Returns a `calls.run` that also supplies the `task` parameter and awaits coroutines."""
         if not calls.is_chunk:
             rows = [
                 (_with_task(one, args, kwargs), args, kwargs) for one, args, kwargs in calls.rows
@@ -114,7 +118,7 @@ class WorkerCode:
         return PackedResult(self._dump(value))
 
     def pack_error(self, error: BaseException) -> PackedResult:
-        """`error` is the exception that is being handled."""
+        """Packs `error`, which must be the exception that is being handled, with its traceback."""
         text = _own_traceback()
         try:
             return PackedResult(self._dump(error), text)
@@ -173,7 +177,7 @@ def _awaited(value: Any) -> Any:
 
 
 def _own_traceback() -> str:
-    """That of the current exception, from the user's first frame on."""
+    """Returns the traceback of the current exception, from the user's first frame on."""
     kind, error, frames = sys.exc_info()
     while (
         frames and frames.tb_next and is_lull_module(frames.tb_frame.f_globals.get("__name__", ""))

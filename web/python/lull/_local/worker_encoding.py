@@ -52,7 +52,7 @@ def encode_order(
             context = streams.donor_context(keys, start, start + len(part.rows))
             item = splitter.split(added[0], splitter.cut(pack(added[1].changes)), context)
             own, arguments = state_digests(state)
-            # Equal ones then travel once.
+            # Equal variables share one dictionary, which is then pickled only once.
             variables = variables if own == variables else own
             numbers = [bundle.job.numbers.get(id(one)) for one in state.definitions]
             items.append(

@@ -38,16 +38,17 @@ _DETAILED_TESTS = ("getmtime", "getsize", "lstat", "stat")
 
 
 class FileUse(NamedTuple):
-    """The process waits for the answer, which is empty or says why it is refused."""
+    """One use of a file or another input by a call, which the script records or may refuse."""
 
     kind: str
-    """For a path, "read", "write", "append", "import", "database", "presence" or "status".
+    """The kind of use.
 
-    For a name, "variable", "library" or "unseen". Without either, "environment" for the set of all
-    variables, and "arguments" for `sys.argv`.
+    With a path, it is "read", "write", "append", "import", "database", "presence" or "status". With
+    a name, it is "variable", "library" or "unseen". Without either, it is "environment" for the set
+    of all variables, or "arguments" for `sys.argv`.
     """
     path: str
-    """For "unseen", the name of what opens files without Python's knowledge."""
+    """The path or the name. For "unseen", it names what opens files without Python's knowledge."""
 
 
 _collected_uses: set[FileUse] = set()
@@ -55,7 +56,7 @@ _observing = threading.local()
 
 
 def watch_files(report: Callable[[FileUse], None]) -> None:
-    """Lasts for the rest of this process's life."""
+    """Passes each use of a file to `report`, for the rest of this process's life."""
 
     def hook(event: str, arguments: tuple[Any, ...]) -> None:
         if event in _WATCHED_EVENTS and not getattr(_observing, "is_busy", False):
@@ -70,7 +71,7 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
 
 
 def take_collected_uses() -> list[FileUse]:
-    """Returns the uses that were collected, for the call that has just ended.
+    """Returns and forgets the uses that were collected for the call that has just ended.
 
     Compiled libraries raise no audit events, so having loaded one counts as using it.
     """
@@ -80,7 +81,7 @@ def take_collected_uses() -> list[FileUse]:
 
 @contextlib.contextmanager
 def observing_uses(is_on: bool) -> Iterator[None]:
-    """What Lull itself reads in a worker is no part of a call."""
+    """Turns the watch on or off in this thread, since what Lull reads is no part of a call."""
     was_busy, _observing.is_busy = getattr(_observing, "is_busy", False), not is_on
     try:
         yield
@@ -140,7 +141,7 @@ def _code_uses(path: str, kind: str) -> Iterator[FileUse]:
 
 def _database_uses(name: str) -> Iterator[FileUse]:
     if name.startswith("file:"):
-        # Imported late, because it is slow to load.
+        # This is imported late, because it is slow to load.
         from urllib.request import url2pathname
 
         uri = urllib.parse.urlsplit(name)
@@ -168,7 +169,7 @@ def _file_uses(event: str, path: Any, *details: Any) -> Iterator[tuple[str, Any]
 
 
 def _collect_use(use: FileUse) -> None:
-    """Skips what Lull itself reads, as when it bundles the worker's state for donors."""
+    """Collects a use, unless Lull itself made it, as when it bundles state for donors."""
     frame = sys._getframe(1).f_back
     # Lull never calls `os.getenv`, except as the function of a map.
     while (
@@ -180,7 +181,7 @@ def _collect_use(use: FileUse) -> None:
 
 
 def _watch_environment() -> None:
-    """Patches the class, which `os.environ`, `os.environb` and `os.getenv` all go through."""
+    """Watches the environment through the class behind `os.environ`, `environb` and `getenv`."""
     kind: Any = type(os.environ)
     get_item, iterate = kind.__getitem__, kind.__iter__
 
@@ -199,7 +200,7 @@ def _watch_environment() -> None:
 
 
 class _WatchedArguments(list[str]):
-    """Replaces `sys.argv`. Its first entry is only the script's name."""
+    """A `sys.argv` that notes when a call reads any entry but the first, the script's name."""
 
     def __getitem__(self, index: Any) -> Any:
         if index != 0:
@@ -219,7 +220,10 @@ class _WatchedArguments(list[str]):
 
 
 class _WatchedStat:
-    """Replaces `os.stat` or `lstat`, which raise no audit event, and do not bind as methods."""
+    """Wraps `os.stat` or `lstat`, which raise no audit event.
+
+    It is a class because, like them, it must not bind as a method.
+    """
 
     __module__ = "os"
 
@@ -241,7 +245,7 @@ class _WatchedStat:
 
 
 def _note_test(path: Any, frame: types.FrameType | None) -> None:
-    """Only the user's own tests count. Libraries probe many paths that do not matter."""
+    """Collects a test of a path by the user's code. Libraries probe many that do not matter."""
     function = "stat"
     while frame and _module_of_frame(frame).partition(".")[0] in _PATH_MODULES:
         function, frame = frame.f_code.co_name, frame.f_back

@@ -16,6 +16,8 @@ from lull._shipping.loader import Loader
 
 
 class _Unsent:
+    """A placeholder for a value that the bundle could not copy, which raises when it is used."""
+
     def __init__(self, message: str) -> None:
         self._message = message
 
@@ -29,7 +31,10 @@ class _Unsent:
 
 
 class NativeLoader(Loader):
-    """Also imports the user's modules, as a process pool does: that may configure libraries."""
+    """Loads a bundle in a local worker.
+
+    It also imports the user's modules, as a process pool does, since that may configure libraries.
+    """
 
     has_source_files = True
 
@@ -38,7 +43,7 @@ class NativeLoader(Loader):
         self._originals: dict[str, types.ModuleType | None] = {}
 
     def update(self, code: CodeUpdate) -> None:
-        # Those of an earlier bundle must not outlive it.
+        # The warning filters of an earlier bundle must not outlive it.
         if code.is_new:
             vars(warnings)["filters"][:] = [one for one in warnings.filters if one[0] != "error"]
         self._paths, self._importable = code.paths, code.importable
@@ -60,7 +65,7 @@ class NativeLoader(Loader):
             return self.modules[name]
         self.unload()
         if name in self._importable:
-            # The bundle is meant to do without it.
+            # The bundle is meant to work even if this import fails.
             with contextlib.suppress(Exception, SystemExit):
                 importlib.import_module(name)
         self._originals[name] = original = sys.modules.get(name)
@@ -80,7 +85,10 @@ class NativeLoader(Loader):
 
 
 class _Fallback:
-    """Unlike a partial, it hides the original from searches for the code's variables."""
+    """A module's `__getattr__` that looks a name up in the module that it has replaced.
+
+    Unlike a partial, it hides that module from searches for the code's variables.
+    """
 
     def __init__(self, original: types.ModuleType) -> None:
         self._original = original

@@ -11,6 +11,8 @@ from lull._local.messages import Printed
 
 
 class _ForwardedStream(io.RawIOBase):
+    """A raw stream that sends its data to the script, or else to the process's own descriptor."""
+
     def __init__(self, name: str, send: Callable[[Printed], bool]) -> None:
         self.name, self._send, self._stream = f"<{name}>", send, name
 
@@ -28,15 +30,18 @@ class _ForwardedStream(io.RawIOBase):
         return len(data) if is_sent else os.write(self.fileno(), data)
 
     def close(self) -> None:
-        """A call that wraps or closes its output must not break later calls."""
+        """Does nothing, so that a call that wraps or closes its output cannot break later calls."""
 
 
 class ForwardedOutput:
-    """`send` returns False while nobody listens."""
+    """Redirects a worker's `sys.stdout` and `sys.stderr` to `send`.
+
+    That function returns False while the script is not listening.
+    """
 
     def __init__(self, send: Callable[[Printed], bool]) -> None:
         self._streams: list[Any] = [sys.__stdout__, sys.__stderr__]
-        # If they were collected, they would write what the script had buffered.
+        # If the replaced streams were collected, they would write what the script had buffered.
         self._replaced = sys.stdout, sys.stderr
         for name in ("stdout", "stderr"):
             buffer = io.BufferedWriter(_ForwardedStream(name, send))

@@ -1,4 +1,4 @@
-"""The script's end of one worker's link. The worker calls these methods by name."""
+"""Answers the requests that a worker makes over its link to the script."""
 
 from __future__ import annotations
 
@@ -26,11 +26,13 @@ from lull._local.worker_files import FileUse
 from lull._local.workload import Workload
 from lull._protocol.effects import Effects
 
-# It makes checking the files of an answer and writing its outputs one step.
+# This lock makes checking the files of an answer and writing its outputs one step.
 _applying = threading.Lock()
 
 
 class WorkerSession:
+    """The script's end of one worker's link. The worker calls these methods by name."""
+
     def __init__(self, tracker: TaskTracker, offers: Offers, router: Router) -> None:
         self._tracker, self._offers, self._router, self._reporter = (
             tracker,
@@ -39,10 +41,10 @@ class WorkerSession:
             tracker.reporter,
         )
         self._warm: set[Workload] = set()
-        """The worker has run these, and so has imported and cached what they need."""
+        """The functions that the worker has run, so that their imports and caches are ready."""
         self._ordered: list[Span] = []
         self._loaded: tuple[object, int, int] = (None, 0, 0)
-        """A bundle, and how much of its pickles and sources the worker has."""
+        """The worker's bundle, and how many of its bytes and sources the worker has."""
         self._id = os.urandom(16).hex()
         self._saving: Task | None = None
         self._unsaved = contextlib.ExitStack()
@@ -51,7 +53,7 @@ class WorkerSession:
         return self
 
     def __exit__(self, *_: object) -> None:
-        """The worker may have died."""
+        """Releases the worker's order and undoes its unsaved task, since it may have died."""
         self.offer(None)
         self._tracker.on_disconnect()
         if self._saving:
@@ -59,6 +61,7 @@ class WorkerSession:
             self._unsaved.__exit__(type(error), error, None)
 
     def poll(self, id: int, row: int) -> PollReply:
+        """Notes that the worker has reached this row, and replies with any answer or order."""
         tracker, answer = self._tracker, None
         with tracker.lock:
             task = tracker.tasks.get(id)
@@ -92,15 +95,16 @@ class WorkerSession:
             self._offers.take(self._tracker, spans, encoded)
 
     def refuse(self, id: int, start: int, reason: str) -> None:
-        """The worker cannot use the answer that begins at this row."""
+        """Notes that the worker cannot use the answer that begins at row `start`."""
         task = self._task(id)
         self._tracker.advance(task, start + 1)
         self._offers.note_failure(self._tracker, task.workload, reason)
 
     def accept(self, id: int, start: int, effects: Effects, seconds: float) -> int:
-        """The worker took `seconds` to find that it can use that answer.
+        """Returns whether the worker is to use, check or drop an answer that it has found valid.
 
-        Its outputs are written, unless it is to be checked.
+        If the answer is to be used, this writes its outputs. `seconds` is the time that the worker
+        took to judge it.
         """
         task, files = self._task(id), self._tracker.session.files
         with _applying:
@@ -124,6 +128,7 @@ class WorkerSession:
     def report_check(
         self, id: int, difference: str, has_compared: bool = True, omissions: Iterable[str] = ()
     ) -> None:
+        """Notes how a local run has compared with a donor's answer. `difference` is "" if equal."""
         workload = self._task(id).workload
         for reason in omissions:
             self.say(f"a part of {workload.name}()'s result is not compared: {reason}.")
@@ -140,7 +145,7 @@ class WorkerSession:
             self._offers.note_failure(self._tracker, workload, reason)
 
     def report_trace(self, id: int, reason: str) -> None:
-        """The function's calls must stay on this machine."""
+        """Keeps the calls of this task's function on this machine, for the given reason."""
         self.offer(None)
         self._offers.keep_local(self._tracker, self._task(id).workload, reason)
 
@@ -156,6 +161,7 @@ class WorkerSession:
         self._router.note_initial_state(variables)
 
     def route(self, id: int) -> tuple[Scope, CodeUpdate | None]:
+        """Returns the scope of the task's route, and the code that the worker lacks for it."""
         route = self._task(id).route
         assert route
         if route.bundle is None:
@@ -164,13 +170,14 @@ class WorkerSession:
         return route.scope, update
 
     def run_in_fork(self, id: int) -> PackedResult:
+        """Runs the task in the forks of its route, while the pool's own worker waits."""
         task = self._task(id)
         assert task.route
         result: PackedResult = task.route.forks.start(task).result()
         return result
 
     def begin_saved(self, id: int) -> bool:
-        """Returns whether the worker is to compute the task. Otherwise it has been replayed."""
+        """Replays a task that `resume=` has saved, or returns True if the worker must run it."""
         task = self._task(id)
         assert task.saved
         with contextlib.ExitStack() as running:
@@ -191,12 +198,13 @@ class WorkerSession:
         return False
 
     def permit(self, use: FileUse) -> str | None:
-        """Returns why a use of a file is refused, or None if no task is being saved."""
+        """Returns why a use of a file is refused, "" if it is not, or None outside a saved task."""
         return self._saving.saved.permit(use) if self._saving and self._saving.saved else None
 
     def end_saved(
         self, result: PackedResult, drawn: Collection[str], uses: Iterable[FileUse]
     ) -> None:
+        """Saves the result of the task that `begin_saved` has let the worker run."""
         task, self._saving = self._saving, None
         assert task and task.saved
         with self._unsaved:

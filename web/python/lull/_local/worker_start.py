@@ -1,4 +1,4 @@
-"""What a worker does before the standard pool's own loop takes over."""
+"""Prepares a new worker process, before the standard pool's own loop takes over."""
 
 from __future__ import annotations
 
@@ -23,19 +23,21 @@ _PARENT_POLL_SECONDS = 0.5
 
 
 class WorkerStart(NamedTuple):
+    """The settings with which the workers of one pool start."""
+
     is_explicit: bool
-    """The pool is Lull's by the user's choice, and so has all of its layers."""
+    """Whether the pool has all of Lull's layers, as `Options.is_explicit` says."""
     has_streams: bool
     resumes: bool
     initializer: Callable[..., Any] | bytes | None
-    """A pickled one is left to the code's bundle if the worker cannot find it."""
+    """The pool's initializer. If a worker cannot unpickle it, the code's bundle brings it."""
     initargs: tuple[Any, ...]
     endpoint: Endpoint | None = None
-    """Where to report the variables that it starts with."""
+    """The server to which the worker reports the variables that it starts with, if any."""
     tasks_max: int | None = None
-    """The limit of an executor, which the standard one enforces only for some start methods."""
+    """An executor's `max_tasks_per_child`, which Python enforces only for some start methods."""
     variables: Mapping[str, str] = {}
-    """Environment variables."""
+    """The environment variables to set in the worker."""
     script_file: str | None = None
     inherited: Mapping[int, Any] | None = None
 
@@ -43,7 +45,10 @@ class WorkerStart(NamedTuple):
 def start_worker(
     start: WorkerStart, status: WorkerStatus, loop: Any, queues: Any, *more: Any
 ) -> None:
-    """`loop` is the standard pool's. It takes the queues, an initializer and further arguments."""
+    """Sets a worker up, and runs `loop`, the standard pool's main function for workers.
+
+    That function takes the queues, an initializer and further arguments.
+    """
     os.environ.update(start.variables)
     name_script(start.script_file)
     # At its exit, a fork would wake the script's executors, whose locks it may have inherited held.
@@ -66,7 +71,7 @@ def start_worker(
 
 
 def name_script(file: str | None) -> None:
-    """A worker that has not imported the script still knows its file."""
+    """Sets `__main__.__file__` in a worker that has not imported the script."""
     if file:
         vars(sys.modules["__main__"]).setdefault("__file__", file)
 
@@ -78,13 +83,16 @@ def script_setting() -> tuple[str | None, str]:
 
 
 def start_loky_worker(file: str | None, _setting: str) -> None:
-    """loky replaces its workers whenever these arguments change."""
+    """Initializes a worker of loky, which replaces its workers whenever these arguments change."""
     name_script(file)
     _follow_script()
 
 
 def _initialize(worker: PoolWorker, start: WorkerStart) -> None:
-    """A failure fails the worker's tasks. A standard `Pool` would start new workers for ever."""
+    """Runs the pool's initializer, and keeps an error to fail the worker's tasks with.
+
+    If it raised, a standard `Pool` would start new workers for ever.
+    """
     initializer = start.initializer
     if isinstance(initializer, bytes):
         try:
@@ -99,7 +107,7 @@ def _initialize(worker: PoolWorker, start: WorkerStart) -> None:
 
 
 def _follow_script() -> None:
-    """The script decides what Ctrl-C means, and the worker ends with it."""
+    """Makes the worker ignore Ctrl-C, which the script handles, and exit when the script does."""
     # Unlike SIG_IGN, a handler is not inherited by the programs that calls start.
     signal.signal(signal.SIGINT, lambda *_: None)
     # A thread of `threading` would make libraries think that a fork is unsafe.
@@ -121,7 +129,7 @@ def _exit_with_script() -> None:
 
 
 def _avoid_openmp_hang() -> None:
-    """In a fork, GNU OpenMP waits for threads that only the parent has, unless it needs none."""
+    """Limits GNU OpenMP to one thread, since in a fork it would wait for the parent's threads."""
     import ctypes
 
     with contextlib.suppress(OSError), open("/proc/self/maps", encoding="utf-8") as maps:

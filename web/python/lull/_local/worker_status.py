@@ -1,4 +1,4 @@
-"""A worker's note of what it is doing, in shared memory, which the script reads if it dies.
+"""Records what a worker is doing in shared memory, which the script reads if the worker dies.
 
 The standard pools cannot tell which task a dead worker had, or whether it held one of their locks.
 """
@@ -13,7 +13,7 @@ _PHASE_FIELD, _TASK_FIELD = range(2)
 
 
 class WorkerStatus:
-    """`heap` is the module of that name in the pool's package."""
+    """One worker's phase and task. `heap` is `multiprocessing.heap` or `multiprocess.heap`."""
 
     def __init__(self, heap: Any) -> None:
         self._buffer = heap.BufferWrapper(16)
@@ -25,7 +25,10 @@ class WorkerStatus:
         return phase, task
 
     def attach(self, tasks: Any, results: Any, before_task: Callable[[], None]) -> None:
-        """Runs in the worker, and has its copies of the pool's queues keep the note."""
+        """Makes the worker's copies of the pool's queues update this status.
+
+        The worker calls it.
+        """
         self._fields = fields = self._buffer.create_memoryview().cast("q")
         fields[_PHASE_FIELD] = WORKING
 
@@ -49,6 +52,8 @@ class WorkerStatus:
 
 
 class _NotingLock:
+    """Wraps a queue's lock, and shows `phase` in the worker's status while the lock is held."""
+
     def __init__(self, lock: Any, fields: Any, phase: int, before: Callable[[], object]) -> None:
         self._lock, self._fields, self._phase, self._before = lock, fields, phase, before
 

@@ -45,24 +45,24 @@ _WATCHED_ROWS_MAX = 256
 
 
 class StreamScope(NamedTuple):
-    """What the script knows of the generators that a function reaches."""
+    """The script's description of the random generators that a function reaches."""
 
     generators: list[str]
-    """Their digests, as in a `CallContext`."""
+    """The digests of the generators, as in a `CallContext`."""
     digests: dict[int, str]
-    """The same digests, by a generator's id in the script, or by its number as a root."""
+    """The digest of each generator, by its id in the script, or by its number as a root."""
     uses_numpy: bool = False
     has_seed: bool = False
-    """The user has passed the option `seed`."""
+    """Whether the user has passed the option `seed`."""
 
 
 def donor_prelude(has_streams: bool, has_seed: bool) -> str:
-    """The lines of a job's code that make donors do their part of this."""
+    """Returns the lines of a job's code that make donors seed generators as local workers do."""
     return revision_check(12) + worker_call("match_local_generators", has_streams, has_seed)
 
 
 class LocalStreams:
-    """One worker's generators. `say` shows a line once in the script."""
+    """Seeds and watches one worker's random generators. `say` shows a line once in the script."""
 
     def __init__(self, has_streams: bool, say: Callable[[str], None]) -> None:
         self.has_streams, self._say, self._watch = has_streams, say, seed_watch()
@@ -90,7 +90,7 @@ class LocalStreams:
             self._older = {id(one) for one in find_generators([initializer], ())[0]}
 
     def enter(self, scope: StreamScope, roots: dict[int, Any], others: Iterable[Any]) -> None:
-        """Called with streams, when the function or its scope changes."""
+        """Finds the generators that streams must seed, whenever the function or scope changes."""
         if scope.uses_numpy or "numpy" in sys.modules:
             with contextlib.suppress(ImportError):
                 importlib.import_module("numpy.random")
@@ -111,7 +111,7 @@ class LocalStreams:
         self._managed, self._watched_rows = shared, 0
 
     def begin_call(self, streams: PackedKeys | None, notes_draws: bool) -> None:
-        """Also begins the first row. `streams` is None in a pool without them."""
+        """Begins a task and its first row. `streams` is None in a pool without streams."""
         calls = self._calls
         if self._is_first_call:
             self._watch.catch_up()
@@ -120,7 +120,8 @@ class LocalStreams:
         calls.keys_entropy = streams is not None and self._scope.has_seed
         self._entropy.only_seeds = not calls.keys_entropy
         if notes_draws:
-            # Nothing else shows its use. Without a seed, it still returns the system's bytes.
+            # Only this replacement shows a use of `os.urandom`. Without a seed, it still returns
+            # the system's bytes.
             self._entropy.replace_urandom()
             self._entropy.begin(None)
             calls.draws.take()
@@ -139,7 +140,7 @@ class LocalStreams:
             self._calls.begin_row(row)
 
     def drawn(self) -> set[str]:
-        """The sources that the call has drawn from, if it was to note them."""
+        """Returns the random sources that the call has drawn from, if `notes_draws` was set."""
         if self._calls.notes_draws:
             self._drawn.update(self._calls.draws.take())
             self._calls.watch()
@@ -152,7 +153,7 @@ class LocalStreams:
             self._entropy.key = None
 
     def managed_ids(self) -> Set[int]:
-        """The ids of the generators whose states are no part of the worker's state."""
+        """Returns the ids of the generators whose states are no part of the worker's state."""
         defaults = {id(one) for one in default_generators().values()}
         if not self.rows:
             return defaults
@@ -161,7 +162,7 @@ class LocalStreams:
     def donor_context(
         self, streams: PackedKeys | None, start: int, end: int | None = None
     ) -> bytes:
-        """The last two fields of a `CallContext`, for these rows and a bundle that is made now."""
+        """Returns the last two fields of a `CallContext`, for these rows and a new bundle."""
         end, indexed = end or start + 1, self._calls.indexed
         part = slice(start * STREAM_KEY_BYTES, end * STREAM_KEY_BYTES)
         keys = {s: own[part] for s, own in zip(RANDOM_SOURCES, streams[0])} if streams else {}
@@ -176,7 +177,7 @@ class LocalStreams:
         return pack(self._calls.current_digests() if streams else []) + pack(packed)
 
     def refusal(self, effects: Effects) -> str:
-        """Says why this worker cannot use a donor's answer. It is empty if the worker can."""
+        """Returns why an answer's random numbers keep this worker from using it, or ""."""
         if self.rows:
             digests = set(effects.drawn).difference(RANDOM_SOURCES)
             if digests and (self._shares_indexed or not digests <= self._indexed().keys()):
@@ -211,7 +212,7 @@ class LocalStreams:
 
     @contextlib.contextmanager
     def checking(self, donor_context: bytes) -> Iterator[None]:
-        """The call that runs inside starts from the seeds that a donor had for it."""
+        """Starts the call that runs inside from the seeds that a donor had for it."""
         _, streams = unpack(b"\x92" + donor_context)
         self._checked_keys = keys = row_keys(streams, 0)
         self._reseed(keys)
@@ -225,7 +226,7 @@ class LocalStreams:
                 self._reseed(keys._replace(entropy=self._entropy.system(STREAM_KEY_BYTES)))
 
     def _reseed(self, keys: RowKeys) -> None:
-        """Without streams, this concerns only the default generators that nobody has seeded."""
+        """Seeds the generators from `keys`. Without streams, it seeds only unseeded defaults."""
         if self.rows:
             return self._calls.seed(keys)
         self._watch.catch_up()
@@ -240,7 +241,7 @@ class LocalStreams:
         self._watch.after_seeding(generator, is_explicit=False)
 
     def _seed_late_numpy(self) -> None:
-        """A call has imported `numpy.random`, which a donor would have had before it began."""
+        """Seeds `numpy.random` when a call imports it, since a donor has it from the start."""
         if (keys := self._checked_keys or self._calls.keys) and (key := keys.of("numpy.random")):
             self._seed_default("numpy.random", key)
         self._calls.add_numpy()

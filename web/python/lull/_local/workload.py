@@ -1,8 +1,9 @@
-"""What is known of the calls of one function, over all pools of the script."""
+"""Keeps statistics on the calls of one function, over all pools of the script."""
 
 from __future__ import annotations
 
-# Older reports count this much for each newer one, so slow first calls are soon forgotten.
+# Each new report multiplies the weight of older ones by this, so slow first calls are soon
+# forgotten.
 _PACE_DECAY = 0.7
 _FIRST_CHECKS_MAX = 3
 # Each check wastes a donor's work, which matters if there are few calls.
@@ -15,12 +16,14 @@ _PAUSE_SECONDS_MAX = 3600
 
 
 class Workload:
+    """The pace of one function's calls, and how well donors have done with them."""
+
     def __init__(self, name: str) -> None:
         self.name = name
         self.seconds = 0.0
-        """The time for which workers have computed it."""
+        """The time that local workers have spent on the function."""
         self.argument_bytes = self.result_bytes = 0.0
-        """Their sizes for one row, once donors have had some."""
+        """The sizes of one row's arguments and result, known once donors have had some rows."""
         self.answers = self.checks = self.used_rows = 0
         self.used_since_check = 0
         self.has_differed = self.was_offered = False
@@ -33,11 +36,15 @@ class Workload:
 
     @property
     def is_local(self) -> bool:
+        """Whether the function's calls must stay on this machine, for now or for good."""
         return self.has_differed or self.seconds < self._paused_until
 
     @property
     def needs_check(self) -> bool:
-        """The more answers wait for their turn, the more are checked before any is used."""
+        """Whether the next answer must be checked by running its calls here too.
+
+        The more answers wait for their turn, the more are checked before any is used.
+        """
         first = min(1 + self.answers // _ANSWERS_PER_CHECK_MIN, _FIRST_CHECKS_MAX)
         gap = max(self.answers // _SPREAD_CHECKS, _ANSWERS_PER_CHECK_MIN)
         return self.checks < first or self.used_since_check >= gap
@@ -54,11 +61,14 @@ class Workload:
         self._credit += 2
 
     def note_failure(self) -> bool:
-        """Returns whether too many have failed for those that were of use."""
+        """Counts a useless answer, and returns whether there are too many for the useful ones."""
         self._credit -= 1
         return self._credit <= 0
 
     def pause(self) -> None:
-        """Most causes may pass: a site comes back, a cache fills, or a file is shared."""
+        """Stops offering the function's calls for a while.
+
+        Most causes may pass: a site comes back, a cache fills, or a file is shared.
+        """
         pause = min(_PAUSE_SECONDS_MIN + self.seconds, _PAUSE_SECONDS_MAX)
         self._paused_until, self._credit = self.seconds + pause, _FAILURES_TOLERATED
