@@ -91,7 +91,7 @@ class _LaunchedPools:
     def substitute(self, standard: Any, front_end: FrontEnd, local: type) -> None:
         """Makes the class `standard` create a `local` pool. Subclasses like ThreadPool do not."""
 
-        def create(cls: type, *_: Any, **__: Any) -> Any:
+        def create(cls: type, *_: object, **__: object) -> object:
             if cls is not standard or os.getpid() != self._script_id:
                 return object.__new__(cls)
             pool: Any = object.__new__(local)

@@ -10,9 +10,10 @@ import os
 import sys
 import threading
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, Callable
 
 from lull._base.interruptible import wait_interruptibly
+from lull._front_ends.loky_workers import LokyWorkers
 from lull._jobs.call_encoder import NO_SETUP, WorkerSetup
 from lull._jobs.dispatcher import Dispatcher
 from lull._local.calls import Calls
@@ -20,7 +21,7 @@ from lull._local.local_side import LocalSide, end_side
 from lull._local.request import LocalRequest
 from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
-from lull._local.task_executor import open_task_executor, usable_processes
+from lull._local.task_executor import TaskExecutor, open_task_executor, usable_processes
 from lull._local.worker_start import WorkerStart, script_setting
 from lull._options.options import Options
 from lull._shipping.call_bundle import Invocation
@@ -30,7 +31,7 @@ _THREAD_VARIABLES = (
     "VECLIB_MAXIMUM_THREADS",
 )
 
-_kept_executors: dict[str, Any] = {}
+_kept_executors: dict[str, TaskExecutor] = {}
 
 
 class LocalDispatcher(LocalSide):
@@ -40,18 +41,22 @@ class LocalDispatcher(LocalSide):
     """
 
     def __init__(
-        self, options: Options, setup: WorkerSetup = NO_SETUP, open_workers: Any = None
+        self,
+        options: Options,
+        setup: WorkerSetup = NO_SETUP,
+        open_workers: Callable[[int], LokyWorkers] | None = None,
     ) -> None:
         count = usable_processes(options.processes or setup.processes)
         super().__init__(options, setup._replace(processes=count))
         # loky starts no processes inside a worker of a `Pool`.
-        can_open = open_workers and not sys.modules["multiprocessing"].current_process().daemon
-        self._workers = open_workers(count) if can_open else _kept_executor(count)
+        if open_workers and sys.modules["multiprocessing"].current_process().daemon:
+            open_workers = None
+        self._workers = open_workers(count) if open_workers else _kept_executor(count)
         self.tracker.kill = self._workers.kill
         self._futures: set[concurrent.futures.Future[Any]] = set()
         self._owner = threading.current_thread()
 
-    def request(self, *inputs: Iterable[Any]) -> LocalSubmitter:  # type: ignore[override]
+    def request(self, *inputs: Iterable[object]) -> LocalSubmitter:  # type: ignore[override]
         request = super().request(None, (), *inputs)
         assert request
         return LocalSubmitter(self, request)
@@ -92,7 +97,7 @@ class LocalSubmitter:
 
 
 def open_dispatcher(
-    options: Options, setup: WorkerSetup, open_workers: Any = None
+    options: Options, setup: WorkerSetup, open_workers: Callable[[int], LokyWorkers] | None = None
 ) -> Dispatcher | LocalDispatcher:
     return (
         LocalDispatcher(options, setup, open_workers)
@@ -101,7 +106,7 @@ def open_dispatcher(
     )
 
 
-def _kept_executor(processes: int) -> Any:
+def _kept_executor(processes: int) -> TaskExecutor:
     """Returns the executor that is kept from one loop to the next.
 
     It is replaced if new processes would start with other variables, folders or arguments.

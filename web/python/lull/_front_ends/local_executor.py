@@ -8,7 +8,7 @@ import itertools
 import operator
 import weakref
 from collections.abc import Iterable, Iterator
-from typing import Any, Callable
+from typing import TYPE_CHECKING, Any, Callable
 
 from lull._jobs.call_encoder import WorkerSetup
 from lull._local.calls import STARMAP_CHUNK, Calls
@@ -17,6 +17,9 @@ from lull._local.local_side import LocalSide, end_side
 from lull._local.task import Task
 from lull._local.task_executor import TaskExecutor, usable_processes
 from lull._options.options import Options
+
+if TYPE_CHECKING:
+    from multiprocessing.context import BaseContext
 
 
 class LocalExecutor(TaskExecutor):
@@ -27,9 +30,9 @@ class LocalExecutor(TaskExecutor):
     def __init__(
         self,
         max_workers: int | None = None,
-        mp_context: Any = None,
-        initializer: Callable[..., Any] | None = None,
-        initargs: Iterable[Any] = (),
+        mp_context: BaseContext | None = None,
+        initializer: Callable[..., object] | None = None,
+        initargs: Iterable[object] = (),
         **limits: Any,
     ) -> None:
         from multiprocessing import get_context, reduction
@@ -52,7 +55,9 @@ class LocalExecutor(TaskExecutor):
             side.tracker.on_disconnect = self.supervisor.break_if_torn
         weakref.finalize(self, end_side, side)
 
-    def submit(self, fn: Any, /, *args: Any, **kwargs: Any) -> concurrent.futures.Future[Any]:
+    def submit(
+        self, fn: Callable[..., object], /, *args: Any, **kwargs: Any
+    ) -> concurrent.futures.Future[Any]:
         side = self._side
         if fn is not _submitted_task:
             self._start_workers()
@@ -68,7 +73,9 @@ class LocalExecutor(TaskExecutor):
             guard_result(future, task.group)
         return future
 
-    def map(self, fn: Any, *iterables: Iterable[Any], **options: Any) -> Iterator[Any]:
+    def map(
+        self, fn: Callable[..., object], *iterables: Iterable[object], **options: Any
+    ) -> Iterator[Any]:
         if (size := options.pop("chunksize", 1)) < 1:
             raise ValueError("chunksize must be >= 1.")
         self._start_workers()
@@ -96,7 +103,7 @@ class LocalExecutor(TaskExecutor):
         if wait:
             end_side(self._side)
 
-    def __exit__(self, kind: type[BaseException] | None, *_: Any) -> None:
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
         # The workers of an explicit pool leave it to the script what Ctrl-C means.
         if kind and issubclass(kind, KeyboardInterrupt) and self._options.is_explicit:
             self._side.tracker.cancel()

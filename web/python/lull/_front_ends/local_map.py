@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import concurrent.futures
 import itertools
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Iterator, Sequence
+from typing import Callable
 
 from lull._base.errors import ItemError, LullError
 from lull._base.interruptible import wait_interruptibly
@@ -26,7 +26,7 @@ _CHUNKS_PER_PROCESS_MIN = 16
 
 
 def map_locally(
-    function: Any, inputs: Inputs, options: Options, return_exceptions: bool
+    function: Callable[..., object] | str, inputs: Inputs, options: Options, return_exceptions: bool
 ) -> Results:
     if isinstance(function, str):
         raise LullError("local=True needs a function, not a module's text.")
@@ -48,8 +48,10 @@ def map_locally(
     return results
 
 
-def _values_of(dispatcher: LocalDispatcher, function: Any, rows: list[Any]) -> list[Any]:
-    request, values = dispatcher.request(rows).request, list[Any]()
+def _values_of(
+    dispatcher: LocalDispatcher, function: Callable[..., object], rows: Sequence[object]
+) -> list[object]:
+    request, values = dispatcher.request(rows).request, list[object]()
     # A saved chunk is found only if the next run makes the same one.
     is_saved = dispatcher.receiver.saved is not None
     chunks = _chunks(dispatcher, function, rows, 1 if is_saved else len(rows))
@@ -66,7 +68,7 @@ def _values_of(dispatcher: LocalDispatcher, function: Any, rows: list[Any]) -> l
 
 
 def _chunks(
-    dispatcher: LocalDispatcher, function: Any, rows: list[Any], count: int
+    dispatcher: LocalDispatcher, function: Callable[..., object], rows: Sequence[object], count: int
 ) -> Iterator[Calls]:
     """Yields the rows in chunks, which grow once workers have reported that items are quick."""
     workload, start = script_offers().workload_of(function, dispatcher.options), 0

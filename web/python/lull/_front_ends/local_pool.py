@@ -8,6 +8,7 @@ import math
 import operator
 import sys
 import threading
+import types
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Any, Callable, NamedTuple
 
@@ -35,7 +36,7 @@ class _MapSpec(NamedTuple):
     """
 
     request: LocalRequest | None
-    function: Callable[..., Any]
+    function: Callable[..., object]
     shape: int
     rows: int
     is_lazy: bool
@@ -45,13 +46,13 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
     """A mixin for the `Pool` of multiprocessing or `multiprocess` that turns calls into tasks."""
 
     _options: Options
-    _package: Any
+    _package: types.ModuleType
 
     def __init__(
         self,
         processes: int | None = None,
-        initializer: Callable[..., Any] | None = None,
-        initargs: Iterable[Any] = (),
+        initializer: Callable[..., object] | None = None,
+        initargs: Iterable[object] = (),
         maxtasksperchild: int | None = None,
         context: Any = None,
     ) -> None:
@@ -87,11 +88,11 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
 
     def apply_async(
         self,
-        func: Callable[..., Any],
-        args: Iterable[Any] = (),
+        func: Callable[..., object],
+        args: Iterable[object] = (),
         kwds: Any = {},  # noqa: B006
-        callback: Any = None,
-        error_callback: Any = None,
+        callback: Callable[[Any], object] | None = None,
+        error_callback: Callable[[Any], object] | None = None,
     ) -> Any:
         self._check_running()
         request = self._side.request(func, args if type(args) in (list, tuple) else ())
@@ -107,31 +108,45 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
             guard_result(result, request.calls)
         return result
 
-    def map(self, func: Any, iterable: Iterable[Any], chunksize: int | None = None) -> Any:
+    def map(
+        self, func: Callable[..., object], iterable: Iterable[object], chunksize: int | None = None
+    ) -> Any:
         return self._start_map(func, iterable, MAP_CHUNK, chunksize, True).get()
 
-    def starmap(self, func: Any, iterable: Iterable[Any], chunksize: int | None = None) -> Any:
+    def starmap(
+        self, func: Callable[..., object], iterable: Iterable[object], chunksize: int | None = None
+    ) -> Any:
         return self._start_map(func, iterable, STARMAP_CHUNK, chunksize, True).get()
 
     def _map_async(
         self,
-        func: Any,
-        iterable: Iterable[Any],
-        mapper: Any,
-        chunksize: Any = None,
+        func: Callable[..., object],
+        iterable: Iterable[object],
+        mapper: object,
+        chunksize: int | None = None,
         *args: Any,
         **kwargs: Any,
     ) -> Any:
         shape = STARMAP_CHUNK if mapper is self._package.pool.starmapstar else MAP_CHUNK
         return self._start_map(func, iterable, shape, chunksize, False, *args, **kwargs)
 
-    def imap(self, func: Any, iterable: Iterable[Any], chunksize: int = 1, **options: Any) -> Any:
+    def imap(
+        self,
+        func: Callable[..., object],
+        iterable: Iterable[object],
+        chunksize: int = 1,
+        **options: Any,
+    ) -> Any:
         return super().imap(
             self._iteration(func, iterable, chunksize), iterable, chunksize, **options
         )
 
     def imap_unordered(
-        self, func: Any, iterable: Iterable[Any], chunksize: int = 1, **options: Any
+        self,
+        func: Callable[..., object],
+        iterable: Iterable[object],
+        chunksize: int = 1,
+        **options: Any,
     ) -> Any:
         mapping = self._iteration(func, iterable, chunksize)
         return super().imap_unordered(mapping, iterable, chunksize, **options)
@@ -149,7 +164,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
 
     def _start_map(
         self,
-        function: Any,
+        function: Callable[..., object],
         items: Any,
         shape: int,
         size: int | None,
@@ -168,7 +183,9 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         mapping = _MapSpec(request, function, shape, len(items), is_waited_for)
         return super()._map_async(function, items, mapping, size, *args, **kwargs)
 
-    def _iteration(self, function: Any, items: Iterable[Any], size: int) -> _MapSpec:
+    def _iteration(
+        self, function: Callable[..., object], items: Iterable[object], size: int
+    ) -> _MapSpec:
         self._check_running()
         latest, key = self._latest_iteration, function_key(function)
         # With `resume=`, a loop that an error has ended gives way to its next attempt.

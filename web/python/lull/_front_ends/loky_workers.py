@@ -12,6 +12,7 @@ from typing import Any, Callable
 from lull._jobs.call_encoder import WorkerSetup
 from lull._local.calls import CALL_BATCH, Calls
 from lull._local.local_side import LocalSide, end_side
+from lull._local.messages import PackedResult
 from lull._local.task import Task
 from lull._local.worker_start import script_setting, start_loky_worker
 from lull._options.options import Options
@@ -38,14 +39,14 @@ class LokyWorkers:
         )
         self._backend.parallel = parallel
 
-    def start(self, task: Task) -> concurrent.futures.Future[Any]:
+    def start(self, task: Task) -> concurrent.futures.Future[object]:
         from joblib.parallel import BatchedCalls
 
         folders = self._executor._temp_folder_manager
         choose_folder = functools.partial(folders.set_current_context, self._parallel._id)
         nested = self._backend.get_nested_backend()
         batch = BatchedCalls([(task, task.body, {})], nested, choose_folder)
-        opened: concurrent.futures.Future[Any] = concurrent.futures.Future()
+        opened: concurrent.futures.Future[object] = concurrent.futures.Future()
         opened.set_running_or_notify_cancel()
         self._executor.submit(batch).add_done_callback(functools.partial(_open, task, opened))
         return opened
@@ -58,7 +59,11 @@ class LokyWorkers:
         self._backend.terminate()
 
 
-def _open(task: Task, opened: concurrent.futures.Future[Any], done: Any) -> None:
+def _open(
+    task: Task,
+    opened: concurrent.futures.Future[object],
+    done: concurrent.futures.Future[list[PackedResult]],
+) -> None:
     error = concurrent.futures.CancelledError() if done.cancelled() else done.exception()
     value, error = (None, error) if error else task.unpack(done.result()[0])
     opened.set_exception(error) if error else opened.set_result(value)
@@ -85,7 +90,7 @@ def patch_loky_backend(backend: Any, create_options: Callable[[], Options | None
     backend.terminate = terminate
 
 
-def _only_value(batch: Callable[[], list[Any]]) -> Any:
+def _only_value(batch: Callable[[], list[object]]) -> object:
     return batch()[0]
 
 
@@ -113,7 +118,7 @@ class _TrackedLoop:
         future.add_done_callback(functools.partial(self._read_ahead, task))
         return future
 
-    def _read_ahead(self, finished: Task, _future: Any) -> None:
+    def _read_ahead(self, finished: Task, _future: object) -> None:
         """Dispatches further batches, since joblib's two for each process leave none to offer."""
         parallel, sizes = self._parallel, self._sizes
         with parallel._lock:

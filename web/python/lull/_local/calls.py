@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Callable, NamedTuple
 
 from lull._shipping.call_bundle import Invocation
@@ -15,12 +15,17 @@ class Calls(NamedTuple):
     """The calls that a pool hands to a worker as one task. Each call is called a row."""
 
     shape: int
-    function: Callable[..., Any]
+    function: Callable[..., object]
     rows: Sequence[Any]
     """The items of a chunk, or for other shapes each call's function, `args` and `kwargs`."""
 
     @staticmethod
-    def single(function: Any, args: Any, kwargs: Any, shape: int = ONE_CALL) -> Calls:
+    def single(
+        function: Callable[..., object],
+        args: Iterable[object],
+        kwargs: Mapping[str, object] | None,
+        shape: int = ONE_CALL,
+    ) -> Calls:
         return Calls(shape, function, [(function, args, kwargs)])
 
     @property
@@ -39,7 +44,7 @@ class Calls(NamedTuple):
         rows = zip(self.rows) if self.shape >= MAP_CHUNK else map(tuple, self.rows)
         return Invocation(self.function, tuple(rows), None)
 
-    def run(self, start: int, end: int) -> list[Any]:
+    def run(self, start: int, end: int) -> list[object]:
         function, rows = self.function, self.rows[start:end]
         if self.shape >= MAP_CHUNK:
             return [function(item) for item in rows]
@@ -47,5 +52,5 @@ class Calls(NamedTuple):
             return [function(*args) for args in rows]
         return [each(*args, **kwargs) for each, args, kwargs in rows]
 
-    def result(self, values: list[Any]) -> Any:
+    def result(self, values: list[object]) -> object:
         return values[0] if self.shape in (ONE_CALL, ONE_ITEM) else values

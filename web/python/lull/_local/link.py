@@ -12,15 +12,18 @@ import pickle
 import threading
 import weakref
 from collections.abc import Iterator
-from typing import Any, Callable, NamedTuple
+from typing import TYPE_CHECKING, Callable, NamedTuple
 
 from lull._jobs.call import CallThread
+
+if TYPE_CHECKING:
+    from multiprocessing.connection import Connection, Listener
 
 _WAITING_CONNECTIONS_MAX = 128
 _THREAD_EXIT_SECONDS_MAX = 5
 
 # A fork closes these sockets, or nobody would notice when their owner dies.
-_uninherited: weakref.WeakSet[Any] = weakref.WeakSet()
+_uninherited: weakref.WeakSet[Connection | Listener] = weakref.WeakSet()
 
 
 class Endpoint(NamedTuple):
@@ -36,7 +39,9 @@ class LinkServer:
     Each worker gets a thread and a session from `open_session()`, whose methods it calls.
     """
 
-    def __init__(self, open_session: Callable[[], contextlib.AbstractContextManager[Any]]) -> None:
+    def __init__(
+        self, open_session: Callable[[], contextlib.AbstractContextManager[object]]
+    ) -> None:
         from multiprocessing.connection import Listener, Pipe
 
         self._open_session = open_session
@@ -86,7 +91,7 @@ class LinkServer:
             _uninherited.add(connection)
             self._start_thread(functools.partial(self._serve, connection))
 
-    def _serve(self, connection: Any) -> None:
+    def _serve(self, connection: Connection) -> None:
         from multiprocessing import AuthenticationError
         from multiprocessing.connection import answer_challenge, deliver_challenge, wait
 
@@ -100,7 +105,7 @@ class LinkServer:
 
 
 @contextlib.contextmanager
-def _closing(connection: Any) -> Iterator[None]:
+def _closing(connection: Connection) -> Iterator[None]:
     with connection:
         try:
             yield
@@ -109,7 +114,7 @@ def _closing(connection: Any) -> Iterator[None]:
             _uninherited.discard(connection)
 
 
-def _reply(method: Callable[..., Any], arguments: tuple[Any, ...]) -> bytes:
+def _reply(method: Callable[..., object], arguments: tuple[object, ...]) -> bytes:
     try:
         return pickle.dumps((method(*arguments), None))
     except Exception as error:
@@ -121,12 +126,12 @@ class Link:
 
     def __init__(self, endpoint: Endpoint) -> None:
         self.endpoint, self._lock = endpoint, threading.RLock()
-        self._connection: Any = None
+        self._connection: Connection | None = None
 
-    def __getattr__(self, name: str) -> Callable[..., Any]:
+    def __getattr__(self, name: str) -> Callable[..., object]:
         return functools.partial(self._call, name)
 
-    def _call(self, name: str, *arguments: Any) -> Any:
+    def _call(self, name: str, *arguments: object) -> object:
         from multiprocessing.connection import Client
 
         request = pickle.dumps((name, arguments))

@@ -14,7 +14,8 @@ import threading
 import types
 import weakref
 from collections.abc import Iterable, Iterator
-from typing import Any, Callable
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, Any, Callable
 
 from lull._base.interruptible import is_interrupted
 from lull._jobs.call import CallGroup, CallThread
@@ -27,13 +28,16 @@ from lull._local.router import FORKED, SCRIPTLESS, SPAWNED, Router
 from lull._local.spool import Spool
 from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
-from lull._local.task_executor import open_task_executor
+from lull._local.task_executor import TaskExecutor, open_task_executor
 from lull._local.task_tracker import TaskTracker
 from lull._local.worker_session import WorkerSession
 from lull._local.worker_start import WorkerStart
 from lull._options.options import Options
 from lull._shipping.definition import parse_if_valid
 from lull._shipping.local_limits import LocalLimits
+
+if TYPE_CHECKING:
+    from multiprocessing.context import BaseContext
 
 _WAITING_FORKS_MAX = 16
 
@@ -93,7 +97,12 @@ class LocalSide(CallEncoder):
         )
         return supervisor
 
-    def request(self, function: Any, arguments: Any, *inputs: Iterable[Any]) -> LocalRequest | None:
+    def request(
+        self,
+        function: object,
+        arguments: Iterable[object],
+        *inputs: Iterable[object],
+    ) -> LocalRequest | None:
         """Begins a map or a submission. Returns None if its calls need no packing."""
         self.router.note_start()
         if not self.options.is_explicit and self._can_name(function, arguments):
@@ -113,7 +122,7 @@ class LocalSide(CallEncoder):
     def tasks(
         self,
         request: LocalRequest | None,
-        function: Any,
+        function: Callable[..., object],
         batches: Iterable[Calls],
         rows: int,
         is_lazy: bool,
@@ -143,7 +152,7 @@ class LocalSide(CallEncoder):
             task.failure = request.refusal
         return self.tracker.add_all(workload, tasks, rows)
 
-    def follow(self, task: Task, future: Any) -> None:
+    def follow(self, task: Task, future: Future[Any]) -> None:
         """Ties a task to the future that an executor has returned for it."""
         task.cancel_in_pool = future.cancel
         self.tracker.listen()
@@ -177,7 +186,7 @@ class LocalSide(CallEncoder):
             self._reporter.report()
         self._reporter = Reporter(is_quiet=True)
 
-    def _can_name(self, function: Any, arguments: Iterable[Any]) -> bool:
+    def _can_name(self, function: object, arguments: Iterable[object]) -> bool:
         """Whether the pool's own pickler can send this call, judging only its outer objects."""
         parts = [function, *arguments]
         for part in () if self._pickles_code else parts:
@@ -197,7 +206,7 @@ class LocalSide(CallEncoder):
         initargs = self.initializer.args if self.initializer else ()
         return WorkerStart(*layers, setup.initializer, initargs)
 
-    def _open_forks(self, objects: dict[int, Any], calls: int) -> Any:
+    def _open_forks(self, objects: dict[int, object], calls: int) -> TaskExecutor:
         """Returns an executor of new forks, which inherit `objects` and know them by number."""
         import multiprocessing
 
@@ -222,7 +231,7 @@ def end_side(side: LocalSide) -> None:
     side.report()
 
 
-def _finish_future(tracker: TaskTracker, task: Task, future: Any) -> None:
+def _finish_future(tracker: TaskTracker, task: Task, future: Future[Any]) -> None:
     tracker.note_error(future._exception)
     tracker.finish(task)
 
@@ -239,7 +248,7 @@ def launch_reporter() -> Reporter:
     return reporter
 
 
-def _kind_of_workers(context: Any, options: Options) -> int:
+def _kind_of_workers(context: BaseContext | None, options: Options) -> int:
     if context is None:
         return SCRIPTLESS
     if context.get_start_method() == "fork":

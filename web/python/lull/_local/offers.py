@@ -9,7 +9,7 @@ import linecache
 import os
 import threading
 from collections.abc import Hashable
-from typing import Any
+from typing import Any, Callable
 
 from lull._checking.sample_check import function_key
 from lull._local.calls import Calls
@@ -54,7 +54,7 @@ class Offers:
         self.is_due = False
         """Whether the script has had enough work to repay asking donors."""
 
-    def workload_of(self, function: Any, options: Options) -> Workload:
+    def workload_of(self, function: Callable[..., object], options: Options) -> Workload:
         if (key := (function_key(function), options.donor_view)) not in self._workloads:
             self._workloads[key] = Workload(Invocation(function, (), {}).name)
         return self._workloads[key]
@@ -211,7 +211,9 @@ def _upload_cost(tracker: TaskTracker) -> float:
     return shared * SECONDS_PER_BYTE
 
 
-def _pickled_calls(tracker: TaskTracker, spans: list[Span], bodies: list[Any]) -> tuple[bytes, int]:
+def _pickled_calls(
+    tracker: TaskTracker, spans: list[Span], bodies: list[tuple[Any, ...]]
+) -> tuple[bytes, int]:
     """Returns the `calls` field of an order, and the number of spans that fit into it."""
     pickler, count = offer_pickler(tracker.pickler, output := io.BytesIO()), 0
     for count, (span, body) in enumerate(zip(spans, bodies), 1):  # noqa: B007

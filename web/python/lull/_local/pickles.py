@@ -26,11 +26,11 @@ from lull._values.registry import UnsupportedValue
 _LARGE_ARRAY_BYTES = 2**20
 
 
-def _numbered_object(number: int | str) -> Any:
+def _numbered_object(number: int | str) -> object:
     """Stands for a numbered object in a pickle. `load_local` replaces it with a lookup."""
 
 
-def _default_generator(module: str) -> Any:
+def _default_generator(module: str) -> object:
     importlib.import_module(module)
     return default_generators()[module]
 
@@ -40,14 +40,14 @@ def reduce_exception(error: BaseException) -> Any:
     return new_instance, (type(error), error.args), vars(error)
 
 
-def numbered_roots(roots: Iterable[Any]) -> dict[int, Any]:
+def numbered_roots(roots: Iterable[object]) -> dict[int, object]:
     return {-1 - at: root for at, root in enumerate(roots)}
 
 
 class LocalPickler(pickle.Pickler):
     """A pickler that writes only a number for each object whose id is a key of `numbers`."""
 
-    def __init__(self, write: Callable[[Any], Any], numbers: Mapping[int, int]) -> None:
+    def __init__(self, write: Callable[[bytes], object], numbers: Mapping[int, int]) -> None:
         super().__init__(types.SimpleNamespace(write=write))
         self._numbers = numbers
 
@@ -80,13 +80,15 @@ class CallPickler(LocalPickler):
     The argument `roots` has further objects to leave out.
     """
 
-    def __init__(self, write: Callable[[Any], Any], session: Session, roots: Iterable[Any]) -> None:
+    def __init__(
+        self, write: Callable[[bytes], object], session: Session, roots: Iterable[object]
+    ) -> None:
         self.roots, self._session = list(roots), session
         self._root_numbers = {id(one): at for at, one in numbered_roots(self.roots).items()}
         super().__init__(write, self._root_numbers)
-        self.generators: list[Any] = []
+        self.generators: list[object] = []
         self.has_handles = False
-        self.large_arrays: list[Any] | None = None
+        self.large_arrays: list[object] | None = None
         """A list that collects large arrays for the pool's own pickler, or None to pickle them."""
 
     def reducer_override(self, value: Any) -> Any:
@@ -138,7 +140,7 @@ def _mapped_view(kind: type, path: str, shape: Any, dtype: Any, start: int, stri
 
 
 class _LocalUnpickler(pickle.Unpickler):
-    objects: Mapping[Any, Any]
+    objects: Mapping[Any, object]
 
     def find_class(self, module: str, name: str) -> Any:
         if (module, name) == (__name__, _numbered_object.__name__):
@@ -146,27 +148,29 @@ class _LocalUnpickler(pickle.Unpickler):
         return super().find_class(module, name)
 
 
-def load_local(data: bytes, objects: Mapping[Any, Any]) -> Any:
+def load_local(data: bytes, objects: Mapping[Any, object]) -> Any:
     """Unpickles data from the script or its workers. It must never get what a donor has sent."""
     unpickler = _LocalUnpickler(io.BytesIO(data))
     unpickler.objects = objects
     return unpickler.load()
 
 
-def dump_local(value: Any, numbers: Mapping[int, int], fallback: Any = None) -> bytes:
+def dump_local(
+    value: object, numbers: Mapping[int, int], fallback: type[pickle.Pickler] | None = None
+) -> bytes:
     """Pickles a value. `fallback` is a more capable pickler class for objects without a number."""
     output = io.BytesIO()
-    pickler = LocalPickler(output.write, numbers)
+    pickler: pickle.Pickler = LocalPickler(output.write, numbers)
     if fallback:
         pickler = _with_override(fallback, pickler.reducer_override)(output)
     pickler.dump(value)
     return output.getvalue()
 
 
-def offer_pickler(kind: Any, output: io.BytesIO) -> pickle.Pickler:
+def offer_pickler(kind: type[pickle.Pickler], output: io.BytesIO) -> pickle.Pickler:
     """Returns a pickler of the pool's `kind` that refuses what only one process may load."""
 
-    def refuse_handles(value: Any) -> Any:
+    def refuse_handles(value: object) -> object:
         refuse_shared_state(value)
         if _handle_reducer(type(value)) and not inspect.isroutine(value):
             raise UnsupportedValue("is a handle of this machine")
@@ -174,10 +178,10 @@ def offer_pickler(kind: Any, output: io.BytesIO) -> pickle.Pickler:
             raise UnsupportedValue("is a memory map, which donors cannot write to")
         return NotImplemented
 
-    return _with_override(kind, refuse_handles)(output)  # type: ignore[no-any-return]
+    return _with_override(kind, refuse_handles)(output)
 
 
-def _with_override(kind: Any, override: Callable[[Any], Any]) -> Any:
+def _with_override(kind: Any, override: Callable[[object], object]) -> type[pickle.Pickler]:
     def reducer_override(self: Any, value: Any) -> Any:
         if (reduced := override(value)) is NotImplemented and hasattr(kind, "reducer_override"):
             return kind.reducer_override(self, value)
@@ -186,7 +190,7 @@ def _with_override(kind: Any, override: Callable[[Any], Any]) -> Any:
     return type(kind.__name__, (kind,), {"reducer_override": reducer_override})
 
 
-def find_cloudpickle() -> Any:
+def find_cloudpickle() -> types.ModuleType | None:
     """Returns cloudpickle or dill, if one is installed.
 
     joblib, Dask and multiprocess each bring one, and their own processes accept all that it can

@@ -6,7 +6,7 @@ import collections
 import contextlib
 import types
 from collections.abc import Iterable
-from typing import Any, Callable, NamedTuple
+from typing import Callable, NamedTuple
 
 from lull._base.errors import LullError, held_warnings
 from lull._base.generators import default_generators, generator_digest
@@ -33,7 +33,7 @@ class _Routing(NamedTuple):
     """The route, code and seeds that calls with the same functions and classes share."""
 
     route: Route
-    roots: list[Any]
+    roots: list[object]
     pickled_roots: bytes
     extent: int
     prepared: Prepared | None
@@ -46,16 +46,16 @@ class _Routing(NamedTuple):
 class LocalRequest(Request):
     """One map or submission, whose calls it packs with their code, seeds and saved results."""
 
-    def __init__(self, encoder: CallEncoder, router: Router, *inputs: Iterable[Any]) -> None:
+    def __init__(self, encoder: CallEncoder, router: Router, *inputs: Iterable[object]) -> None:
         super().__init__(encoder, *inputs)
         self._router, self._options = router, encoder.options
         self._routings: dict[tuple[int, ...], _Routing] = {}
-        self._refusals: dict[tuple[Any, ...], str] = {}
+        self._refusals: dict[tuple[object, ...], str] = {}
         """The reasons why bundling has failed, by code. Trying again for each call is slow."""
         self.refusal: LullError | None = None
         """The error with which `resume=` has refused one of this request's calls, if any."""
 
-    def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
+    def declare(self, function: Callable[..., object], is_only: bool = False) -> None:
         """Captures the code and variables of a function that will be called later."""
         # The function's calls will report any error.
         with contextlib.suppress(Exception), self._encoder.encoding:
@@ -132,7 +132,7 @@ class LocalRequest(Request):
             raise
         return saved
 
-    def _copy(self, calls: Calls, write: Callable[[Any], Any]) -> CallPickler:
+    def _copy(self, calls: Calls, write: Callable[[bytes], object]) -> CallPickler:
         moment, session = self._moment, self._receiver.session
         if moment.mapped_generators is None:
             (trial := CallPickler(id, session, ())).dump(calls.function)
@@ -143,7 +143,7 @@ class LocalRequest(Request):
         copier.dump(tuple(calls))
         return copier
 
-    def _routing(self, calls: Calls, roots: list[Any]) -> _Routing:
+    def _routing(self, calls: Calls, roots: list[object]) -> _Routing:
         known = self._routings.get(key := tuple([id(root) for root in roots]))
         if known and not (known.prepared and known.prepared.bundle.job.reads_arguments):
             return known
@@ -175,7 +175,7 @@ class LocalRequest(Request):
         )
         return self._routings[key]
 
-    def _capture(self, calls: Calls, roots: list[Any]) -> tuple[Prepared | None, str]:
+    def _capture(self, calls: Calls, roots: list[object]) -> tuple[Prepared | None, str]:
         """Bundles the code and its variables now, since the script may change them later."""
         code = tuple([getattr(root, "__code__", root) for root in roots if callable(root)])
         if code in self._refusals:
@@ -197,7 +197,7 @@ class LocalRequest(Request):
         bundle.warnings += held
         return self._prepare(bundle, capture), ""
 
-    def _generator_digests(self, roots: list[Any], prepared: Prepared | None) -> dict[int, str]:
+    def _generator_digests(self, roots: list[object], prepared: Prepared | None) -> dict[int, str]:
         variables = prepared.capture.variables if prepared else []
         digests = {id(one): state for v in variables for one, state in v.seen.generators}
         if self._moment.mapped_generators:
@@ -205,5 +205,5 @@ class LocalRequest(Request):
         return digests
 
 
-def _generators_in(roots: list[Any]) -> list[Any]:
+def _generators_in(roots: list[object]) -> list[object]:
     return find_generators(roots, {id(one) for one in default_generators().values()})[0]

@@ -23,6 +23,7 @@ from lull._jobs.request import Prepared
 from lull._local.messages import CodeUpdate, Scope
 from lull._local.pickles import dump_local, find_cloudpickle
 from lull._local.route import Route
+from lull._local.task_executor import TaskExecutor
 from lull._random.discovery import find_generators
 from lull._shipping.call_bundle import CallBundle
 from lull._shipping.logging_config import export_logging
@@ -47,7 +48,7 @@ class Router:
         self,
         encoder: CallEncoder,
         kind: int,
-        open_forks: Callable[[dict[int, Any], int], Any] | None,
+        open_forks: Callable[[dict[int, object], int], TaskExecutor] | None,
     ) -> None:
         self._encoder, self._kind, self._open_forks = encoder, kind, open_forks
         self._initial_state: dict[str, bytes] = {}
@@ -55,7 +56,7 @@ class Router:
         self._has_initial_state = threading.Event()
         self.has_failed_start: Callable[[], bool] = bool
         self._script_names: set[str] | None = None
-        self._check_results: dict[Hashable, tuple[Any, bool]] = {}
+        self._check_results: dict[Hashable, tuple[object, bool]] = {}
         self._routes: weakref.WeakValueDictionary[Hashable, Route] = weakref.WeakValueDictionary()
         self._last_route: Route | None = None
         """The latest route, kept alive so that calls made one at a time can share it."""

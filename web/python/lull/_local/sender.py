@@ -147,9 +147,8 @@ class Sender:
         for batch in _batches([span for span in spans if span.is_awaited]):
             for span in batch:
                 span.workspace, span.on_result = workspace, functools.partial(self._keep, tracker)
-                span.future = CallFuture(
-                    CallGroup(id), functools.partial(self._lose, tracker, span)
-                )  # type: ignore[arg-type]
+                on_end = functools.partial(self._lose, tracker, span)
+                span.future = CallFuture(CallGroup(id), on_end)  # type: ignore[arg-type]
             self._out.update(dict.fromkeys(batch, tracker))
             self._current, is_new = send_calls(key, batch, self._current, is_optional=True)
             self._jobs += [] if self._current in self._jobs else [self._current]

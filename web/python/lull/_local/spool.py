@@ -9,11 +9,13 @@ import pickle
 import tempfile
 import threading
 import weakref
-from typing import Any, Callable
+from typing import Any, Callable, Union
 
 SPOOL_MEMORY_BYTES = 64 * 2**20
 _SPOOLED_BYTES_MIN = 4096
 _SEGMENT_FILE_BYTES = 512 * 2**20
+
+_Block = Callable[[], bytes]
 
 
 class _Segment:
@@ -24,7 +26,7 @@ class _Segment:
         weakref.finalize(self, self._file.close)
         self.size = 0
 
-    def append(self, data: bytes) -> Callable[[], bytes]:
+    def append(self, data: bytes) -> _Block:
         with self._lock:
             offset = self._file.seek(self.size)
             if self._file.write(data) < len(data):
@@ -42,11 +44,11 @@ class Spool:
     """Stores data in memory or in temporary files, as blocks: functions that return the data."""
 
     def __init__(self) -> None:
-        self.blocks: weakref.WeakValueDictionary[bytes, Any] = weakref.WeakValueDictionary()
+        self.blocks: weakref.WeakValueDictionary[bytes, _Block] = weakref.WeakValueDictionary()
         self._segment: Callable[[], _Segment | None] = lambda: None
         self._memory_bytes, self._freed = 0, list[int]()
 
-    def store(self, data: bytes) -> Callable[[], bytes]:
+    def store(self, data: bytes) -> _Block:
         while self._freed:
             self._memory_bytes -= self._freed.pop()
         if self._memory_bytes + len(data) > SPOOL_MEMORY_BYTES:
@@ -63,18 +65,22 @@ class SpooledPickle:
     """A pickle whose large parts wait in a spool. One that is about to be sent needs no `spool`."""
 
     def __init__(self, spool: Spool | None) -> None:
-        self._spool, self._parts = spool, list[Any]()
+        self._spool, self._parts = spool, list[Union[bytes, _Block]]()
 
     def write(self, buffer: Any) -> None:
-        part: Any = buffer if type(buffer) is bytes else pickle.PickleBuffer(buffer).raw().tobytes()
+        part: bytes = (
+            buffer if type(buffer) is bytes else pickle.PickleBuffer(buffer).raw().tobytes()
+        )
         if self._spool and len(part) >= _SPOOLED_BYTES_MIN:
             known = self._spool.blocks.get(digest := hashlib.sha256(part).digest())
-            part = self._spool.blocks[digest] = known or self._spool.store(part)
-        self._parts.append(part)
+            block = self._spool.blocks[digest] = known or self._spool.store(part)
+            self._parts.append(block)
+        else:
+            self._parts.append(part)
 
     def read(self) -> bytes:
-        return b"".join([part if type(part) is bytes else part() for part in self._parts])
+        return b"".join([part if isinstance(part, bytes) else part() for part in self._parts])
 
-    def __reduce__(self) -> Any:
+    def __reduce__(self) -> tuple[type[bytes], tuple[bytes]]:
         """Pickles as plain bytes, so the data is read only when the pool sends it to a worker."""
         return bytes, (self.read(),)

@@ -7,7 +7,7 @@ import functools
 import importlib
 import threading
 from collections.abc import Container, Iterator
-from typing import Any, Callable, NamedTuple
+from typing import TYPE_CHECKING, Any, Callable, NamedTuple
 
 from lull._local.worker import broken_pool
 from lull._local.worker_start import WorkerStart, start_worker
@@ -18,6 +18,9 @@ from lull._local.worker_status import (
     WRITING_RESULT,
     WorkerStatus,
 )
+
+if TYPE_CHECKING:
+    from multiprocessing.process import BaseProcess
 
 _EXIT_SECONDS_MAX = 1
 
@@ -44,7 +47,7 @@ class WorkerSupervisor:
         self._heap = importlib.import_module(f"{type(context).__module__.partition('.')[0]}.heap")
         # It has the error for a dead worker, and cannot be imported once the script is exiting.
         importlib.import_module("concurrent.futures.process")
-        self._statuses: dict[Any, WorkerStatus] = {}
+        self._statuses: dict[BaseProcess, WorkerStatus] = {}
         self._lock = threading.RLock()
         self.before_new_process: Callable[[], None] = lambda: None
         """The function that is called before each process is created."""
@@ -55,7 +58,7 @@ class WorkerSupervisor:
     def __getattr__(self, name: str) -> Any:
         return getattr(self._context, name)
 
-    def Process(self, target: Any, args: tuple[Any, ...]) -> Any:
+    def Process(self, target: Callable[..., object], args: tuple[Any, ...]) -> BaseProcess:
         """Creates a worker for a `Pool` or an executor.
 
         The `args` of both are their two queues, the initializer, its arguments and more.
@@ -69,14 +72,14 @@ class WorkerSupervisor:
             self._queues,
             *args[4:],
         )
-        process = self._context.Process(target=start_worker, args=arguments)
+        process: BaseProcess = self._context.Process(target=start_worker, args=arguments)
         if not self._imports_script:
-            process.start = functools.partial(_start_without_script, process)
+            vars(process)["start"] = functools.partial(_start_without_script, process)
         with self._lock:
             self._statuses[process] = status
         return process
 
-    def replacement(self) -> Any:
+    def replacement(self) -> BaseProcess:
         (process := self.Process(*self._last)).start()
         return process
 

@@ -48,11 +48,11 @@ class Task:
     """
 
     route: Route | None = None
-    objects: Mapping[int, Any] = {}
+    objects: Mapping[int, object] = {}
     """The objects that the task's packed calls and their results name by number."""
     saved: SavedCall | None = None
     group: CallGroup | None = None
-    outcome: tuple[Any, BaseException | None] | None = None
+    outcome: tuple[object, BaseException | None] | None = None
     """The task's value and error, if `resume=` has got them before the pool has."""
     failure: Exception | None = None
     """The error that keeps the task from being sent to a worker."""
@@ -96,12 +96,13 @@ class Task:
         has_roots = own.roots == other.roots or not self.route.scope.streams.generators
         return self.route is running.route and own.extent <= other.extent and has_roots
 
-    def unpack(self, result: PackedResult) -> tuple[Any, BaseException | None]:
+    def unpack(self, result: PackedResult) -> tuple[object, BaseException | None]:
         """Returns the value and the error that the pool is to deliver for a packed result."""
+        value: Any
         value, error = self.outcome or self.load(result)
         return value[0] if self._is_one_item and error is None else value, error
 
-    def load(self, result: PackedResult) -> tuple[Any, BaseException | None]:
+    def load(self, result: PackedResult) -> tuple[object, BaseException | None]:
         try:
             loaded = load_local(result.data, self.objects)
         except Exception as error:

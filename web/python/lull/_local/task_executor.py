@@ -8,11 +8,14 @@ import os
 import sys
 import weakref
 from collections.abc import Container
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from lull._local.messages import PackedResult
 from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
+
+if TYPE_CHECKING:
+    from multiprocessing.process import BaseProcess
 
 _WINDOWS_PROCESSES_MAX = 61
 
@@ -32,7 +35,7 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
         if self.supervisor:
             self.supervisor.kill(tasks)
 
-    def start(self, task: Task) -> concurrent.futures.Future[Any]:
+    def start(self, task: Task) -> concurrent.futures.Future[object]:
         return super().submit(task, *task.body)  # type: ignore[no-any-return]
 
     def __setattr__(self, name: str, value: Any) -> None:
@@ -53,7 +56,7 @@ class _ResultWaiter:
         # A cycle would keep an ended thread and its queues until the next garbage collection.
         self._manager = weakref.proxy(manager)
         self._supervisor, self._unpacks_results = supervisor, unpacks_results
-        self._lost: list[Any] = []
+        self._lost: list[object] = []
         self._standard = type(manager).wait_result_broken_or_wakeup
 
     def __call__(self) -> tuple[Any, bool, Any]:
@@ -96,7 +99,7 @@ class _ResultWaiter:
         return True
 
 
-def _has_ended(process: Any) -> bool:
+def _has_ended(process: BaseProcess) -> bool:
     from multiprocessing.connection import wait
 
     # Its sentinel is ready a moment before it has an exit code.
@@ -107,12 +110,12 @@ def _has_ended(process: Any) -> bool:
 
 def open_task_executor(
     supervisor: WorkerSupervisor, processes: int, is_for_route: bool = False
-) -> Any:
+) -> TaskExecutor:
     """Returns an executor that the user never sees.
 
     One that `is_for_route` leaves its results packed, because its forks work for another pool.
     """
-    executor = _task_executor_class()(processes, supervisor)
+    executor: TaskExecutor = _task_executor_class()(processes, supervisor)
     executor.supervisor, executor.unpacks_results = supervisor, not is_for_route
     # Python 3.9 starts a process only for a call that finds none idle.
     for _ in range(processes if is_for_route else 0):

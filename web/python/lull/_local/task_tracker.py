@@ -14,6 +14,7 @@ from lull._base.errors import LullError
 from lull._local.link import Endpoint, LinkServer
 from lull._local.reporter import Reporter
 from lull._local.task import Task
+from lull._local.task_executor import TaskExecutor
 from lull._local.workload import Workload
 from lull._receiving.receiver import Receiver
 
@@ -26,7 +27,7 @@ class TaskTracker:
     `lock` is `Offers.lock`, and `pickler` is the class that the pool pickles with.
     """
 
-    open_session: Callable[[], contextlib.AbstractContextManager[Any]]
+    open_session: Callable[[], contextlib.AbstractContextManager[object]]
 
     def __init__(
         self,
@@ -50,7 +51,7 @@ class TaskTracker:
         self.on_idle: Callable[[], None] = lambda: None
         self.on_disconnect: Callable[[], None] = lambda: None
         self.has_failure = False
-        self.forks: weakref.WeakSet[Any] = weakref.WeakSet()
+        self.forks: weakref.WeakSet[TaskExecutor] = weakref.WeakSet()
         """The executors that were forked for routes. Each ends with its route or the pool."""
         self._finished = threading.Condition(lock)
         self._server: LinkServer | None = None

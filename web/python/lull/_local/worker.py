@@ -14,7 +14,7 @@ import pickle
 import time
 import types
 from collections.abc import Mapping
-from typing import Any, Callable
+from typing import TYPE_CHECKING, Any, Callable, cast
 
 from lull._base.errors import LullError
 from lull._local.calls import Calls
@@ -30,6 +30,9 @@ from lull._local.worker_status import WorkerStatus
 from lull._local.worker_streams import LocalStreams
 from lull._shipping.pickler import is_importable
 from lull._traces.state import StateReader
+
+if TYPE_CHECKING:
+    from lull._local.worker_session import WorkerSession
 
 # A poll takes about a hundredth of this interval.
 _WORKER_POLL_SECONDS = 0.05
@@ -47,16 +50,19 @@ class PoolWorker:
     `inherited` has the objects of the route for which this process was forked, if it was.
     """
 
+    _script: WorkerSession
+    """The proxy for this worker's session in the script, which `link_to` sets."""
+
     def __init__(
-        self, status: WorkerStatus | None = None, inherited: Mapping[int, Any] | None = None
+        self, status: WorkerStatus | None = None, inherited: Mapping[int, object] | None = None
     ):
         self.status, self._is_forked = status, inherited is not None
         self._code = WorkerCode(inherited or {}, self.run_initializer)
         self._streams: LocalStreams | None = None
         self._reader: StateReader | None = None
-        self._last_function: Any = None
+        self._last_function: object = None
         self._output: ForwardedOutput | None = None
-        self._script: Any = None
+        self._endpoint: Endpoint | None = None
         self._task = self.tasks_run = 0
         self._reply, self._polled_at = PollReply(), time.perf_counter()
         self._unreported_rows, self._unreported_seconds = 0, 0.0
@@ -66,9 +72,10 @@ class PoolWorker:
         """The error of the pool's initializer, with which every task then fails."""
         _workers[os.getpid()] = self
 
-    def link_to(self, endpoint: Endpoint) -> Any:
-        if self._script is None or self._script.endpoint != endpoint:
-            self._script, self._reply = Link(endpoint), PollReply(wants_next_task=True)
+    def link_to(self, endpoint: Endpoint) -> WorkerSession:
+        if self._endpoint != endpoint:
+            self._script = cast("WorkerSession", Link(endpoint))
+            self._endpoint, self._reply = endpoint, PollReply(wants_next_task=True)
             self._code.leave()
         return self._script
 
@@ -83,7 +90,7 @@ class PoolWorker:
             watch_files(self._report_use)
         return self._streams
 
-    def run_initializer(self, initializer: Callable[[], Any]) -> None:
+    def run_initializer(self, initializer: Callable[[], object]) -> None:
         assert self._streams
         self._streams.before_initializer(initializer)
         try:
@@ -91,7 +98,7 @@ class PoolWorker:
         except (Exception, SystemExit) as error:
             raise broken_pool(f"The initializer failed: {error!r}") from error
 
-    def run(self, task: int, *body: Any) -> Any:
+    def run(self, task: int, *body: Any) -> object:
         self.tasks_run += 1
         self._task = task
         try:
@@ -118,8 +125,7 @@ class PoolWorker:
                 self._reader = None
                 code.follow(packed.route, scope, update)
             if code.scope.needs_fork and not self._is_forked:
-                forked: PackedResult = script.run_in_fork(self._task)
-                return forked
+                return script.run_in_fork(self._task)
             if code.scope.resumes and not (is_saving := script.begin_saved(self._task)):
                 return PackedResult()
             result = code.pack_result(self._compute(packed))
@@ -134,7 +140,7 @@ class PoolWorker:
         script.end_saved(result, self._streams.drawn(), take_collected_uses())
         return PackedResult()
 
-    def _compute(self, packed: Packed) -> Any:
+    def _compute(self, packed: Packed) -> object:
         code, streams = self._code, self._streams
         assert streams
         if self.failure:
@@ -150,8 +156,8 @@ class PoolWorker:
         finally:
             streams.end_call()
 
-    def _run_rows(self, calls: Calls, run: Callable[[int, int], list[Any]]) -> Any:
-        values, size, count, streams = list[Any](), 1, len(calls.rows), self._streams
+    def _run_rows(self, calls: Calls, run: Callable[[int, int], list[object]]) -> object:
+        values, size, count, streams = list[object](), 1, len(calls.rows), self._streams
         assert streams
         stop = 0 if self._reply.wants_next_task else count
         if calls.function is not self._last_function:
@@ -173,8 +179,8 @@ class PoolWorker:
         return calls.result(values)
 
     def _poll_for_answer(
-        self, calls: Calls, row: int, run: Callable[[int, int], list[Any]]
-    ) -> list[Any] | None:
+        self, calls: Calls, row: int, run: Callable[[int, int], list[object]]
+    ) -> list[object] | None:
         """Returns the values of the next rows, if a donor's answer has settled them."""
         self._poll(row)
         if not (answer := self._reply.answer):
@@ -184,7 +190,9 @@ class PoolWorker:
         judge = AnswerJudge(self._script, self._task, calls, self._streams)
         return judge.settle(answer, row, self._state_reader(), rerun)
 
-    def _run_slice(self, run: Callable[[int, int], list[Any]], start: int, end: int) -> list[Any]:
+    def _run_slice(
+        self, run: Callable[[int, int], list[object]], start: int, end: int
+    ) -> list[object]:
         streams, began_at, self._reader = self._streams, time.perf_counter(), None
         assert streams
         values = []
@@ -248,7 +256,7 @@ class PoolWorker:
             raise LullError(refusal, "refused")
 
 
-def open_task(task: int, address: str, key: bytes) -> Callable[..., Any]:
+def open_task(task: int, address: str, key: bytes) -> Callable[..., object]:
     """Returns the function that a `Task` unpickles as, and notes the task in the worker's status.
 
     That happens before its calls are unpickled, which may end the process.
@@ -258,13 +266,13 @@ def open_task(task: int, address: str, key: bytes) -> Callable[..., Any]:
     return functools.partial(_run_task, task, Endpoint(address, key))
 
 
-def _run_task(task: int, endpoint: Endpoint, *body: Any) -> Any:
+def _run_task(task: int, endpoint: Endpoint, *body: Any) -> object:
     worker = _workers.get(os.getpid()) or PoolWorker()
     worker.link_to(endpoint)
     return worker.run(task, *body)
 
 
-def _if_named(function: Any) -> Any:
+def _if_named(function: Callable[..., object]) -> object:
     """Returns the function if it can be imported by name, and otherwise None.
 
     Any other function is a copy that came with its task, and must not outlive that.

@@ -11,7 +11,7 @@ import pickle
 import sys
 import time
 import types
-from typing import Any, Callable
+from typing import TYPE_CHECKING, Any, Callable
 
 from lull._base.errors import ItemError, LullError, printable
 from lull._base.modules import is_own_module
@@ -26,6 +26,9 @@ from lull._traces.state import State, StateReader, argument_parts, changed_name
 from lull._traces.watch import Watch
 from lull._values.instances import attributes_of, defines_hook
 
+if TYPE_CHECKING:
+    from lull._local.worker_session import WorkerSession
+
 USE_ANSWER, CHECK_ANSWER, DROP_ANSWER = range(3)
 _UNPICKLING_HOOKS = ("__reduce__", "__reduce_ex__", "__setstate__", "__getnewargs__")
 
@@ -38,12 +41,14 @@ def state_digests(state: State) -> tuple[dict[str, bytes], bytes]:
 class AnswerJudge:
     """Uses, checks or rejects the donors' answers for one task. `script` is the worker's link."""
 
-    def __init__(self, script: Any, task: int, calls: Calls, streams: LocalStreams) -> None:
+    def __init__(
+        self, script: WorkerSession, task: int, calls: Calls, streams: LocalStreams
+    ) -> None:
         self._script, self._task, self._calls, self._streams = script, task, calls, streams
 
     def settle(
-        self, answer: Answer, start: int, reader: StateReader, run: Callable[[], list[Any]]
-    ) -> list[Any] | None:
+        self, answer: Answer, start: int, reader: StateReader, run: Callable[[], list[object]]
+    ) -> list[object] | None:
         """Returns the values of the answer's rows, or None if they have yet to run."""
         part, began_at = self._calls.part(start, answer.end), time.perf_counter()
         try:
@@ -106,8 +111,8 @@ class AnswerJudge:
         donated: Outcome,
         before: State,
         reader: StateReader,
-        run: Callable[[], list[Any]],
-    ) -> list[Any]:
+        run: Callable[[], list[object]],
+    ) -> list[object]:
         """Runs the answer's rows here too, reports any difference, and returns the local values."""
         try:
             with (
@@ -149,7 +154,7 @@ class _PicklingHookFinder(pickle.Pickler):
     def __init__(self) -> None:
         super().__init__(types.SimpleNamespace(write=len))
 
-    def reducer_override(self, value: Any) -> Any:
+    def reducer_override(self, value: object) -> Any:
         kind = type(value)
         if issubclass(kind, (type, types.FunctionType)):
             return NotImplemented if value is int else (int, ())

@@ -8,8 +8,8 @@ import pickle
 import sys
 import traceback
 import types
-from collections.abc import Mapping
-from typing import Any, Callable
+from collections.abc import Mapping, Sequence
+from typing import Any, Callable, cast
 
 from lull._base.errors import LullError, is_lull_module
 from lull._checking.cross_check import LocalTask
@@ -30,19 +30,21 @@ class WorkerCode:
 
     scope: Scope
 
-    def __init__(self, inherited: Mapping[int, Any], initialize: Callable[[Any], None]) -> None:
+    def __init__(
+        self, inherited: Mapping[int, object], initialize: Callable[[Callable[[], object]], None]
+    ) -> None:
         self._inherited, self._initialize = inherited, initialize
         self._loader = NativeLoader()
         self._changes = ChangedVariables(self._loader)
-        self._known: Mapping[int, Any] = {}
+        self._known: Mapping[int, object] = {}
         self._route = self._extent = 0
         self._roots_pickle: bytes | None = None
         self._load_error: Exception | None = None
-        self.roots: dict[int, Any] = {}
-        self._objects: dict[int, Any] = {}
+        self.roots: dict[int, object] = {}
+        self._objects: dict[int, object] = {}
 
     @property
-    def others(self) -> list[Any]:
+    def others(self) -> list[object]:
         return list(self._known.values())
 
     def lacks(self, packed: Packed) -> bool:
@@ -83,7 +85,7 @@ class WorkerCode:
         }
         return Calls(*load_local(packed.calls, collections.ChainMap[Any, Any](arrays, objects)))
 
-    def runner(self, calls: Calls) -> Callable[[int, int], list[Any]]:
+    def runner(self, calls: Calls) -> Callable[[int, int], list[object]]:
         """Returns a `calls.run` that also supplies the `task` parameter and awaits coroutines."""
         if not calls.is_chunk:
             rows = [
@@ -97,7 +99,7 @@ class WorkerCode:
             assert calls.shape in (MAP_CHUNK, STARMAP_CHUNK)
             return calls._replace(function=functools.partial(_caught, calls.function)).run
 
-        def run(start: int, end: int) -> list[Any]:
+        def run(start: int, end: int) -> list[object]:
             values = calls.run(start, end)
             is_async = types.CoroutineType in map(type, values)
             return [_awaited(value) for value in values] if is_async else values
@@ -127,7 +129,7 @@ class WorkerCode:
                 self._dump(LullError(f"{error!r} cannot be returned: {failure}")), text
             )
 
-    def _dump(self, value: Any) -> bytes:
+    def _dump(self, value: object) -> bytes:
         numbers = self._numbers if self._roots_pickle else {}
         try:
             return dump_local(value, numbers)
@@ -155,20 +157,22 @@ class WorkerCode:
         self._extent = code.extent
 
 
-def _with_task(function: Any, args: Any, kwargs: Any) -> Any:
+def _with_task(
+    function: Callable[..., object], args: Sequence[object], kwargs: Mapping[str, object]
+) -> Callable[..., object]:
     if lacks_task(function, args, kwargs):
         function = functools.partial(function, task=LocalTask(0, None))
-    return with_item_task(function, args, LocalTask)
+    return cast("Callable[..., object]", with_item_task(function, args, LocalTask))
 
 
-def _caught(function: Any, *args: Any) -> Any:
+def _caught(function: Callable[..., object], *args: object) -> object:
     try:
         return _awaited(function(*args))
     except Exception as error:
         return RowFailure(type(error).__name__, str(error), _own_traceback())
 
 
-def _awaited(value: Any) -> Any:
+def _awaited(value: object) -> object:
     if type(value) is not types.CoroutineType:
         return value
     import asyncio

@@ -8,7 +8,6 @@ import os
 import pickle
 import time
 from collections.abc import Iterator
-from typing import Any
 
 from lull._base.errors import LullError, held_warnings
 from lull._base.generators import is_generator
@@ -73,7 +72,7 @@ def _ordered_parts(
     order: EncodingOrder, code: WorkerCode
 ) -> Iterator[tuple[Calls, PackedKeys | None, int]]:
     stream = io.BytesIO(order.calls)
-    unpickler, unpacked = pickle.Unpickler(stream), dict[int, Any]()
+    unpickler, unpacked = pickle.Unpickler(stream), dict[int, Calls]()
     while stream.tell() < len(order.calls):
         body, start, end = unpickler.load()
         if type(body) is Packed:

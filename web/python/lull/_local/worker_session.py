@@ -6,6 +6,7 @@ import contextlib
 import os
 import threading
 from collections.abc import Collection, Iterable
+from typing import cast
 
 from lull._local.messages import (
     Answer,
@@ -172,9 +173,8 @@ class WorkerSession:
     def run_in_fork(self, id: int) -> PackedResult:
         """Runs the task in the forks of its route, while the pool's own worker waits."""
         task = self._task(id)
-        assert task.route
-        result: PackedResult = task.route.forks.start(task).result()
-        return result
+        assert task.route and task.route.forks
+        return cast(PackedResult, task.route.forks.start(task).result())
 
     def begin_saved(self, id: int) -> bool:
         """Replays a task that `resume=` has saved, or returns True if the worker must run it."""

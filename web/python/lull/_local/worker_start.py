@@ -29,9 +29,9 @@ class WorkerStart(NamedTuple):
     """Whether the pool has all of Lull's layers, as `Options.is_explicit` says."""
     has_streams: bool
     resumes: bool
-    initializer: Callable[..., Any] | bytes | None
+    initializer: Callable[..., object] | bytes | None
     """The pool's initializer. If a worker cannot unpickle it, the code's bundle brings it."""
-    initargs: tuple[Any, ...]
+    initargs: tuple[object, ...]
     endpoint: Endpoint | None = None
     """The server to which the worker reports the variables that it starts with, if any."""
     tasks_max: int | None = None
@@ -39,11 +39,15 @@ class WorkerStart(NamedTuple):
     variables: Mapping[str, str] = {}
     """The environment variables to set in the worker."""
     script_file: str | None = None
-    inherited: Mapping[int, Any] | None = None
+    inherited: Mapping[int, object] | None = None
 
 
 def start_worker(
-    start: WorkerStart, status: WorkerStatus, loop: Any, queues: Any, *more: Any
+    start: WorkerStart,
+    status: WorkerStatus,
+    loop: Callable[..., object],
+    queues: Any,
+    *more: object,
 ) -> None:
     """Sets a worker up, and runs `loop`, the standard pool's main function for workers.
 

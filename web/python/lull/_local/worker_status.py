@@ -6,6 +6,8 @@ The standard pools cannot tell which task a dead worker had, or whether it held 
 from __future__ import annotations
 
 import functools
+import io
+import types
 from typing import Any, Callable
 
 STARTING, WORKING, AWAITING_TASK, READING_TASK, WRITING_RESULT = range(5)
@@ -15,7 +17,7 @@ _PHASE_FIELD, _TASK_FIELD = range(2)
 class WorkerStatus:
     """One worker's phase and task. `heap` is `multiprocessing.heap` or `multiprocess.heap`."""
 
-    def __init__(self, heap: Any) -> None:
+    def __init__(self, heap: types.ModuleType) -> None:
         self._buffer = heap.BufferWrapper(16)
         self._buffer.create_memoryview()[:] = bytes(16)
 
@@ -45,7 +47,7 @@ class WorkerStatus:
     def claim(self, task: int) -> None:
         self._fields[_TASK_FIELD] = task
 
-    def _read_noting(self, read: Callable[[int], Any], size: int) -> Any:
+    def _read_noting(self, read: Callable[[int], io.BytesIO], size: int) -> io.BytesIO:
         data = read(size)
         self._fields[_PHASE_FIELD] = READING_TASK
         return data
@@ -54,7 +56,9 @@ class WorkerStatus:
 class _NotingLock:
     """Wraps a queue's lock, and shows `phase` in the worker's status while the lock is held."""
 
-    def __init__(self, lock: Any, fields: Any, phase: int, before: Callable[[], object]) -> None:
+    def __init__(
+        self, lock: Any, fields: memoryview, phase: int, before: Callable[[], object]
+    ) -> None:
         self._lock, self._fields, self._phase, self._before = lock, fields, phase, before
 
     def __enter__(self) -> None:

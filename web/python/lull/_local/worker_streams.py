@@ -71,7 +71,7 @@ class LocalStreams:
         self._calls = CallStreams(self._entropy, announce)
         self._watch.on_seeding = self._calls.on_seeding
         self._watch.on_numpy_import = self._seed_late_numpy
-        self._scope, self._managed = StreamScope([], {}), list[Any]()
+        self._scope, self._managed = StreamScope([], {}), list[object]()
         self._older: set[int] | None = None
         self._is_first_call = True
         self._checked_keys: RowKeys | None = None
@@ -85,11 +85,11 @@ class LocalStreams:
         """The number of the current chunk's rows that have keys. Without streams, it is 0."""
         return self._calls.rows
 
-    def before_initializer(self, initializer: Any) -> None:
+    def before_initializer(self, initializer: Callable[[], object]) -> None:
         if self.has_streams:
             self._older = {id(one) for one in find_generators([initializer], ())[0]}
 
-    def enter(self, scope: StreamScope, roots: dict[int, Any], others: Iterable[Any]) -> None:
+    def enter(self, scope: StreamScope, roots: dict[int, object], others: Iterable[object]) -> None:
         """Finds the generators that streams must seed, whenever the function or scope changes."""
         if scope.uses_numpy or "numpy" in sys.modules:
             with contextlib.suppress(ImportError):
@@ -97,7 +97,7 @@ class LocalStreams:
         self._scope = scope
         if scope.has_seed:
             self._entropy.replace_urandom()
-        shared: list[Any] = []
+        shared: list[object] = []
         # A fork has all of the script's data, which takes long to search.
         if scope.generators or self._older is not None:
             defaults = {id(one) for one in default_generators().values()}
