@@ -1,5 +1,6 @@
 """With local=True, it does not matter whether a call ran here or on a donor."""
 
+import collections
 import logging
 import pathlib
 import random
@@ -284,6 +285,39 @@ def test_an_answer_is_dropped_if_the_worker_has_changed_since(open_gateway, scri
     with pool(local=True, processes=1, cross_check=False) as map:
         assert map(main.respond, range(6)) == [0, 1, 200, 300, 400, 500]
     assert "another value of dose" in capsys.readouterr().err
+
+
+def test_the_debug_log_says_why_each_call_ran_where_it_did(open_gateway, script, monkeypatch):
+    source = """
+        import logging, multiprocessing, sys
+        logging.basicConfig(level=logging.DEBUG)
+        def work(n):
+            assert n != 5 or sys.platform != "emscripten", "no five"
+            return n
+        if __name__ == "__main__":
+            with multiprocessing.Pool(1) as pool: pool.map(work, range(9), 1)
+    """
+    script("", {"calls.py": source})
+    command = [sys.executable, pathlib.Path(__file__).with_name("eager_donors.py"), "9", "calls.py"]
+
+    def log():
+        notices = subprocess.run(command, capture_output=True, text=True, check=True).stderr
+        return re.findall(r"work\(\) calls (.*?): (.*)", notices)
+
+    monkeypatch.delenv("LULL_DEBUG", raising=False)
+    assert not log()
+    monkeypatch.setenv("LULL_DEBUG", "1")
+    outcomes = collections.defaultdict(list)
+    for ranges, text in log():
+        for first, last in re.findall(r"(\d+)-?(\d*)", ranges):
+            outcomes[text.partition(". ")[0]] += range(int(first), int(last or first) + 1)
+    assert {text: sorted(calls) for text, calls in outcomes.items()} == {
+        "ran here": [0, 1, 2],
+        "offered to donors": [3, 4, 5, 6, 7, 8],
+        "ran here to check a donor's result": [3],
+        "ran here, rejecting a donor's result": [5],
+        "used a donor's result": [4, 6, 7, 8],
+    }
 
 
 def test_a_missing_file_counts_for_the_calls_that_got_it_from_a_cache(open_gateway, script, capsys):

@@ -61,7 +61,12 @@ class LocalSide(CallEncoder):
             # A mistyped path raises here.
             _ = self._session.files
         self.tracker = tracker = TaskTracker(
-            self.receiver, setup.processes or 1, self._reporter, self._offers.lock, pickler
+            self.receiver,
+            setup.processes or 1,
+            self._reporter,
+            self._offers.lock,
+            pickler,
+            self._offers.log,
         )
         self._kind, can_fork = _kind_of_workers(setup.context, options), _can_fork(setup)
         self._session.local_limits = LocalLimits(can_fork)
@@ -233,6 +238,8 @@ def end_side(side: LocalSide) -> None:
 
 def _finish_future(tracker: TaskTracker, task: Task, future: Future[Any]) -> None:
     tracker.note_error(future._exception)
+    if future.cancelled():
+        tracker.advance(task, task.rows, "cancelled")
     tracker.finish(task)
 
 

@@ -12,6 +12,7 @@ from collections.abc import Hashable
 from typing import Any, Callable
 
 from lull._checking.sample_check import function_key
+from lull._local.call_log import CallLog
 from lull._local.calls import Calls
 from lull._local.choice import spans_for_donors
 from lull._local.messages import EncodedCalls, EncodingOrder
@@ -39,6 +40,8 @@ _SPANS_OUT_MAX = 4096
 _ANSWER_BYTES_MAX = 256 * 2**20
 _JUDGING_SECONDS_TOLERATED = 0.05
 _ENCODING_SECONDS_MIN = 0.2
+_TOO_QUICK = "Its calls are too quick for the size of their data."
+_FILES_TOO_LARGE = "The work was too short to repay sending its shared files."
 
 
 class Offers:
@@ -47,7 +50,7 @@ class Offers:
     def __init__(self) -> None:
         self.lock = threading.RLock()
         """The lock that guards the accounts, the sender's state and the tasks of all pools."""
-        self.payoff = Payoff()
+        self.payoff, self.log = Payoff(), CallLog(self.lock)
         self.sender = Sender(self.lock, self.payoff, self.keep_local, self.note_failure)
         self._workloads: dict[Hashable, Workload] = {}
         self._encoding: set[Workload] = set()
@@ -116,6 +119,7 @@ class Offers:
                 if span.start >= span.task.next_row and not workload.is_local:
                     span.task.spans[span.start] = span
                     tracker.span_count += 1
+                    self.log.note_offer(span)
             workload.was_offered, workload.argument_bytes = True, size / rows
             cost = encoded.seconds + len(items) * sending_cost(
                 rows // len(items), size / len(items)
@@ -130,6 +134,7 @@ class Offers:
             rows, workload = span.end - span.start, span.task.workload
             seconds = rows * workload.seconds_per_row
             span.is_used = True
+            self.log.note_outcome(span.task, span.start, "used a donor's result")
             workload.used_rows += rows
             workload.used_since_check += 1
             tracker.reporter.donated += rows
@@ -154,9 +159,11 @@ class Offers:
         """Withdraws a function's calls from donors, pauses its offers, and tells the user why."""
         with self.lock:
             workload.pause()
+            workload.local_reason = reason
             tracker.wants_more = False
             for task in tracker.tasks.values():
                 if task.workload is workload:
+                    self.log.note_withdrawal(task, reason)
                     tracker.drop_spans(task, task.rows)
                     task.offered_from, task.probes = task.rows, ()
             self.sender.retire_job()
@@ -170,7 +177,7 @@ class Offers:
         size = rows_per_item(workload.seconds_per_row) if current.is_divisible else 1
         cost = sending_cost(size, size * (workload.argument_bytes + workload.result_bytes))
         if not is_worth_sending(size * workload.seconds_per_row, cost):
-            reporter.reason = "Its calls are too quick for the size of their data."
+            reporter.reason = workload.local_reason = _TOO_QUICK
             return []
         waiting = tracker.waiting_rows[workload] * workload.seconds_per_row
         upload = _upload_cost(tracker)
@@ -179,18 +186,21 @@ class Offers:
         self.is_due |= is_due
         tracker.wants_more = is_due or not current.is_announced
         if not is_due:
+            workload.local_reason = "The expected work was too short to repay asking donors."
             if upload > start / 2:
-                reporter.reason = "The work was too short to repay sending its shared files."
+                reporter.reason = workload.local_reason = _FILES_TOO_LARGE
             return []
         if current.local_reason:
             reporter.explain(workload.name, current.local_reason)
             return []
+        workload.local_reason = "Donors had enough calls, or sending more would cost too much."
         count = int(min(payoff.allowance(waiting) / cost, _SPANS_OUT_MAX - tracker.span_count))
         # Each order has a cost of its own, so it waits until it is worth making.
         if self.sender.answer_bytes > _ANSWER_BYTES_MAX or count <= self.sender.pending / 2:
             return []
         if self.sender.pending > tracker.waiting_rows[workload] / size * 2 / 3:
             return []
+        workload.local_reason = "Local workers came first, since donors begin at the queue's end."
         spans = list(itertools.islice(spans_for_donors(tracker, current, size), count))
         if not (spans or workload.was_offered or reporter.has_asked):
             reporter.reason = "Too little work was waiting at any one time. Submit more at once."

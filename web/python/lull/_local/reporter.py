@@ -98,7 +98,7 @@ class Reporter:
 
     def _for_user(self, reason: str) -> str:
         """Rewords a reason so that its remedy exists for the way in which Lull was started."""
-        line = _first_line(reason)
+        line = first_line_of(reason)
         for general, local in _LOCAL_ADVICE.items():
             line = line.replace(general, local)
         if self._is_launched:
@@ -108,7 +108,7 @@ class Reporter:
         return line + self.seed_remedy * ("random generator" in line)
 
 
-def _first_line(text: str) -> str:
+def first_line_of(text: str) -> str:
     """Returns a text's first line, without a last sentence that only leads to the next lines."""
     line = text.strip().partition("\n")[0]
     if line.endswith(":") and ". " in line:

@@ -186,6 +186,7 @@ class Sender:
                 self._fail(tracker, span, str(future.exception()))
 
     def _fail(self, tracker: TaskTracker, span: Span, reason: str) -> None:
+        tracker.log.note_outcome(span.task, span.start, "ran here after failing on donors", reason)
         del span.task.spans[span.start]
         tracker.span_count -= 1
         self._on_failure(tracker, span.task.workload, reason)

@@ -11,6 +11,7 @@ from collections.abc import Container, Iterable, Iterator
 from typing import Any, Callable
 
 from lull._base.errors import LullError
+from lull._local.call_log import CallLog
 from lull._local.link import Endpoint, LinkServer
 from lull._local.reporter import Reporter
 from lull._local.task import Task
@@ -36,9 +37,11 @@ class TaskTracker:
         reporter: Reporter,
         lock: threading.RLock,
         pickler: Any,
+        log: CallLog,
     ) -> None:
         self.receiver, self.session, self.processes = receiver, receiver.session, processes
         self.reporter, self.lock, self.pickler = reporter, lock, pickler
+        self.log = log
         self.tasks: dict[int, Task] = {}
         """The unfinished tasks by their ids, in the order of their submission."""
         self.waiting_rows: collections.Counter[Workload] = collections.Counter()
@@ -76,6 +79,7 @@ class TaskTracker:
             task.endpoint, self.tasks[task.id] = self.endpoint, task
             self.waiting_rows[task.workload] += task.rows
             self.reporter.submitted += task.rows
+            self.log.add(task)
             if task.group and task.group.is_interrupted:
                 self._mark_cancelled([task])
         return task
@@ -93,10 +97,14 @@ class TaskTracker:
         finally:
             self._announce(workload, -rows)
 
-    def advance(self, task: Task, row: int) -> None:
-        """Notes that the task's rows before `row` have begun, and so need no donor any more."""
+    def advance(self, task: Task, row: int, outcome: str = "") -> None:
+        """Notes that the task's rows before `row` have begun, and so need no donor any more.
+
+        If they will not run at all, `outcome` tells the log why.
+        """
         with self.lock:
             if row > task.next_row:
+                self.log.advance(task, row, outcome)
                 self.waiting_rows[task.workload] -= row - task.next_row
                 self.reporter.finished += row - task.next_row
                 task.next_row = row
@@ -121,7 +129,7 @@ class TaskTracker:
         with self.lock:
             if self.tasks.pop(task.id, None) is None:
                 return
-            self.advance(task, task.rows)
+            self.advance(task, task.rows, _outcome_without_running(task))
             self.cancelled_count -= task.is_cancelled
             # A future that the script keeps must not keep the arguments alive.
             if task.route and task.route.forks:
@@ -182,6 +190,7 @@ class TaskTracker:
             server.close()
         for task in abandoned:
             self.finish(task)
+        self.log.flush()
 
     def _mark_cancelled(self, tasks: list[Task]) -> None:
         for task in tasks:
@@ -199,3 +208,12 @@ class TaskTracker:
             self.session.files.begin_stage()
         if self.session.options.has_bar:
             self.reporter.begin_bar()
+
+
+def _outcome_without_running(task: Task) -> str:
+    """Returns what the log says of a finished task whose calls did not run, and otherwise ""."""
+    if task.is_cancelled:
+        return "cancelled"
+    if task.failure:
+        return "failed before reaching a worker"
+    return "replayed by resume=" if task.saved and task.saved.is_saved else ""

@@ -98,6 +98,7 @@ class WorkerSession:
     def refuse(self, id: int, start: int, reason: str) -> None:
         """Notes that the worker cannot use the answer that begins at row `start`."""
         task = self._task(id)
+        self._tracker.log.note_outcome(task, start, "ran here, rejecting a donor's result", reason)
         self._tracker.advance(task, start + 1)
         self._offers.note_failure(self._tracker, task.workload, reason)
 
@@ -118,6 +119,7 @@ class WorkerSession:
                 self.refuse(id, start, str(refusal))
                 return DROP_ANSWER
             if task.workload.needs_check and self._tracker.session.options.verifies_donors:
+                self._tracker.log.note_outcome(task, start, "ran here to check a donor's result")
                 self._tracker.advance(task, span.end)
                 return CHECK_ANSWER
             if task.saved:

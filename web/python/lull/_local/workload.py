@@ -20,6 +20,8 @@ class Workload:
 
     def __init__(self, name: str) -> None:
         self.name = name
+        self.local_reason = "Lull was still timing the first calls."
+        """The latest reason why some of the calls were not offered to donors."""
         self.seconds = 0.0
         """The time that local workers have spent on the function."""
         self.argument_bytes = self.result_bytes = 0.0

@@ -17,7 +17,8 @@ def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[s
     """
     config: dict[str, Any] = {"formatters": {}, "handlers": {}, "loggers": {}}
     for name, logger in {"": logging.root, **logging.root.manager.loggerDict}.items():
-        if isinstance(logger, logging.Logger):
+        # `LULL_DEBUG` must change neither a job's code nor a key of `resume=`.
+        if isinstance(logger, logging.Logger) and name != "lull":
             keys = []
             for handler in logger.handlers:
                 if isinstance(handler, logging.NullHandler):
