@@ -30,10 +30,13 @@ export interface MachineInfo {
   readonly itemMs: number | null;
   /**
    * The machine's speed on its latest job, relative to the median machine. It is null until this
-   * machine and another have done eight items.
+   * machine and another have done enough items.
    */
   readonly speed: number | null;
-  /** Whether the machine's speed is 0.5 or less, on a job that it is still computing. */
+  /**
+   * Whether the machine's speed is 0.5 or less, on a job that it is still computing. Before its
+   * eighth item, the limit is 0.4.
+   */
   readonly isSlow: boolean;
 }
 

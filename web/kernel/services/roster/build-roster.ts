@@ -30,8 +30,21 @@ export interface OpenedListing extends Pick<Listing, 'totals' | 'groups'> {
 const slowSpeed = 0.5;
 /** The mean of fewer items may say more about those items than about the machine. */
 const comparedItemsMin = 8;
+/**
+ * A slow machine is the last to have that many, so a few items count too if they took this long.
+ * Their mean varies more by chance, so it must be further from the usual one to be called slow.
+ */
+const fewItems = { itemsMin: 3, msMin: 20_000, slowSpeed: 0.4 };
 /** Below this, an item's time is mostly the clock's coarseness. */
 const itemMsMin = 0.05;
+
+type ReportedTime = NonNullable<StatusReport['itemTime']>;
+
+const hasManyItems = ({ items }: ReportedTime) => items >= comparedItemsMin;
+
+const isComparable = (time: ReportedTime) =>
+  hasManyItems(time) ||
+  (time.items >= fewItems.itemsMin && time.items * time.itemMs >= fewItems.msMin);
 
 const observedOf = ({ isSilent, report }: ListedTab): ObservedPeer => ({
   status: isSilent ? 'suspect' : 'alive',
@@ -67,17 +80,27 @@ export function rosterOf({ totals, groups, tabs }: OpenedListing, self: PeerId):
  * machines can be slow.
  */
 function usualItemTimes(tabs: readonly ListedTab[]): Map<string, number> {
-  const itemTimes = tabs
-    .flatMap(({ report }) => report?.itemTime ?? [])
-    .filter(({ items }) => items >= comparedItemsMin);
+  const itemTimes = tabs.flatMap(({ report }) => report?.itemTime ?? []).filter(isComparable);
   return new Map(
     [...groupBy(itemTimes, ({ job }) => job)]
-      .filter(([, ofJob]) => ofJob.length > 1)
+      .filter(([, ofJob]) => ofJob.length > 1 && ofJob.some(hasManyItems))
       .map(([job, ofJob]) => [
         job,
         ofJob.map(({ itemMs }) => itemMs).toSorted((a, b) => a - b)[(ofJob.length - 1) >> 1]!,
       ]),
   );
+}
+
+function speedOf(
+  time: ReportedTime | null,
+  usualMs: ReadonlyMap<string, number>,
+): Pick<RosterMachine, 'speed' | 'isSlow'> {
+  const usual = time === null ? undefined : usualMs.get(time.job);
+  if (time === null || usual === undefined || !isComparable(time))
+    return { speed: null, isSlow: false };
+  const speed = Math.max(usual, itemMsMin) / Math.max(time.itemMs, itemMsMin);
+  const limit = hasManyItems(time) ? slowSpeed : fewItems.slowSpeed;
+  return { speed, isSlow: time.isCurrent && speed <= limit };
 }
 
 function lineOf(
@@ -89,12 +112,7 @@ function lineOf(
   const observed = observedOf(tab);
   const state = peerStateOf(observed);
   const { donors, cores, busy } = groupStatsOf([observed], 0);
-  const itemTime = report?.itemTime;
-  const usual = itemTime && usualMs.get(itemTime.job);
-  const speed =
-    itemTime && typeof usual === 'number' && itemTime.items >= comparedItemsMin
-      ? Math.max(usual, itemMsMin) / Math.max(itemTime.itemMs, itemMsMin)
-      : null;
+  const itemTime = report?.itemTime ?? null;
   return {
     identity,
     peer,
@@ -115,8 +133,7 @@ function lineOf(
     busy,
     items: report?.items ?? 0,
     itemMs: itemTime?.itemMs ?? null,
-    speed,
-    isSlow: speed !== null && speed <= slowSpeed && itemTime!.isCurrent,
+    ...speedOf(itemTime, usualMs),
   };
 }
 
