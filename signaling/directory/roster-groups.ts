@@ -43,7 +43,7 @@ export function surveyOf(announced: readonly RosterGroup[]): NetworkSurvey {
   const tabs = groups.flatMap((group) => group.tabs);
   const totals = {
     machines: machinesOf(tabs).length,
-    groups: groups.filter(({ isDormant }) => !isDormant).length,
+    groups: groups.length,
     ...sumOfStats(groups.map(({ stats }) => stats)),
   };
   return { groups, totals, isListedWhole: tabs.length <= listedTabsMax };

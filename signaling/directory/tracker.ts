@@ -357,11 +357,12 @@ export class Tracker {
     const { roster } = this.host;
     const name = dormantNetworkOf(network);
     const statsOf = ({ peer }: MachineTab) => this.#clients.get(peer)?.stats?.value ?? null;
-    return roster.groupsOf(name).map((group) => {
+    return roster.groupsOf(name).flatMap((group) => {
       const tabs = roster
         .membersOf(name, group)
         .filter((tab) => statsOf(tab)?.donors === 1)
         .map((tab) => ({ ...tab, isDormant: true }));
+      if (tabs.length === 0) return [];
       const { cores } = sumOfStats(tabs.map(statsOf));
       const stats = {
         donors: tabs.length,

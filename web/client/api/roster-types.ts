@@ -54,7 +54,7 @@ export interface Roster {
     readonly group: string;
     readonly name: string;
     readonly tabs: number;
-    /** Whether the group holds dormant donors. Such a group does not count in `totals.groups`. */
+    /** Whether the group holds dormant donors, which have no links with each other. */
     readonly isDormant: boolean;
     /** Whether the group's machines are in `machines`. */
     readonly isListed: boolean;

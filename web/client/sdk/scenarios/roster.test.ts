@@ -100,12 +100,20 @@ test('dormant donors count and stay dormant, and a dormant visitor is not listed
   const isDormant = async ({ kernel }: Tab) =>
     unwrap(await net.settle(membershipClient.getView(kernel.bus))).body.signaling === 'dormant';
   for (let polls = 0; polls < 10; polls++) {
-    const { totals, machines } = await rosterOf(net);
-    expect(totals).toEqual({ machines: 3, donors: 2, cores: 2, busy: 0, groups: 1, jobs: 0 });
+    const { totals, groups, machines } = await rosterOf(net);
+    expect(totals).toEqual({ machines: 3, donors: 2, cores: 2, busy: 0, groups: 3, jobs: 0 });
+    expect(groups).toHaveLength(totals.groups);
     expect(machines.slice(1)).toMatchObject(Array(2).fill({ state: 'idle', isDormant: true }));
     await net.clock.advance(2_000);
   }
   for (const tab of net.tabs.slice(1)) expect(await isDormant(tab)).toBe(true);
+});
+
+test('dormant visitors make no group', async () => {
+  const start = (tab: number) => ({ mayGoDormant: tab > 0 });
+  const net = await TestNetwork.open('visitors', { groups: 1, size: 2, viewers: 2, start });
+  await net.clock.advance(120_000);
+  expect(await rosterOf(net)).toMatchObject({ totals: { groups: 1 }, groups: [{ tabs: 1 }] });
 });
 
 test('reports flow only while somebody looks', async () => {
