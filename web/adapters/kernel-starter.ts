@@ -116,7 +116,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
     const canDial = hasWebRtc && (!relayOnly || site.hasTurn);
     return canDial ? fallbackTransport(direct, relayed, clock) : relayed;
   };
-  const contribution = { parts: 0, items: 0, cpuMs: 0 };
+  const contribution = { parts: 0, items: 0, failed: 0, cpuMs: 0 };
   const carried = new WeakSet<Storage>();
   return async (storage, profileRole, before) => {
     // Only once, however often the start is retried, because counters are added to the stored ones.

@@ -449,6 +449,8 @@ export interface OperatorClient {
 export interface Contribution {
   parts: number;
   items: number;
+  /** The number of those items that failed. */
+  failed: number;
   cpuMs: number;
 }
 

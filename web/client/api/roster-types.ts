@@ -24,7 +24,7 @@ export interface MachineInfo {
   /** `cores` counts the cores that may compute now, and `busy` those of them that do. */
   readonly cores: number;
   readonly busy: number;
-  /** The number of items that the machine has computed since its tab was opened. */
+  /** The number of items that the machine has computed without error since its tab was opened. */
   readonly items: number;
   /** The mean time of the machine's latest items. */
   readonly itemMs: number | null;

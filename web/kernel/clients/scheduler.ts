@@ -5,6 +5,7 @@ import { createClient } from './create-client.ts';
 export const schedulerClient = createClient(schedulerContract, {
   queueFirstParts: ['jobs', 'submit'],
   listReceipts: ['receipts', 'query'],
+  getState: ['state', 'get'],
   setTeam: ['team', 'replace'],
   allocate: ['allocations', 'update'],
   getTail: ['tails', 'get'],

@@ -109,6 +109,7 @@ describe('a donor', () => {
     const { cpuMs, partsDone: parts, ...state } = await ann.state();
     expect(state).toEqual({
       itemsDone: 3_000,
+      itemsFailed: 0,
       claimed: 0,
       running: 0,
       waitingFor: 'No job is waiting.',

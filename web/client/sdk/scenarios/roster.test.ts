@@ -92,6 +92,18 @@ test('a donor that becomes six times slower is named within 30 s, and no other i
   expect(await secondsUntil(net, slow, (line) => !line!.isSlow)).toBeLessThan(90);
 });
 
+test('failed items are not done, and give no speed', async () => {
+  const script = (index: number) => (index < 3 ? { ms: 30, error: 'No.' } : { ms: 500, value: 0 });
+  const net = await TestNetwork.open('failures', { groups: 1, size: 2, script });
+  const donorAfter = async (items: number) => {
+    await net.settle((await net.map(items)).done);
+    await net.clock.advance(watchLeaseMs);
+    return (await rosterOf(net)).machines[1];
+  };
+  expect(await donorAfter(3)).toMatchObject({ items: 0, itemMs: null });
+  expect(await donorAfter(5)).toMatchObject({ items: 2, itemMs: 500 });
+});
+
 test('dormant donors count and stay dormant, and a dormant visitor is not listed', async () => {
   const start = (tab: number) => ({ mayGoDormant: tab > 0 });
   const net = await TestNetwork.open('dormant', { groups: 2, size: 2, viewers: 2, start });

@@ -28,7 +28,7 @@ export const statusReportSchema = v.object({
   /** The kind of browser, or '' outside a browser. */
   browser: text(20),
   offer: v.nullable(v.pick(offerSchema, ['state', 'reason', 'sandbox'])),
-  /** The number of items that the tab has committed since it was opened. */
+  /** The number of items that the tab has computed without error since it was opened. */
   items: natural,
   /** The mean time of the latest `items` of the job that the tab computed last. */
   itemTime: v.nullable(

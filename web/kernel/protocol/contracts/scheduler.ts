@@ -246,6 +246,8 @@ export const schedulerContract = contract({
           running: natural,
           partsDone: natural,
           itemsDone: natural,
+          /** These are among `itemsDone`. */
+          itemsFailed: natural,
           cpuMs: amount,
           waitingFor: text(200),
         }),

@@ -3,6 +3,7 @@ import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
 import type { ItemTime } from '../../protocol/contracts/executor.ts';
+import type { SandboxResults } from '../../protocol/sandbox/sandbox-types.ts';
 
 // The mean covers at least this time and this many items, so it follows a change within seconds,
 // but not a single item.
@@ -26,7 +27,12 @@ export class ItemTimeMeter {
 
   constructor(private readonly clock: Pick<Clock, 'now'>) {}
 
-  record(job: JobId, items: number, ms: number): void {
+  /** Leaves out failed items, because the time until an error says nothing about speed. */
+  record(job: JobId, { first, tookMs, errors }: SandboxResults): void {
+    const failed = new Set(errors.map(({ index }) => index - first));
+    const times = failed.size === 0 ? tookMs : tookMs.filter((_, at) => !failed.has(at));
+    const [items, ms] = [times.length, times.reduce((sum, one) => sum + one, 0)];
+    if (items === 0) return;
     this.#recordedAt = this.clock.now();
     const batches = this.#batchesByJob.get(job) ?? [];
     this.#batchesByJob.delete(job);

@@ -635,7 +635,7 @@ export class Run {
         this.#collector.add(results, span);
         const tookMs = results.tookMs.reduce((sum, ms) => sum + ms, 0);
         this.#computedMs += tookMs;
-        this.deps.itemTimes?.record(this.request.job, results.ends.length, tookMs);
+        this.deps.itemTimes?.record(this.request.job, results);
         this.deps.pool.polls.record(this.request.job, results.tookMs);
         this.#next += results.ends.length;
         this.#states.done(this.#next);

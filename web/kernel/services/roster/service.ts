@@ -3,6 +3,7 @@
 // each other, and would not reach the dormant tabs without waking them.
 import { executorClient } from '../../clients/executor.ts';
 import { namesClient } from '../../clients/names.ts';
+import { schedulerClient } from '../../clients/scheduler.ts';
 import { trackerClient } from '../../clients/tracker.ts';
 import type { GroupId, IdentityId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -14,7 +15,6 @@ import {
   type Roster,
   type StatusReport,
 } from '../../protocol/contracts/roster.ts';
-import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import { isWorking } from '../../protocol/donors/peer-state.ts';
 import type { ServiceFactory } from '../../service.ts';
@@ -32,7 +32,6 @@ export const rosterService: ServiceFactory<typeof rosterContract> = (context) =>
   let members: readonly Member[] = [];
   let names: ReadonlyMap<IdentityId, string> = new Map();
   let isOnline = false;
-  let items = 0;
   let lastState = '';
 
   /** What this tab knows of a member of its own group. */
@@ -47,10 +46,11 @@ export const rosterService: ServiceFactory<typeof rosterContract> = (context) =>
   async function ownReport(): Promise<StatusReport> {
     const reply = await executorClient.getItemTime(context);
     const itemTime = reply.ok ? reply.value.body.itemTime : null;
+    const work = await schedulerClient.getState(context);
     return {
       ...reportOf(members[0]!),
       browser: platform.machine.browser ?? '',
-      items,
+      items: work.ok ? work.value.body.itemsDone - work.value.body.itemsFailed : 0,
       itemTime: itemTime && { ...itemTime, job: itemTime.job.slice(0, jobPrefixChars) },
     };
   }
@@ -120,7 +120,6 @@ export const rosterService: ServiceFactory<typeof rosterContract> = (context) =>
         names = new Map(known.names.map(({ identity, name }) => [identity, name]));
         reportIfChanged();
       });
-      context.watch(schedulerContract, 'given', (given) => (items = given.items));
       context.watch(trackerContract, 'watched', ({ everyMs }) => reporter.onWatch(everyMs));
     },
   };

@@ -147,7 +147,15 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
       state: {
         get: () => {
           const { parts, items, cpuMs, waitingFor } = contribution();
-          return { ...donor.counts(), partsDone: parts, itemsDone: items, cpuMs, waitingFor };
+          const itemsFailed = donor.contribution.failed;
+          return {
+            ...donor.counts(),
+            partsDone: parts,
+            itemsDone: items,
+            itemsFailed,
+            cpuMs,
+            waitingFor,
+          };
         },
       },
     },

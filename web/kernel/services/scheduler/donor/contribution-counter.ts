@@ -3,7 +3,7 @@
 // worker time, whatever its outcome.
 import type { Contribution } from '../../../platform.ts';
 
-export interface ContributionTotals extends Readonly<Contribution> {
+export interface ContributionTotals extends Readonly<Omit<Contribution, 'failed'>> {
   readonly itemsPerSecond: number;
 }
 
@@ -13,7 +13,9 @@ const entriesMax = 4_096;
 export class ContributionCounter {
   readonly #recent: { at: number; items: number }[] = [];
 
-  constructor(private readonly totals: Contribution = { parts: 0, items: 0, cpuMs: 0 }) {}
+  constructor(
+    private readonly totals: Contribution = { parts: 0, items: 0, failed: 0, cpuMs: 0 },
+  ) {}
 
   /** Counts a part of which something was committed. */
   addPart(): void {
@@ -24,7 +26,13 @@ export class ContributionCounter {
     this.totals.cpuMs += workerMs;
   }
 
-  addItems(now: number, items: number): void {
+  /** The number of committed items that failed, which the totals include. */
+  get failed(): number {
+    return this.totals.failed;
+  }
+
+  addItems(now: number, items: number, failed: number): void {
+    this.totals.failed += failed;
     this.totals.items += items;
     this.#recent.push({ at: now, items });
     if (this.#recent.length > entriesMax) this.#recent.shift();
@@ -33,6 +41,7 @@ export class ContributionCounter {
   read(now: number): ContributionTotals {
     while (this.#recent.length > 0 && now - this.#recent[0]!.at > windowMs) this.#recent.shift();
     const items = this.#recent.reduce((sum, one) => sum + one.items, 0);
-    return { ...this.totals, itemsPerSecond: items / (windowMs / 1_000) };
+    const { parts, cpuMs } = this.totals;
+    return { parts, items: this.totals.items, cpuMs, itemsPerSecond: items / (windowMs / 1_000) };
   }
 }

@@ -292,6 +292,7 @@ export class PartRunner {
       contribution.addItems(
         this.context.scope.now(),
         countItems(subtract([run.range], part.skipped)),
+        countItems(subtract(run.failed, part.skipped)),
       );
       return true;
     });
