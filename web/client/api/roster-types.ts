@@ -21,6 +21,8 @@ export interface MachineInfo {
   /** A dormant donor has closed its links, and wakes when there is work. */
   readonly isDormant: boolean;
   readonly isDonor: boolean;
+  /** Whether the machine takes no Python or compiled programs, as Safari may. */
+  readonly runsOnlyJavaScript: boolean;
   /** `cores` counts the cores that may compute now, and `busy` those of them that do. */
   readonly cores: number;
   readonly busy: number;

@@ -167,12 +167,16 @@ function Row({ row, now, isChosen, onSelect }: RowProps) {
   );
 }
 
-function State({ machine: { state, reason, isDormant, isSlow } }: { machine: RosterMachine }) {
+const needsReason = ({ state, isDormant, runsOnlyJavaScript }: RosterMachine) =>
+  !plainStates.has(state) || isDormant || (state === 'idle' && runsOnlyJavaScript);
+
+function State({ machine }: { machine: RosterMachine }) {
+  const { state, reason, isSlow } = machine;
   return (
     <div className="machine-state">
       <Pill tone={statusOfState(state).tone}>{state}</Pill>
       {isSlow ? <Pill tone="coral">slow</Pill> : null}
-      {plainStates.has(state) && !isDormant ? null : <span className="sm mute">{reason}</span>}
+      {needsReason(machine) ? <span className="sm mute">{reason}</span> : null}
     </div>
   );
 }

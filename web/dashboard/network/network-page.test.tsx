@@ -4,6 +4,7 @@ import { openCrowdedNetwork } from '../../client/sdk/testing/crowded-network.ts'
 import { namesClient } from '../../kernel/clients/names.ts';
 import { resourcesClient } from '../../kernel/clients/resources.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
 import { connectSnapshots } from '../snapshot-store.ts';
 import { networkSource } from '../sources/network-source.ts';
@@ -346,4 +347,12 @@ test('a store node is listed with its quota', async () => {
     'This store node stores jobs, files and results for every group, and does not compute.',
   );
   await page.shows(/of 64 Mi?B stored for others/);
+});
+
+test('an idle donor that has Python turned off says so', async () => {
+  const net = await TestNetwork.open('safari', { groups: 1, size: 1 });
+  const sandbox = scriptedSandbox(net.clock, () => ({ ms: 10, value: 0 }));
+  await net.join('safari', true, { sandbox: { ...sandbox, webKit: () => 'only-javascript' } });
+  const page = openPage(net, net.tabs[0]!, '/network');
+  await page.part('region', 'Peers').shows('idleThat tab runs only JavaScript, not Python');
 });

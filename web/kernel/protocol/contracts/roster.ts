@@ -55,6 +55,7 @@ const rosterMachineSchema = v.strictObject({
   reason: v.string(),
   isDormant: v.boolean(),
   isDonor: v.boolean(),
+  runsOnlyJavaScript: v.boolean(),
   cores: natural,
   busy: natural,
   items: natural,

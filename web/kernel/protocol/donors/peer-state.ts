@@ -74,6 +74,10 @@ export function isWorking({ offer }: Pick<ObservedPeer, 'offer'>): boolean {
   return work === 'computing' || work === 'between parts';
 }
 
+/** Safari runs no WebAssembly, and so no Python, until its user allows it. */
+export const runsOnlyJavaScript = ({ offer }: Pick<ObservedPeer, 'offer'>): boolean =>
+  offer?.sandbox.webKit === 'only-javascript';
+
 /** Explains the peer's state in a sentence. */
 export function describePeerState({ status, offer }: ObservedPeer): string {
   if (status === 'suspect')
@@ -81,5 +85,8 @@ export function describePeerState({ status, offer }: ObservedPeer): string {
   if (offer === null) return 'This peer has just joined and has not yet reported what it offers.';
   if (offer.reason !== '') return remoteReasonMessage(offer.reason);
   const work = workOf(offer);
-  return work === undefined ? 'That tab is left alone, and ready for work.' : workMessages[work];
+  if (work !== undefined) return workMessages[work];
+  return runsOnlyJavaScript({ offer })
+    ? 'That tab runs only JavaScript, not Python or compiled programs.'
+    : 'That tab is left alone, and ready for work.';
 }

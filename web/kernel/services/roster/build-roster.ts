@@ -11,6 +11,7 @@ import { machinesOf, type Machine, type MachineTab } from '../../protocol/donors
 import {
   describePeerState,
   peerStateOf,
+  runsOnlyJavaScript,
   type ObservedPeer,
 } from '../../protocol/donors/peer-state.ts';
 import type { Listing } from '../../protocol/contracts/roster-listing.ts';
@@ -124,11 +125,12 @@ function lineOf(
     browser: plainLine(report?.browser ?? '', 20) || null,
     state,
     reason:
-      isDormant && state === 'idle'
+      isDormant && state === 'idle' && !runsOnlyJavaScript(observed)
         ? 'That tab is dormant, and wakes when there is work.'
         : describePeerState(observed),
     isDormant,
     isDonor: donors > 0,
+    runsOnlyJavaScript: runsOnlyJavaScript(observed),
     cores,
     busy,
     items: report?.items ?? 0,

@@ -62,6 +62,7 @@ export const rosterService: ServiceFactory<typeof rosterContract> = (context) =>
       offer?.state,
       offer?.reason,
       offer?.sandbox.workersAllowed,
+      offer?.sandbox.webKit,
       isWorking({ offer }),
     ]);
     if (state !== lastState) reporter.onStateChange();
