@@ -13,6 +13,11 @@ export interface MachineInfo {
   readonly name: string;
   /** The name that its user has chosen. Anybody can choose any name. */
   readonly displayName: string | null;
+  /**
+   * What kind of peer the machine is. A program is a script, a command or an embedding page. An
+   * unknown machine counts as a browser.
+   */
+  readonly kind: 'browser' | 'program' | 'store';
   /** The kind of browser, such as 'Firefox'. It is null for a script or a store node. */
   readonly browser: string | null;
   readonly state: PeerState;

@@ -30,7 +30,6 @@ const plainStates: ReadonlySet<PeerState> = new Set([
   'between parts',
   'preparing',
   'idle',
-  'storing',
   'not donating',
 ]);
 
@@ -167,8 +166,11 @@ function Row({ row, now, isChosen, onSelect }: RowProps) {
   );
 }
 
-const needsReason = ({ state, isDormant, runsOnlyJavaScript }: RosterMachine) =>
-  !plainStates.has(state) || isDormant || (state === 'idle' && runsOnlyJavaScript);
+const needsReason = ({ state, kind, isDormant, runsOnlyJavaScript }: RosterMachine) =>
+  !plainStates.has(state) ||
+  kind === 'program' ||
+  isDormant ||
+  (state === 'idle' && runsOnlyJavaScript);
 
 function State({ machine }: { machine: RosterMachine }) {
   const { state, reason, isSlow } = machine;

@@ -44,7 +44,7 @@ const isComputing = ({ state }: RosterMachine) =>
 export const rowFilters = {
   All: () => true,
   Computing: ({ machine }) => machine !== undefined && isComputing(machine),
-  'Not computing': ({ machine }) => machine !== undefined && !isComputing(machine),
+  'Not computing': ({ machine }) => machine?.kind === 'browser' && !isComputing(machine),
   Slow: ({ machine }) => machine?.isSlow === true,
   Left: ({ machine }) => machine === undefined,
 } satisfies Record<string, (row: MachineRow) => boolean>;

@@ -11,6 +11,8 @@ import { networkSource } from '../sources/network-source.ts';
 import { showsRows } from '../testing/page-content.ts';
 import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
 
+const inChrome = () => ({ browser: 'Chrome' });
+
 const peersOf = (tabs: readonly Tab[]) => tabs.map(({ kernel }) => kernel.self.peer);
 
 /** The names of this group's bridges, as the map draws them. */
@@ -232,7 +234,8 @@ test('the map shows the bridge that replaces a dead one', async () => {
 });
 
 test('the census and the peer table count busy cores, and lead to the job that occupies them', async () => {
-  const net = await TestNetwork.open('census', { groups: 2, size: 3, script: tripleIn(3_000_000) });
+  const script = tripleIn(3_000_000);
+  const net = await TestNetwork.open('census', { groups: 2, size: 3, script, start: inChrome });
   const [viewer, ...donors] = net.tabs.slice(0, 3) as [Tab, Tab, Tab];
   const [here, there] = [viewer, net.tabs[3]!].map(({ kernel }) =>
     groupNameOf(kernel.self.group()),
@@ -355,4 +358,19 @@ test('an idle donor that has Python turned off says so', async () => {
   await net.join('safari', true, { sandbox: { ...sandbox, webKit: () => 'only-javascript' } });
   const page = openPage(net, net.tabs[0]!, '/network');
   await page.part('region', 'Peers').shows('idleThat tab runs only JavaScript, not Python');
+});
+
+test('programs and store nodes say what they are, and are not missed as donors', async () => {
+  const net = await TestNetwork.open('programs', { groups: 0, size: 8 });
+  const viewer = await net.join('viewer', false, inChrome());
+  const visitor = await net.join('visitor', false, inChrome());
+  const script = await net.join('script', false);
+  await net.join('store', false, { profileRole: 'store' });
+  const list = openPage(net, viewer, '/network').part('region', 'Peers');
+  await list.shows(`${script.lull.self.name}not donatingThis is a program that submits`);
+  await list.shows('storingThis store node stores');
+  await list.shows('Not computing (2)');
+  await net.kill([script, visitor]);
+  await list.shows('Not computing (1)Slow (0)Left (1)');
+  await list.stopsShowing(script.lull.self.name);
 });

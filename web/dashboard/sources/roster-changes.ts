@@ -20,7 +20,10 @@ export interface Sighting extends Pick<RosterMachine, 'identity' | 'group' | 'br
   readonly at: number;
 }
 
-/** Returns the latest sighting of each machine, the most recent first. */
+/**
+ * Returns the latest sighting of each donor or browser, the most recent first. A program ends when
+ * its work is done, often before it has reported, so nobody misses it.
+ */
 export function withSightings(
   sightings: readonly Sighting[],
   { machines }: Roster,
@@ -29,6 +32,7 @@ export function withSightings(
   const seen = new Map(
     machines
       .filter(({ state }) => state !== 'not responding')
+      .filter(({ isDonor, browser }) => isDonor || browser !== null)
       .map(({ identity, group, browser, items }) => [
         identity,
         { identity, group, browser, items, at: now },

@@ -45,6 +45,8 @@ export interface StartOptions {
   readonly digest?: Digest;
   readonly operator?: OperatorClient;
   readonly profileRole?: Platform['profileRole'];
+  /** Without it, the roster takes a tab that does not donate for a program. */
+  readonly browser?: string;
   readonly cores?: number;
   /** For a tab that freezes. Defaults to the group's. */
   readonly clock?: Platform['clock'];
@@ -113,6 +115,7 @@ export class TestGroup extends World {
         network: 'test',
         ...options.network,
       },
+      browser: options.browser,
       cores: options.cores ?? 2,
       scout: options.scout,
       clock: options.clock ?? this.clock,

@@ -11,6 +11,7 @@ import type { VirtualClock } from './virtual-clock.ts';
 
 export interface OpenTabOptions extends Omit<TestPlatformOptions, 'transport' | 'machine'> {
   readonly boot: Parameters<typeof startKernel>[1];
+  readonly browser?: string | undefined;
   readonly cores: number;
   readonly memoryMiB?: number;
   readonly scout?: Machine['scout'] | undefined;
@@ -32,6 +33,7 @@ export abstract class World {
   protected async openTab(options: OpenTabOptions): Promise<Outcome<OpenTab>> {
     const {
       boot,
+      browser,
       cores,
       memoryMiB = null,
       scout,
@@ -46,7 +48,14 @@ export abstract class World {
     const { platform } = testPlatform({
       transport: wrapTransport(this.network.transport()),
       directory: this.directory.directory(),
-      machine: { cores, memoryMiB, visible: () => true, watch, ...(scout && { scout }) },
+      machine: {
+        cores,
+        memoryMiB,
+        visible: () => true,
+        watch,
+        ...(scout && { scout }),
+        ...(browser && { browser }),
+      },
       ...ports,
     });
     const started = await startKernel(platform, boot);

@@ -50,6 +50,7 @@ const rosterMachineSchema = v.strictObject({
   self: v.boolean(),
   name: v.string(),
   displayName: v.nullable(v.string()),
+  kind: v.picklist(['browser', 'program', 'store']),
   browser: v.nullable(v.string()),
   state: v.picklist(peerStates),
   reason: v.string(),

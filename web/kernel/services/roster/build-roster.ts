@@ -8,6 +8,7 @@ import type { GroupId, IdentityId, PeerId } from '../../lib/ids.ts';
 import { groupStatsOf, sumOfStats } from '../../protocol/contracts/census.ts';
 import type { Roster, RosterMachine, StatusReport } from '../../protocol/contracts/roster.ts';
 import { machinesOf, type Machine, type MachineTab } from '../../protocol/donors/machines.ts';
+import { storeNodeReason } from '../../protocol/donors/offer.ts';
 import {
   describePeerState,
   peerStateOf,
@@ -16,11 +17,14 @@ import {
 } from '../../protocol/donors/peer-state.ts';
 import type { Listing } from '../../protocol/contracts/roster-listing.ts';
 
+/** Without the server, a tab knows all of a member's report but its browser. */
+export type KnownReport = Omit<StatusReport, 'browser'> & { readonly browser?: string };
+
 export interface ListedTab extends MachineTab {
   readonly group: GroupId;
   readonly isDormant: boolean;
   readonly isSilent: boolean;
-  readonly report: StatusReport | null;
+  readonly report: KnownReport | null;
 }
 
 export interface OpenedListing extends Pick<Listing, 'totals' | 'groups'> {
@@ -104,6 +108,21 @@ function speedOf(
   return { speed, isSlow: time.isCurrent && speed <= limit };
 }
 
+function kindOf({ report }: ListedTab): RosterMachine['kind'] {
+  if (report?.offer?.reason === storeNodeReason) return 'store';
+  return report?.browser === '' && (report.offer?.state ?? 'off') === 'off' ? 'program' : 'browser';
+}
+
+function reasonOf(tab: ListedTab): string {
+  const observed = observedOf(tab);
+  const state = peerStateOf(observed);
+  if (state === 'not donating' && kindOf(tab) === 'program')
+    return 'This is a program that submits or monitors jobs, such as a script or the lull command.';
+  if (state === 'idle' && tab.isDormant && !runsOnlyJavaScript(observed))
+    return 'That tab is dormant, and wakes when there is work.';
+  return describePeerState(observed);
+}
+
 function lineOf(
   { member: tab, peers }: Machine<ListedTab>,
   self: PeerId,
@@ -122,12 +141,10 @@ function lineOf(
     self: peers.includes(self),
     name: nameOf(identity),
     displayName: sanitizeDisplayName(report?.name ?? '') || null,
+    kind: kindOf(tab),
     browser: plainLine(report?.browser ?? '', 20) || null,
     state,
-    reason:
-      isDormant && state === 'idle' && !runsOnlyJavaScript(observed)
-        ? 'That tab is dormant, and wakes when there is work.'
-        : describePeerState(observed),
+    reason: reasonOf(tab),
     isDormant,
     isDonor: donors > 0,
     runsOnlyJavaScript: runsOnlyJavaScript(observed),

@@ -18,7 +18,7 @@ import {
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import { isWorking } from '../../protocol/donors/peer-state.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { reportedNames, rosterOf } from './build-roster.ts';
+import { reportedNames, rosterOf, type KnownReport } from './build-roster.ts';
 import { ListingReader } from './listing-reader.ts';
 import { ReportCipher } from './report-cipher.ts';
 import { Reporter } from './reporter.ts';
@@ -35,9 +35,8 @@ export const rosterService: ServiceFactory<typeof rosterContract> = (context) =>
   let lastState = '';
 
   /** What this tab knows of a member of its own group. */
-  const reportOf = ({ identity, offer }: Member): StatusReport => ({
+  const reportOf = ({ identity, offer }: Member): KnownReport => ({
     name: names.get(identity) ?? '',
-    browser: '',
     offer: offer && { state: offer.state, reason: offer.reason, sandbox: offer.sandbox },
     items: 0,
     itemTime: null,
