@@ -7,7 +7,8 @@ test.each([
   ['Zoë', 'Zoë'],
   ['नमस्ते', 'नमस्ते'],
   ['a\u202Eb\u0000c', 'a b c'],
-  ['“Anna” (you)', 'Anna (you)'],
+  ['“Anna” (you)', "'Anna' (you)"],
+  ['O"Neil', "O'Neil"],
   [`e${'\u0317'.repeat(40)}`, 'e\u0317\u0317\u0317'],
   ['x'.repeat(200), 'x'.repeat(displayNameCharsMax)],
   [' \u200B ', ''],
@@ -21,6 +22,8 @@ test('rejects a name that looks like a generated one', () => {
   for (const text of [
     theirs,
     theirs.toUpperCase(),
+    `"${theirs}"`,
+    theirs.replace('-', '"'),
     theirs.replace('-', ' '),
     ` ${theirs.replace('-', ' – ')}!`,
   ])

@@ -4,6 +4,7 @@ import { isTwoWordName } from './generated-names.ts';
 import { plainLine } from './invite-link.ts';
 
 export const displayNameCharsMax = 24;
+/** These become apostrophes, because they would seem to close the marks around the name. */
 const quotationMarks = /["“”„«»‟]/gu;
 
 /**
@@ -11,6 +12,9 @@ const quotationMarks = /["“”„«»‟]/gu;
  * like someone's two-word name.
  */
 export function sanitizeDisplayName(text: string): string {
-  const name = plainLine(text.normalize('NFC').replaceAll(quotationMarks, ''), displayNameCharsMax);
+  const name = plainLine(
+    text.normalize('NFC').replaceAll(quotationMarks, "'"),
+    displayNameCharsMax,
+  );
   return isTwoWordName(name) ? '' : name;
 }
