@@ -66,16 +66,31 @@ function unescaped(fragment: string): string {
   }
 }
 
+/** A letter of a script whose spelling needs zero-width joiners: Arabic, Syriac or an Indic one. */
+const joiningLetter = String.raw`(?=\p{L})[\u0600-\u074F\u0900-\u0DFF]`;
+const emoji = String.raw`\p{Extended_Pictographic}`;
+/** Anywhere else a joiner is invisible, and would only make equal names differ. */
+const strayJoiners = new RegExp(
+  String.raw`(?!(?<=${joiningLetter}\p{M}{0,3}).${joiningLetter}|(?<=${emoji}[\uFE0F\p{Emoji_Modifier}]?)\u200D${emoji})\p{Join_Control}`,
+  'gu',
+);
+
 /**
  * Makes a text safe to show on one line: no control characters, none that reverse the direction of
  * the text after it, and no pile of combining marks that would cover the lines above and below.
  */
 export function plainLine(text: string, charsMax: number): string {
   const line = text
-    .replaceAll(/[\p{C}\s]+/gu, ' ')
+    .replaceAll(/[^\P{C}\p{Join_Control}]/gu, ' ')
     .replaceAll(/(\p{M}{3})\p{M}+/gu, '$1')
+    .replaceAll(strayJoiners, ' ')
+    .replaceAll(/\s+/gu, ' ')
     .trim();
-  return Array.from(line).slice(0, charsMax).join('').trim();
+  return Array.from(line)
+    .slice(0, charsMax)
+    .join('')
+    .replace(/\p{Join_Control}$/u, '')
+    .trim();
 }
 
 export const networkTitleOf = (text: string): string => plainLine(text, networkTitleCharsMax);

@@ -12,6 +12,13 @@ test.each([
   [`e${'\u0317'.repeat(40)}`, 'e\u0317\u0317\u0317'],
   ['x'.repeat(200), 'x'.repeat(displayNameCharsMax)],
   [' \u200B ', ''],
+  ['👩🏽\u200D🔬 🏳\uFE0F\u200D🌈', '👩🏽\u200D🔬 🏳\uFE0F\u200D🌈'],
+  ['علی\u200Cرضا', 'علی\u200Cرضا'],
+  ['क्\u200Dष', 'क्\u200Dष'],
+  ['An\u200Dn', 'An n'],
+  ['\u200D\u200C', ''],
+  ['ی\u200C\u200Cر', 'ی ر'],
+  [`${'x'.repeat(displayNameCharsMax - 2)}👩\u200D🔬`, `${'x'.repeat(displayNameCharsMax - 2)}👩`],
 ])('sanitises %j to %j', (text, name) => {
   expect(sanitizeDisplayName(text)).toBe(name);
   expect(sanitizeDisplayName(name)).toBe(name);
