@@ -2,6 +2,7 @@
 import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
 import { peerStates } from '../../kernel/protocol/donors/peer-state.ts';
+import { foldName } from '../formatting/fold-name.ts';
 import { departedOf, type Sighting } from '../sources/roster-changes.ts';
 
 export interface MachineRow extends Omit<Sighting, 'at'> {
@@ -52,10 +53,8 @@ export type RowFilter = keyof typeof rowFilters;
 
 export function matches({ label, identity, group, browser, machine }: MachineRow, text: string) {
   const state = machine === undefined ? 'left' : `${machine.state} ${machine.reason}`;
-  return [label, nameOf(identity), groupNameOf(group), browser, state]
-    .join('\n')
-    .toLowerCase()
-    .includes(text.trim().toLowerCase());
+  const fields = [label, nameOf(identity), groupNameOf(group), browser, state];
+  return foldName(fields.join('\n')).includes(foldName(text.trim()));
 }
 
 /** By column. A row without a value comes last in either direction. */

@@ -40,6 +40,23 @@ const showsHistory = (page: TestPage, lines: readonly string[], only = /./) =>
     ).toEqual(lines),
   );
 
+const listsNames = (page: TestPage, expected: readonly string[]) =>
+  page.eventually(() =>
+    expect(
+      [...document.querySelectorAll('.machines td:first-child')].map((cell) => cell.textContent),
+    ).toEqual(expected),
+  );
+
+/** Opens the page of a viewer in one group with donors of these names. */
+async function classOf(...names: string[]) {
+  const net = await TestNetwork.open('names', { groups: 1, size: names.length + 1 });
+  const donors = net.tabs.slice(1);
+  for (const [n, name] of names.entries())
+    await net.settle(namesClient.setOwnName(donors[n]!.kernel.bus, { name, at: 1 }));
+  const page = openPage(net, net.tabs[0]!, '/network');
+  return { net, donors, page, list: page.part('region', 'Peers') };
+}
+
 async function twoGroups(seed: string) {
   const net = await TestNetwork.open(seed, { groups: 2, size: 4 });
   const page = openPage(net, net.tabs[0]!, '/network');
@@ -280,18 +297,16 @@ test('the list has every group’s machines, is searched and sorted, and keeps t
   const list = page.part('region', 'Peers');
   const names = () =>
     [...document.querySelectorAll('.machines td:first-child')].map((cell) => cell.textContent);
-  const lists = (expected: readonly string[]) =>
-    page.eventually(() => expect(names()).toEqual(expected));
   await page.part('region', /^Map of/).find('button', /^“<i>Amira” of /);
   await net.settle(resourcesClient.pause(paused.kernel.bus, { ms: 600_000 }));
   await net.kill([leaving]);
   const newcomer = await net.join('newcomer', false);
   await list.shows('“<i>Amira”pausedThis donor has been paused by its owner.0 / 0');
   await list.click('Left (1)');
-  await lists([leaving.lull.self.name]);
+  await listsNames(page, [leaving.lull.self.name]);
   await list.click('All');
   await list.fill('Filter', 'PAUSED');
-  await lists(['“<i>Amira”']);
+  await listsNames(page, ['“<i>Amira”']);
   await list.fill('Filter', '');
   await list.click('Last seen');
   await page.eventually(() => expect(names()).toHaveLength(7));
@@ -373,4 +388,10 @@ test('programs and store nodes say what they are, and are not missed as donors',
   await net.kill([script, visitor]);
   await list.shows('Not computing (1)Slow (0)Left (1)');
   await list.stopsShowing(script.lull.self.name);
+});
+
+test('a search ignores accents', async () => {
+  const { page, list } = await classOf('Zoë', 'Ann');
+  await list.fill('Filter', 'zoe');
+  await listsNames(page, ['“Zoë”']);
 });
