@@ -3,6 +3,7 @@ import { useId, type ReactNode } from 'react';
 import type { JobState } from '../../client/api/types.ts';
 import { count } from '../../data/text/format.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { hasNamesake } from '../formatting/namesakes.ts';
 import { useSnapshot } from '../shell/deps.ts';
 
 export type Tone = 'tide' | 'dusk' | 'coral' | 'mute';
@@ -120,10 +121,11 @@ export function BarChart({
 
 /**
  * A user's chosen name in quotation marks, or else the generated two-word name. The tooltip has the
- * generated name and the key.
+ * generated name and the key. A name that two users have chosen is followed by the generated one.
  */
 export function PeerName({ identity, self }: { identity: string; self?: string | undefined }) {
   const own = useSnapshot((snapshot) => snapshot.ownNames[identity]);
+  const isShared = useSnapshot((snapshot) => hasNamesake(snapshot.ownNames, identity));
   const generatedName = nameOf(identity);
   return (
     <span
@@ -131,6 +133,7 @@ export function PeerName({ identity, self }: { identity: string; self?: string |
       title={`${own === undefined ? '' : `${generatedName}, `}key ${identity.slice(0, 16)}…`}
     >
       {own === undefined ? generatedName : <bdi>“{own}”</bdi>}
+      {isShared ? <span className="mute namesake"> {generatedName}</span> : null}
       {identity === self ? <span className="mute"> (you)</span> : null}
     </span>
   );

@@ -395,3 +395,12 @@ test('a search ignores accents', async () => {
   await list.fill('Filter', 'zoe');
   await listsNames(page, ['“Zoë”']);
 });
+
+test('two people of one name are told apart by their generated names', async () => {
+  const { page, list, donors } = await classOf('Ann', 'ann', 'Ben');
+  const [first, second] = donors.map(({ lull }) => lull.self.name);
+  await list.shows(`“Ann” ${first}idle`);
+  await list.shows(`“ann” ${second}idle`);
+  await list.shows('“Ben”idle');
+  await page.part('region', /^Map of/).find('button', `“Ann” ${first}, idle`);
+});

@@ -1,4 +1,5 @@
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { hasNamesake } from '../formatting/namesakes.ts';
 import { useSnapshot } from './deps.ts';
 
 /**
@@ -7,5 +8,8 @@ import { useSnapshot } from './deps.ts';
  */
 export function useLabelOf(): (identity: string) => string {
   const names = useSnapshot((snapshot) => snapshot.ownNames);
-  return (identity) => (identity in names ? `“${names[identity]}”` : nameOf(identity));
+  return (identity) => {
+    if (!(identity in names)) return nameOf(identity);
+    return `“${names[identity]}”${hasNamesake(names, identity) ? ` ${nameOf(identity)}` : ''}`;
+  };
 }
