@@ -1,6 +1,6 @@
 // One list of the machines of all groups, which can be searched, filtered and sorted.
 import { memo, useState } from 'react';
-import { count, duration, formatSignificant } from '../../data/text/format.ts';
+import { count, duration, formatSignificant, plural } from '../../data/text/format.ts';
 import type { Roster, RosterMachine } from '../../kernel/protocol/contracts/roster.ts';
 import type { PeerState } from '../../kernel/protocol/donors/peer-state.ts';
 import { FilterField } from '../components/filter-field.tsx';
@@ -16,6 +16,7 @@ import {
   rowsOf,
   sortKeys,
   sortRows,
+  withoutOldDepartures,
   type MachineRow,
   type RowFilter,
   type RowOrder,
@@ -53,8 +54,9 @@ export const MachineList = memo(function MachineList({
   const [filter, setFilter] = useState<RowFilter>('All');
   const [order, setOrder] = useState<RowOrder | null>(null);
   const all = rowsOf(roster, sightings, names);
+  const found = all.filter((row) => rowFilters[filter](row) && (text === '' || matches(row, text)));
   const rows = sortRows(
-    all.filter((row) => rowFilters[filter](row) && (text === '' || matches(row, text))),
+    filter === 'All' && text === '' ? withoutOldDepartures(found) : found,
     order,
   );
   const { first, end, pager } = usePager(rows.length, pageRows);
@@ -112,6 +114,12 @@ export const MachineList = memo(function MachineList({
         </table>
       </div>
       {pager}
+      {rows.length === found.length ? null : (
+        <p className="sm mute">
+          {plural(found.length - rows.length, 'earlier departure is', 'earlier departures are')}{' '}
+          under Left.
+        </p>
+      )}
       {all.some(({ items }) => items > 0) ? (
         <p className="sm mute">
           Speed compares a machine’s latest items with those of the others on the same job, so

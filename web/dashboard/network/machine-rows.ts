@@ -51,6 +51,15 @@ export const rowFilters = {
 } satisfies Record<string, (row: MachineRow) => boolean>;
 export type RowFilter = keyof typeof rowFilters;
 
+const recentDeparturesMax = 3;
+
+/** Leaves out all but the latest departures, which would bury what follows the list. */
+export function withoutOldDepartures(rows: readonly MachineRow[]): MachineRow[] {
+  const departed = rows.filter(rowFilters.Left).toSorted((a, b) => b.seenAt - a.seenAt);
+  const old = new Set(departed.slice(recentDeparturesMax));
+  return rows.filter((row) => !old.has(row));
+}
+
 export function matches({ label, identity, group, browser, machine }: MachineRow, text: string) {
   const state = machine === undefined ? 'left' : `${machine.state} ${machine.reason}`;
   const fields = [label, nameOf(identity), groupNameOf(group), browser, state];

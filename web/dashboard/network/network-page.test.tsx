@@ -404,3 +404,18 @@ test('two people of one name are told apart by their generated names', async () 
   await list.shows('“Ben”idle');
   await page.part('region', /^Map of/).find('button', `“Ann” ${first}, idle`);
 });
+
+test('only the latest departures are under All, but a search and Left find the others', async () => {
+  const { net, page, list, donors } = await classOf('Ann', 'Ben', 'Cy', 'Di');
+  await list.shows(/“Ann”idle.*“Ben”idle.*“Cy”idle.*“Di”idle/);
+  await net.kill(donors.slice(0, 1));
+  await list.shows('Left (1)');
+  await net.kill(donors.slice(1));
+  await list.shows('1 earlier departure is under Left.');
+  expect(list.text).not.toContain('Ann');
+  await list.fill('Filter', 'Ann');
+  await list.shows('“Ann”left');
+  await list.fill('Filter', '');
+  await list.click('Left (4)');
+  await listsNames(page, ['“Ann”', '“Ben”', '“Cy”', '“Di”']);
+});
