@@ -151,7 +151,7 @@ function GroupCard({
       {/* In a large network, the list of machines right below shows them. */}
       {roster.extent === 'groups' ? null : (
         <div className="scroll">
-          <table>
+          <table className="group-machines">
             <TableHead columns={['Machine', 'State', ['Cores', 'num']]} />
             <tbody>
               {roster.machines
