@@ -302,6 +302,7 @@ test('the list has every group’s machines, is searched and sorted, and keeps t
   await net.kill([leaving]);
   const newcomer = await net.join('newcomer', false);
   await list.shows('“<i>Amira”pausedThis donor has been paused by its owner.0 / 0');
+  await page.part('list', 'Legend').shows('paused');
   await list.click('Left (1)');
   await listsNames(page, [leaving.lull.self.name]);
   await list.click('All');

@@ -63,7 +63,7 @@ const remoteStatuses: Readonly<Record<MemberState, PeerStatus>> = {
 /** The legend's entries. */
 export const legendEntries: readonly (readonly [shape: StatusShape, tone: Tone, word: string])[] = [
   ['full', 'tide', 'computing or ready'],
-  ['half', 'dusk', 'in use or busy'],
+  ['half', 'dusk', 'paused, in use or limited'],
   ['hollow', 'mute', 'not computing'],
   ['doubt', 'coral', 'not responding'],
 ];
