@@ -1,4 +1,4 @@
-import type { KeyboardEvent } from 'react';
+import { useMemo, type KeyboardEvent } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
@@ -7,11 +7,19 @@ import { useSnapshot } from '../shell/deps.ts';
 import { useLabelOf } from '../shell/use-label-of.ts';
 import { plural } from '../../data/text/format.ts';
 import {
+  headingBox,
+  placeLabels,
+  type LabelSide,
+  type MapLabel,
+  type NamedDot,
+} from './map-labels.ts';
+import {
   homeRadius,
   mapLayout,
   homePositionsOf,
   neighbourPositionsOf,
   type MapCircle,
+  type MapLayout,
   type MapPoint,
 } from './map-layout.ts';
 import {
@@ -50,6 +58,46 @@ export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapPr
   const remoteMembers = neighbours.map((neighbour, i) => membersOn(neighbour, circles[i]!));
   for (const dots of remoteMembers)
     for (const { peers, position } of dots) for (const peer of peers) at.set(peer, position);
+  const headings = [
+    { text: name, x: 0, y: -homeRadius - 24 },
+    ...neighbours.map((neighbour, i) => ({
+      text: `${neighbour.name}${neighbour.up ? '' : ` (${reachabilityOf(neighbour).word})`}`,
+      x: circles[i]!.x,
+      y: circles[i]!.y - circles[i]!.radius - 8,
+    })),
+  ];
+  const nodes: MapNode[] = [
+    ...members.map((member, i) => ({
+      peer: member.peer,
+      dot: {
+        ...positions[i]!,
+        radius: i === 0 ? 17 : 12,
+        name: i === 0 ? 'you' : labelOf(member.identity),
+        side: labelSideOf(positions[i]!, i === 0 || bridgeEnds.has(member.peer)),
+      },
+      title: `${i === 0 ? 'you, ' : ''}${labelOf(member.identity)}`,
+      status: peerStatusOf(member),
+    })),
+    ...remoteMembers.flatMap((dots, i) =>
+      dots.map(({ peer, identity, position, status }) => ({
+        peer,
+        dot: {
+          ...position,
+          radius: 9,
+          name: labelOf(identity),
+          side: labelSideOf({ x: 0, y: position.y - circles[i]!.y }, true),
+        },
+        title: `${labelOf(identity)} of ${neighbours[i]!.name}`,
+        status,
+      })),
+    ),
+  ];
+  const labels = useLabels(
+    nodes.map(({ dot }) => dot),
+    headings,
+    box,
+    neighbours.length > 0 ? fontSizes.withNeighbours : fontSizes.alone,
+  );
   return (
     <svg
       viewBox={`${box.x} ${box.y} ${box.width} ${box.height}`}
@@ -105,55 +153,56 @@ export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapPr
         }),
       )}
       {/* Labels come after the lines, so that they are drawn over them. */}
-      <text className="group-name" y={-homeRadius - 24}>
-        {name}
-      </text>
-      {neighbours.map((neighbour, i) => {
-        const { x, y, radius } = circles[i]!;
-        return (
-          <text key={neighbour.group} className="group-name" x={x} y={y - radius - 8}>
-            {neighbour.name}
-            {neighbour.up ? '' : ` (${reachabilityOf(neighbour).word})`}
-          </text>
-        );
-      })}
-      {members.map((member, i) => (
+      {headings.map(({ text, x, y }, i) => (
+        <text key={i} className="group-name" x={x} y={y}>
+          {text}
+        </text>
+      ))}
+      {nodes.map((node, i) => (
         <Node
-          key={member.peer}
-          position={positions[i]!}
-          name={i === 0 ? 'you' : labelOf(member.identity)}
-          label={`${i === 0 ? 'you, ' : ''}${labelOf(member.identity)}`}
-          status={peerStatusOf(member)}
-          size={i === 0 ? 17 : 12}
-          text={
-            members.length <= 14 || i === 0 || member.peer === chosen
-              ? labelSideOf(positions[i]!, i === 0 || bridgeEnds.has(member.peer))
-              : null
-          }
-          chosen={member.peer === chosen}
-          onSelect={() => onSelect(member.peer)}
+          key={node.peer}
+          node={node}
+          labels={labels.map(({ className, placed }) => ({ className, label: placed[i] ?? null }))}
+          chosen={node.peer === chosen}
+          onSelect={() => onSelect(node.peer)}
         />
       ))}
-      {remoteMembers.flatMap((dots, i) =>
-        dots.map(({ peer, identity, position, status }) => (
-          <Node
-            key={peer}
-            position={position}
-            name={labelOf(identity)}
-            label={`${labelOf(identity)} of ${neighbours[i]!.name}`}
-            status={status}
-            size={9}
-            text={peer === chosen ? 'below' : null}
-            chosen={peer === chosen}
-            onSelect={() => onSelect(peer)}
-          />
-        )),
-      )}
     </svg>
   );
 }
 
-type LabelSide = 'above' | 'below' | 'left' | 'right';
+interface MapNode {
+  readonly peer: string;
+  readonly dot: NamedDot;
+  readonly title: string;
+  readonly status: PeerStatus;
+}
+
+/** These are the sizes in the style sheets, by the class that shows a text only at that width. */
+const fontSizes = {
+  alone: { 'wide-only': 14, 'phone-only': 20 },
+  withNeighbours: { 'wide-only': 19, 'phone-only': 26 },
+};
+
+/** A phone's text is larger relative to the map, so the names are placed once for each width. */
+function useLabels(
+  dots: readonly NamedDot[],
+  headings: readonly (MapPoint & { readonly text: string })[],
+  bounds: MapLayout['box'],
+  sizes: Readonly<Record<string, number>>,
+) {
+  const key = JSON.stringify([dots, headings, bounds, sizes]);
+  return useMemo(
+    () =>
+      Object.entries(sizes).map(([className, size]) => {
+        const reserved = headings.map((heading) => headingBox(heading.text, heading, 1.2 * size));
+        const withHalos = dots.map((dot) => ({ ...dot, radius: dot.radius + 4 }));
+        return { className, placed: placeLabels(withHalos, bounds, reserved, size) };
+      }),
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- the arguments are new on every render, but rarely differ
+    [key],
+  );
+}
 
 /** A label points away from the middle. Bridges run sideways, so those of their ends go up or down. */
 const labelSideOf = ({ x, y }: MapPoint, hasSideLines: boolean): LabelSide =>
@@ -181,47 +230,45 @@ function membersOn(
 }
 
 interface NodeProps {
-  readonly position: MapPoint;
-  readonly name: string;
-  readonly label: string;
-  readonly status: PeerStatus;
-  readonly size: number;
-  /** Where to draw the name; null to omit it. */
-  readonly text: LabelSide | null;
+  readonly node: MapNode;
+  readonly labels: readonly { readonly className: string; readonly label: MapLabel | null }[];
   readonly chosen: boolean;
   readonly onSelect: () => void;
 }
 
-function Node({ position, name, label, status, size, text, chosen, onSelect }: NodeProps) {
+function Node({ node: { dot, title, status }, labels, chosen, onSelect }: NodeProps) {
   const pick = (event: KeyboardEvent) => {
     if (event.key !== 'Enter' && event.key !== ' ') return;
     event.preventDefault();
     onSelect();
   };
-  const beside = text === 'right' ? size + 8 : text === 'left' ? -size - 8 : 0;
   return (
     <g
       className={`node ${status.tone}`}
-      transform={`translate(${position.x.toFixed(1)} ${position.y.toFixed(1)})`}
+      transform={`translate(${dot.x.toFixed(1)} ${dot.y.toFixed(1)})`}
       role="button"
       tabIndex={0}
       aria-pressed={chosen}
-      aria-label={`${label}, ${status.word}`}
+      aria-label={`${title}, ${status.word}`}
       onClick={onSelect}
       onKeyDown={pick}
     >
-      <circle className="node-halo" r={size + 6} />
-      <Dot shape={status.shape} size={size} />
-      {text === null ? null : (
-        <text
-          x={beside}
-          y={text === 'below' ? size + 9 : text === 'above' ? -size - 10 : 0}
-          // Aligned by its edge, not its baseline, because the text is larger on a phone.
-          dominantBaseline={text === 'below' ? 'hanging' : text === 'above' ? 'auto' : 'central'}
-          textAnchor={text === 'right' ? 'start' : text === 'left' ? 'end' : 'middle'}
-        >
-          {name}
-        </text>
+      <title>{`${title}, ${status.word}`}</title>
+      <circle className="node-halo" r={dot.radius + 6} />
+      <Dot shape={status.shape} size={dot.radius} />
+      {labels.map(({ className, label }) =>
+        label === null ? null : (
+          <text
+            key={className}
+            className={className}
+            x={label.x - dot.x}
+            y={label.y - dot.y}
+            dominantBaseline="central"
+            textAnchor={label.anchor}
+          >
+            {label.text}
+          </text>
+        ),
       )}
     </g>
   );

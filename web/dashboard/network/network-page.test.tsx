@@ -420,3 +420,11 @@ test('only the latest departures are under All, but a search and Left find the o
   await list.click('Left (4)');
   await listsNames(page, ['“Ann”', '“Ben”', '“Cy”', '“Di”']);
 });
+
+test('every dot of the map has a title, and a neighbour’s members have names', async () => {
+  const { net, there } = await twoGroups('titles');
+  const textsOf = (selector: string) =>
+    [...document.querySelectorAll(selector)].map(({ textContent }) => textContent).join();
+  for (const { lull } of net.tabs) expect(textsOf('.node > title')).toContain(lull.self.name);
+  expect(textsOf('.node > text')).toContain(there[0]!.lull.self.name.slice(0, 3));
+});
