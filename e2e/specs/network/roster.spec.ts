@@ -38,6 +38,11 @@ test('the page names the donor that is slow and the one that has paused, and sho
     timeout: 60_000,
   });
   await expect(rowOf(slowName!)).toContainText('slow', { timeout: 60_000 });
+  // A phone has no column for the speed, so the mark must show there.
+  const size = page.viewportSize()!;
+  await page.setViewportSize({ width: 390, height: 844 });
+  await expect(rowOf(slowName!).getByText('slow', { exact: true })).toBeVisible();
+  await page.setViewportSize(size);
 
   await amira.getByRole('link', { name: 'Donate' }).first().click();
   await amira
