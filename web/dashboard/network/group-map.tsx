@@ -61,7 +61,7 @@ export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapPr
   const headings = [
     { text: name, x: 0, y: -homeRadius - 24 },
     ...neighbours.map((neighbour, i) => ({
-      text: `${neighbour.name}${neighbour.up ? '' : ` (${reachabilityOf(neighbour).word})`}`,
+      text: neighbour.name,
       x: circles[i]!.x,
       y: circles[i]!.y - circles[i]!.radius - 8,
     })),
