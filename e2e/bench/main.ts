@@ -18,6 +18,7 @@ import { defaultDonor } from './default-donor.ts';
 import { foreign } from './competing-load.ts';
 import { frames } from './frame-latency.ts';
 import { idle } from './idle-cost.ts';
+import { languages } from './languages.ts';
 import { longLine } from './long-line.ts';
 import { million } from './million-items.ts';
 import { packages } from './packages.ts';
@@ -71,6 +72,7 @@ const figures = [
   'buffer',
   'results',
   'dask',
+  'languages',
   'packages',
   'once',
   'payoff',
@@ -94,7 +96,7 @@ const pairs = 10;
 const efficiencyPairs = 7;
 const needsWheels =
   wanted.size === 0 ||
-  ['dask', 'packages', 'once', 'start', 'donor'].some((name) => wanted.has(name));
+  ['dask', 'languages', 'packages', 'once', 'start', 'donor'].some((name) => wanted.has(name));
 const server = await startServer(needsWheels ? await siteWithWheels() : {});
 const profiles: Profile[] = [];
 const open = async () => {
@@ -153,6 +155,10 @@ try {
   await measure('dask', async () => {
     await donate((await open()).page);
     await dask(server.url);
+  });
+  await measure('languages', async () => {
+    await donate((await open()).page);
+    await languages(server.url);
   });
   await measure('packages', async () => {
     await donate((await open()).page);
