@@ -10,17 +10,18 @@ export interface SdkExample extends MarkdownExample {
 }
 
 export const sdkExamples: readonly SdkExample[] = [
-  'guides/javascript',
-  'reference/sdk',
-  'reference/python-jobs',
-  'reference/programs',
-  'reference/cli',
-  'reference/http',
-  'reference/services',
+  'README',
+  'docs/guides/javascript',
+  'docs/reference/sdk',
+  'docs/reference/python-jobs',
+  'docs/reference/programs',
+  'docs/reference/cli',
+  'docs/reference/http',
+  'docs/reference/services',
 ].flatMap((page) =>
-  examplesOf(new URL(`../../docs/${page}.md`, import.meta.url)).map((example) => ({
+  examplesOf(new URL(`../../${page}.md`, import.meta.url)).map((example) => ({
     ...example,
-    place: `docs/${page}.md, line ${example.line}`,
+    place: `${page}.md, line ${example.line}`,
     runnable:
       example.language === 'ts'
         ? transformSync(example.code, { loader: 'ts', target: 'es2022' }).code

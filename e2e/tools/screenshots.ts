@@ -15,6 +15,7 @@ const folder = fileURLToPath(new URL('../../docs/images/', import.meta.url));
 const donorCount = 3;
 const desk: ProfileOptions = { viewport: { width: 1360, height: 800 } };
 const phone: ProfileOptions = { viewport: { width: 390, height: 760 } };
+const panel = { width: 430, height: 620 };
 
 await mkdir(folder, { recursive: true });
 const server = await startServer();
@@ -37,6 +38,8 @@ try {
   );
   await hasCommitted(submitter, long, 60);
   await take(submitter, 'network-dark', '/network', 'main h1');
+  const monitorPanel = await takePanel(submitter, '/network', '.card:has(h2:text("Machines"))');
+  const donatePanel = await takePanel(donors[0]!, '/', 'body:has(h1)');
   await take(donors[0]!, 'donate', '/', 'main h1');
   await take(donors[2]!, 'donate-phone', '/', 'main h1');
   await submitter.evaluate((job) => globalThis.lull.job(job)!.cancel(), long);
@@ -49,11 +52,13 @@ try {
   // More work per tile, so that the job is still running when the screenshot is taken.
   const picture = await submit(submitter, {
     ...fractal,
-    args: { ...(fractal.args as FractalArgs), iterations: 5_000 },
+    args: { ...(fractal.args as FractalArgs), iterations: 10_000 },
   });
   await goTo(submitter, `/jobs/${picture}`);
   await hasCommitted(submitter, picture, 60);
   await take(submitter, 'job-running', `/jobs/${picture}`, 'main canvas');
+  const submitPanel = await takePanel(submitter, `/jobs/${picture}`, 'body:has(main canvas)');
+  await savePanels(submitter, { Donate: donatePanel, Submit: submitPanel, Monitor: monitorPanel });
   await submitter.evaluate(async () => {
     for (const [file, bytes] of [
       ['measurements.csv', 3_000_000],
@@ -98,13 +103,46 @@ async function hasCommitted(page: Page, id: string, items: number): Promise<void
   );
 }
 
-/** Takes a screenshot of `path`, shortly after `shown` appears. */
-async function take(page: Page, name: string, path: string, shown: string): Promise<void> {
+async function show(page: Page, path: string, shown: string): Promise<void> {
   if (new URL(page.url()).pathname !== path) await goTo(page, path);
   await page.bringToFront();
   await page.locator(shown).first().waitFor();
   // Waits for the responses to the page's first requests.
   await page.waitForTimeout(1_000);
+}
+
+/** Returns a narrow screenshot in light colours, which begins just above `shown`. */
+async function takePanel(page: Page, path: string, shown: string): Promise<Buffer> {
+  const size = page.viewportSize()!;
+  await page.emulateMedia({ colorScheme: 'light' });
+  await page.setViewportSize(panel);
+  await show(page, path, shown);
+  const { y } = (await page.locator(shown).first().boundingBox())!;
+  await page.evaluate((top) => scrollBy(0, top), y - 12);
+  const image = await page.screenshot({ animations: 'disabled' });
+  await page.setViewportSize(size);
+  return image;
+}
+
+/** Saves the panels side by side, each below its caption. */
+async function savePanels(beside: Page, panels: Record<string, Buffer>): Promise<void> {
+  const figures = Object.entries(panels).map(
+    ([caption, image]) =>
+      `<div>${caption}<img src="data:image/png;base64,${image.toString('base64')}"></div>`,
+  );
+  const page = await beside.context().newPage();
+  await page.setContent(`<style>
+    main { display: flex; gap: 20px; width: max-content; padding: 16px 20px 20px; }
+    main { background: #0f766a; color: white; font: bold 26px sans-serif; text-align: center; }
+    img { display: block; margin-top: 12px; border-radius: 10px; }
+  </style><main>${figures.join('')}</main>`);
+  await page.locator('main').screenshot({ path: `${folder}three-uses.png` });
+  await page.close();
+}
+
+/** Takes a screenshot of `path`, shortly after `shown` appears. */
+async function take(page: Page, name: string, path: string, shown: string): Promise<void> {
+  await show(page, path, shown);
   await page.screenshot({ path: `${folder}${name}.png`, animations: 'disabled' });
   console.log(`docs/images/${name}.png`);
 }

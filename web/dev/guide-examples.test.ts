@@ -26,7 +26,7 @@ const runners: readonly Runner[] = [
   { file: 'web/python/tests/test_guide_examples.py', runs: /^python\n/ },
   {
     file: 'e2e/harness/sdk-examples.ts',
-    pages: ['javascript'],
+    pages: ['README', 'javascript'],
     runs: /^(html|js|ts|ts node|ts file=\S+)\n/,
   },
   {
