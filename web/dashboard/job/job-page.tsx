@@ -249,7 +249,14 @@ function FoundJob({ job }: { job: Job }) {
       {overview === null ? null : <FailuresCard job={job} overview={overview} mine={mine} />}
       <AnomaliesCard of={job} />
       {hasOutcomes ? <ResultsCard key={resultsKey} job={job} overview={overview} /> : null}
-      {hasOutcomes ? <TimelineCard key={job.id} job={job} ended={ended} /> : null}
+      {hasOutcomes ? (
+        <TimelineCard
+          key={job.id}
+          job={job}
+          ended={ended}
+          hasReleasedResults={hasReleasedResults(summary)}
+        />
+      ) : null}
       {hasReleasedResults(summary) ? null : <LogsCard job={job} overview={overview} />}
       {picture === null && isDone && overview !== null ? (
         <RunDetails overview={overview}>

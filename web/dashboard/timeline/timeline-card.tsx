@@ -3,8 +3,7 @@ import type { Job } from '../../client/api/types.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
-import { hasReleasedResults } from '../job/calls.ts';
-import { useDeps, useJobSummary } from '../shell/deps.ts';
+import { useDeps } from '../shell/deps.ts';
 import { count, duration, formatSignificant, plural } from '../../data/text/format.ts';
 import type { Timeline, TimelineView } from '../sources/timeline-reader.ts';
 import { TaskStream } from './task-stream.tsx';
@@ -22,9 +21,11 @@ const viewOf = (choice: string): TimelineView =>
 export function TimelineCard({
   job,
   ended,
+  hasReleasedResults,
 }: {
   job: Pick<Job, 'id' | 'progress' | 'timing'>;
   ended: boolean;
+  hasReleasedResults: boolean;
 }) {
   const { timelines, snapshots } = useDeps();
   const [read] = useState(timelines);
@@ -34,7 +35,7 @@ export function TimelineCard({
     return summary === undefined ? null : read(summary, viewOf(choice));
   }, [snapshots, read, job, choice]);
   const { value: timeline, error } = usePolled(fetchTimeline, refreshMs);
-  const isReleased = hasReleasedResults(useJobSummary(job.id)) && timeline?.groups.length !== 0;
+  const isReleased = hasReleasedResults && timeline?.groups.length !== 0;
   return (
     <section className="card stack timeline" aria-label="Timeline">
       <div className="between">
