@@ -19,14 +19,17 @@ export const sdkExamples: readonly SdkExample[] = [
   'docs/reference/http',
   'docs/reference/services',
 ].flatMap((page) =>
-  examplesOf(new URL(`../../${page}.md`, import.meta.url)).map((example) => ({
-    ...example,
-    place: `${page}.md, line ${example.line}`,
-    runnable:
-      example.language === 'ts'
-        ? transformSync(example.code, { loader: 'ts', target: 'es2022' }).code
-        : example.code,
-  })),
+  examplesOf(new URL(`../../${page}.md`, import.meta.url))
+    // test_guide_examples.py runs the README's Python.
+    .filter(({ language }) => page !== 'README' || language !== 'python')
+    .map((example) => ({
+      ...example,
+      place: `${page}.md, line ${example.line}`,
+      runnable:
+        example.language === 'ts'
+          ? transformSync(example.code, { loader: 'ts', target: 'es2022' }).code
+          : example.code,
+    })),
 );
 
 /** The modules for a page of another origin. */
