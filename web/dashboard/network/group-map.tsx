@@ -8,6 +8,7 @@ import { useLabelOf } from '../shell/use-label-of.ts';
 import { plural } from '../../data/text/format.ts';
 import {
   headingBox,
+  lineBoxes,
   placeLabels,
   type LabelSide,
   type MapLabel,
@@ -58,6 +59,12 @@ export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapPr
   const remoteMembers = neighbours.map((neighbour, i) => membersOn(neighbour, circles[i]!));
   for (const dots of remoteMembers)
     for (const { peers, position } of dots) for (const peer of peers) at.set(peer, position);
+  const bridgeLines = neighbours.flatMap(({ group, bridges }) =>
+    bridges.flatMap(({ here, there }) => {
+      const [from, to] = [at.get(here), at.get(there)];
+      return from && to ? [{ group, here, there, from, to }] : [];
+    }),
+  );
   const headings = [
     { text: name, x: 0, y: -homeRadius - 24 },
     ...neighbours.map((neighbour, i) => ({
@@ -95,6 +102,7 @@ export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapPr
   const labels = useLabels(
     nodes.map(({ dot }) => dot),
     headings,
+    bridgeLines,
     box,
     neighbours.length > 0 ? fontSizes.withNeighbours : fontSizes.alone,
   );
@@ -134,24 +142,18 @@ export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapPr
           />
         );
       })}
-      {neighbours.flatMap(({ group: id, bridges }) =>
-        bridges.map((bridge) => {
-          const [from, to] = [at.get(bridge.here), at.get(bridge.there)];
-          if (from === undefined || to === undefined) return null;
-          return (
-            <line
-              key={`${id} ${bridge.here} ${bridge.there}`}
-              className="bridge-line"
-              x1={from.x}
-              y1={from.y}
-              x2={to.x}
-              y2={to.y}
-            >
-              <title>{`Link from ${nameOf(bridge.here)} to ${nameOf(bridge.there)}`}</title>
-            </line>
-          );
-        }),
-      )}
+      {bridgeLines.map(({ group, here, there, from, to }) => (
+        <line
+          key={`${group} ${here} ${there}`}
+          className="bridge-line"
+          x1={from.x}
+          y1={from.y}
+          x2={to.x}
+          y2={to.y}
+        >
+          <title>{`Link from ${nameOf(here)} to ${nameOf(there)}`}</title>
+        </line>
+      ))}
       {/* Labels come after the lines, so that they are drawn over them. */}
       {headings.map(({ text, x, y }, i) => (
         <text key={i} className="group-name" x={x} y={y}>
@@ -188,14 +190,18 @@ const fontSizes = {
 function useLabels(
   dots: readonly NamedDot[],
   headings: readonly (MapPoint & { readonly text: string })[],
+  lines: readonly { readonly from: MapPoint; readonly to: MapPoint }[],
   bounds: MapLayout['box'],
   sizes: Readonly<Record<string, number>>,
 ) {
-  const key = JSON.stringify([dots, headings, bounds, sizes]);
+  const key = JSON.stringify([dots, headings, lines, bounds, sizes]);
   return useMemo(
     () =>
       Object.entries(sizes).map(([className, size]) => {
-        const reserved = headings.map((heading) => headingBox(heading.text, heading, 1.2 * size));
+        const reserved = [
+          ...headings.map((heading) => headingBox(heading.text, heading, 1.2 * size)),
+          ...lines.flatMap(({ from, to }) => lineBoxes(from, to)),
+        ];
         const withHalos = dots.map((dot) => ({ ...dot, radius: dot.radius + 4 }));
         return { className, placed: placeLabels(withHalos, bounds, reserved, size) };
       }),

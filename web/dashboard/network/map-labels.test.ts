@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { placeLabels, type NamedDot } from './map-labels.ts';
+import { lineBoxes, placeLabels, type NamedDot } from './map-labels.ts';
 import { homePositionsOf, homeRadius, mapLayout } from './map-layout.ts';
 
 const { box } = mapLayout(0);
@@ -15,6 +15,12 @@ test('a long name is shortened within its quotation marks, and between its emoji
 test('a name moves to a side with room, and is left out if there is none', () => {
   expect(placeLabels([dotOf('quiet-otter', 310)], box, [], 20)).toMatchObject([{ anchor: 'end' }]);
   expect(placeLabels([dotOf('quiet-otter')], box, [box], 20)).toEqual([null]);
+});
+
+test('a name avoids a line', () => {
+  const line = lineBoxes({ x: 0, y: 0 }, { x: 300, y: 0 });
+  const [label] = placeLabels([{ ...dotOf('quiet-otter'), side: 'right' }], box, line, 20);
+  expect(label!.y).toBeGreaterThan(10);
 });
 
 test('most of 21 machines have their names', () => {

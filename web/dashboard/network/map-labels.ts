@@ -20,6 +20,7 @@ const sides: readonly LabelSide[] = ['below', 'above', 'right', 'left'];
 /** A name is cut to each of these widths in turn, until it fits. */
 const widthsEm = [12, 9, 6.5, 4.5];
 const gap = 3;
+const lineStep = 12;
 const graphemes = new Intl.Segmenter();
 
 /** Estimated generously, because the font is the system's. */
@@ -53,6 +54,15 @@ const boxAround = ({ x, y }: MapPoint, width: number, height: number): Box => ({
 /** The space of a centred line of text, whose baseline is at `y`. */
 export const headingBox = (text: string, { x, y }: MapPoint, fontSize: number): Box =>
   boxAround({ x, y: y - fontSize / 3 }, widthEm(charsOf(text)) * fontSize * 1.1, fontSize);
+
+/** Covers a line with boxes that are close enough for no label to fit between them. */
+export function lineBoxes(from: MapPoint, to: MapPoint): Box[] {
+  const steps = Math.ceil(Math.hypot(to.x - from.x, to.y - from.y) / lineStep);
+  return Array.from({ length: steps }, (_, step) => {
+    const along = (start: number, end: number) => start + ((end - start) * step) / steps;
+    return boxAround({ x: along(from.x, to.x), y: along(from.y, to.y) }, gap, gap);
+  });
+}
 
 function boxBeside({ x, y, radius }: MapCircle, side: LabelSide, width: number, height: number) {
   const [dx, dy] = [radius + gap + width / 2, radius + gap + height / 2];
