@@ -1,4 +1,7 @@
-"""Notes what a call does with the default generators, for a local worker that has its own."""
+"""Notes, on a donor, how a call uses the generators behind `random` and `numpy.random`.
+
+The submitter's worker has its own, and needs to know whether it may use the result.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,10 @@ _STATE_READERS = {"random": "getstate", "numpy.random": "get_state"}
 
 
 class DefaultUse:
-    """Tracks how a call uses one default generator, which must be freshly seeded at `begin`."""
+    """Tracks whether a call draws from or seeds the generator of `random` or `numpy.random`.
+
+    The generator must be freshly seeded at `begin`.
+    """
 
     def __init__(self, source: str) -> None:
         self.source, self._generator = source, default_generators()[source]
@@ -33,9 +39,9 @@ class DefaultUse:
         self._fresh, self._mark = generator_state(self._generator), Seedings.mark(self._generator)
         self._has_drawn = self._has_read = False
         self._is_explicit: bool | None = None
-        """Whether the call's last seeding was explicit.
+        """Whether the call last seeded the generator with a value, and not from the system.
 
-        It is None while the fresh stream goes on.
+        It is None while the generator goes on from the state that the call began with.
         """
 
     def before_seeding(self) -> None:
@@ -52,7 +58,10 @@ class DefaultUse:
         self._has_drawn = self._is_explicit = True
 
     def end(self) -> tuple[bool, bytes | None]:
-        """Returns whether the call used the fresh state, and the final state if it seeded."""
+        """Returns whether the call used the generator's initial state, and the state it left.
+
+        The latter is encoded, and is None unless the call has seeded the generator.
+        """
         self.before_seeding()
         has_used = self._has_drawn or self._has_read
         # NumPy's generator can also be seeded through its own method, which has no hook.

@@ -1,4 +1,4 @@
-"""Gives each item of a closed job its own random stream.
+"""Gives each item of a job such as `lull.map`'s its own stream of random numbers.
 
 Every worker loads the same generators in the same state, so without this all workers would draw
 the same numbers. An item's stream depends only on that state and the item's index.
@@ -17,10 +17,10 @@ from lull._random.indexed import base_seed
 
 
 class IndexStreams:
-    """Seeds every generator for each item, from the generator's first state and the item's index.
+    """Seeds every random generator for each item, from its first state and the item's index.
 
-    `salt` separates jobs that capture the same generator. If it is None, the first state is
-    ignored. So is the state of a generator that `is_overridden` by the job's seed.
+    `salt` gives different numbers to jobs that were sent the same generator. The first state is
+    ignored if `salt` is None, or if `is_overridden` says that the job's seed replaces it.
     """
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Sets up the random streams of each item on a donor, and checks how the item uses them."""
+"""Seeds the random generators for each item on a donor, and checks how the item uses them."""
 
 from __future__ import annotations
 
@@ -60,7 +60,10 @@ class ItemRandomness:
         self._saved: list[RandomGenerator] = []
         """The generators whose states a checkpoint has, in an order that all donors share."""
         self._uses: dict[int, DefaultUse] = {}
-        """Maps a default generator's id to its use, if the job helps workers without streams."""
+        """Tracks the use of `random` and `numpy.random`, by the id of each one's generator.
+
+        It is filled only if the job helps a local pool whose calls have no seeds of their own.
+        """
         self._seeded_by_user: set[int] = set()
         self._checks: tuple[OneTimeSeeds, KeptGenerators] | None = None
         hook_standard_generators(self.entropy, self)
@@ -71,7 +74,11 @@ class ItemRandomness:
         self._calls.notes_draws = True
 
     def keep_generators(self, inherited: dict[str, bytes]) -> None:
-        """Turns streams off. `inherited` are the states that the script has seeded, by source."""
+        """Lets the random generators run on from call to call, as `streams=False` asks.
+
+        `inherited` has the encoded states of "random" and "numpy.random", if the script seeded
+        them.
+        """
         self.has_streams, self._calls.announce = False, None
         self._seeded_by_user = set()
         for source, generator in default_generators().items():
@@ -88,7 +95,10 @@ class ItemRandomness:
             self._uses = {id(one): DefaultUse(name) for name, one in default_generators().items()}
 
     def discover(self, roots: list[Any], engine: dict[str, Any]) -> None:
-        """Finds the generators in `roots`. It must run whenever code or variables are loaded."""
+        """Finds the random generators that `roots`, the job's loaded objects, can reach.
+
+        It must run whenever code or variables are loaded.
+        """
         loader, calls, self._is_in_call = self._loader, self._calls, False
         defaults = list(default_generators().values())
         self._found, indexed = find_generators(roots, {id(one) for one in defaults})
@@ -118,7 +128,7 @@ class ItemRandomness:
         return {*(id(one) for one in self._saved), *self._calls.indexed.origins}
 
     def begin_item(self, index: int, context: CallContext | None) -> None:
-        """Seeds the generators for an item, from its `context` or else from its index."""
+        """Seeds the random generators for an item, from the keys in `context` or else its index."""
         calls, self._has_keys, self._is_in_call = self._calls, context is not None, False
         calls.end_call()
         calls.draws.take()
@@ -140,7 +150,7 @@ class ItemRandomness:
             self._checks[0].begin_item()
 
     def begin_row(self, row: int) -> None:
-        """Seeds the generators for the next call of a chunk, if that call has keys of its own."""
+        """Seeds the random generators for call number `row` of a chunk, if it has its own keys."""
         if self._checks and 0 < row < self._calls.rows:
             self._checks[0].end_item()
             self._is_in_call = False
@@ -149,7 +159,10 @@ class ItemRandomness:
             self._checks[0].begin_item()
 
     def end_item(self, index: int) -> dict[str, Any]:
-        """Returns the fields of the item's `Effects` that concern random numbers."""
+        """Ends an item, and returns which random generators it has drawn from and has seeded.
+
+        These are fields of the `Effects` that go back with its result.
+        """
         calls, self._is_in_call, self._previous_failed = self._calls, False, False
         calls.end_call()
         used, is_shared = calls.indexed.end_item(index, rewinds=True)

@@ -12,7 +12,10 @@ class NameRules:
     """Compares paths, ignoring case or Unicode form if the caller's file system does."""
 
     fold_file_system: Callable[[bool, bool], None]
-    """The function `foldNames` of file-journal.ts, which applies the rules to the donor's files."""
+    """Makes the donor's file system ignore case, Unicode form or both, as its two flags say.
+
+    It is the function `foldNames` of file-journal.ts.
+    """
     _ignored: Collection[str] = ()
 
     def ignore(self, differences: Collection[str]) -> None:

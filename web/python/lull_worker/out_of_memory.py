@@ -1,4 +1,4 @@
-"""Recognizes the failures that a fresh interpreter may not have."""
+"""Recognizes a lack of memory, which a retry in a fresh interpreter may not have."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Stands in for captured values that cannot be sent, and fails the item that uses one."""
+"""Stands in for the script's values that cannot be sent, and fails the item that uses one."""
 
 from __future__ import annotations
 
@@ -98,7 +98,10 @@ def _while_unpickling() -> Iterator[None]:
 
 
 def _stand_in_for_backend(parallel: types.ModuleType) -> None:
-    """Makes a nested joblib loop that names Lull's backend run in place, as it does with loky."""
+    """Makes a joblib loop on a donor run sequentially if it asks for the backend "lull".
+
+    A nested loop in joblib's own processes also runs in place.
+    """
     parallel.BACKENDS.setdefault("lull", lambda **_: parallel.SequentialBackend(nesting_level=0))
 
 

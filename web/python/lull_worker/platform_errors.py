@@ -1,4 +1,4 @@
-"""Notices when a call meets a limit of this platform, even if its code goes on without a word.
+"""Notices when a call meets a limit of Python in the browser, even if its code carries on.
 
 Such a limit almost always shows as an exception, which `sys.monitoring` reports before any handler
 runs. Libraries are prepared for this platform, so what they catch themselves does not count.
@@ -64,7 +64,7 @@ def watch_platform_errors() -> None:
 
 
 def check_float_errors() -> None:
-    """Notes a difference if the settings ask NumPy to raise floating-point errors.
+    """Notes that the call may act differently on donors, if NumPy is to raise on float errors.
 
     WebAssembly has no floating-point flags, so NumPy neither raises nor warns.
     """
@@ -137,7 +137,7 @@ def _is_missing_from_library(frame: FrameType, error: AttributeError) -> bool:
 def _is_system_path(path: object) -> bool:
     """Whether a path is in a folder of the system, where libraries look for their settings.
 
-    For that reason, the journal of files does not report such paths.
+    For that reason, donors leave such paths out when they report the files that a call looked for.
     """
     if not isinstance(path, (str, bytes, os.PathLike)):
         return False
@@ -160,7 +160,7 @@ def _text_of(error: BaseException) -> str:
 
 
 def _on_call(code: CodeType, _offset: int, function: Any, first_argument: Any) -> Any:
-    """Notes a difference if the user's code calls a function that answers otherwise on donors.
+    """Notes if the user's code calls a function that answers otherwise on donors, like `hash`.
 
     It runs once for each call site. `__hash__` and `__eq__` are exempt, since the hash of an object
     affects only the order of sets.

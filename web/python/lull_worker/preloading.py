@@ -1,4 +1,4 @@
-"""Imports modules for several jobs at once, so that none of them inherits a random state."""
+"""Imports modules that later jobs will reuse, and checks that they keep no random state."""
 
 from __future__ import annotations
 

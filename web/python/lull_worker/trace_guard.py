@@ -1,4 +1,4 @@
-"""Fails a call that leaves something behind which a local worker would have kept."""
+"""Fails a call on a donor if it has a side effect, which the submitter's worker would miss."""
 
 from __future__ import annotations
 
@@ -20,16 +20,17 @@ from lull_worker.notices import note_difference, raise_difference
 from lull_worker.platform_errors import check_float_errors
 
 _CallArguments = tuple[Iterable[object], Optional[Mapping[str, object]]]
-"""The `args` and `kwargs` of a call. A chunk has its rows, and None."""
+"""The `args` and `kwargs` of a call, or for a chunk the arguments of all its calls, and None."""
 
 
 class TraceGuard:
     """Compares the state before and after each call on a donor, and fails a call that changed it.
 
-    `managed_ids` returns the ids of the generators that Lull seeds for each call.
+    `managed_ids` returns the ids of the random generators that Lull seeds for each call.
 
-    A changed variable fails all calls until the code has been loaded anew. A changed setting and a
-    registration cannot be undone, so they fail all later calls of the interpreter.
+    A changed variable fails all calls until the code has been loaded anew. A changed setting, or a
+    thread or handler that is left behind, cannot be undone, and fails all later calls of the
+    interpreter.
     """
 
     def __init__(self, files: CallFiles | None, managed_ids: Callable[[], Set[int]]) -> None:
@@ -61,13 +62,19 @@ class TraceGuard:
         self._watch_imports()
 
     def end(self) -> dict[str, Any]:
-        """Returns the fields that the call adds to its `Effects`, or raises for a trace."""
+        """Ends the watch on a call, and raises if the call had a side effect.
+
+        Otherwise it returns which arguments were changed, as a field of the call's `Effects`.
+        """
         changed = self.abandon()
         self._raise_earlier_failure()
         return {"changed_arguments": changed} if changed else {}
 
     def abandon(self) -> list[int]:
-        """Records the call's traces, and returns the positions of its changed arguments."""
+        """Ends the watch on a call, and records its side effects without raising.
+
+        Returns the positions of the arguments that it has changed.
+        """
         if self._call is None:
             return []
         (function, arguments, before), self._call = self._call, None
@@ -97,9 +104,9 @@ class TraceGuard:
         return "the state of its function" if before.function != after.function else ""
 
     def _watch_imports(self) -> None:
-        """Reads the state of each user's module that the call imports, as soon as it has loaded.
+        """Reads the variables of each user's module that the call imports, once it has loaded.
 
-        Only changes after that count as traces.
+        Only changes after that count as side effects of the call.
         """
         bootstrap = vars(importlib)["_bootstrap"]
         load = bootstrap._load_unlocked

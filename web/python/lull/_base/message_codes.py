@@ -1,4 +1,7 @@
-"""Derives codes from messages that come without one: stored failures, and older gateways' replies.
+"""Recognizes errors and notices by their text, where they come without a code.
+
+That applies to stored failures, and to replies of an older gateway, the process that connects
+Python to the site. No other module interprets these messages.
 
 No other module interprets these messages.
 """
@@ -7,7 +10,10 @@ from __future__ import annotations
 
 
 def kind_of_note(note: str) -> str:
-    """Classifies a note of a job by its text, for a gateway that sends no `noteKinds`."""
+    """Classifies a notice about a job by its text, as "expiry", "sole-copy" or "input".
+
+    Older versions of the gateway, the process that connects Python to the site, send no kinds.
+    """
     if note.startswith(("The job expires ", "The job expired ")):
         return "expiry"
     return "sole-copy" if note.startswith("Only the gateway has this job") else "input"

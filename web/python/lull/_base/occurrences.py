@@ -9,7 +9,7 @@ from collections.abc import Hashable
 from typing import Callable
 
 Undo = list[Callable[[], object]]
-"""The steps that make a call count as never made, so that a retry takes its place."""
+"""Functions to run so that a call counts as never made, and a retry takes its place."""
 
 
 class Occurrences:

@@ -33,7 +33,8 @@ def compare_call(
 ) -> Verdict:
     """Compares a donor's result and files, or else its printed text, with those of a local run.
 
-    `value` and `watch` come from the local run, which must just have ended.
+    `effects` holds what the donor wrote and printed. `value` is the result of the local run, which
+    must just have ended, and `watch` has recorded what that run wrote and printed.
     """
     try:
         result = Comparison(donated_value, value, tolerance=ORDERED)

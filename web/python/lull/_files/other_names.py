@@ -1,4 +1,4 @@
-"""Finds the other names that files have on this machine, so that donors can give them the same."""
+"""Finds the symbolic links and other spellings that lead to a file, so they work on donors too."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _SPELLING_PROBES_MAX = 32
 
 
 def links_along(paths: Iterable[str], cwd: str) -> dict[str, str]:
-    """Maps each link on these absolute paths to its real target, in the order of resolution."""
+    """Maps each symbolic link on these absolute paths to its real target, in resolution order."""
     links, realpath = {}, functools.cache(os.path.realpath)
     for path in paths:
         folder, *names = pathlib.Path(path).parts
@@ -39,7 +39,10 @@ def links_in(folders: Iterable[str]) -> Iterator[str]:
 
 
 def ignored_differences(paths: list[str]) -> list[str]:
-    """Returns which of "case" and Unicode "form" the file systems of these paths ignore."""
+    """Returns the differences in spelling that the file systems of these paths ignore.
+
+    They can be "case", and "form" for Unicode normalization, as in the two encodings of "é".
+    """
     ignored = []
     for difference, respell in (("case", _other_case), ("form", _other_form)):
         pairs = ((p, os.path.join(os.path.dirname(p), respell(os.path.basename(p)))) for p in paths)

@@ -82,14 +82,20 @@ def launch() -> None:
 
 
 class _LaunchedPools:
-    """Gives the pools of the program's own process the options of the command."""
+    """Makes the pools that a program creates under `python -m lull` use donors and its flags.
+
+    The pools of child processes are left alone.
+    """
 
     def __init__(self, flags: dict[str, Any]) -> None:
         self._flags, self._script_id = flags, os.getpid()
         self.counts: collections.Counter[FrontEnd] = collections.Counter()
 
     def substitute(self, standard: Any, front_end: FrontEnd, local: type) -> None:
-        """Makes the class `standard` create a `local` pool. Subclasses like ThreadPool do not."""
+        """Patches the pool class `standard`, so that calling it creates an instance of `local`.
+
+        Its subclasses, such as `ThreadPool`, are not affected.
+        """
 
         def create(cls: type, *_: object, **__: object) -> object:
             if cls is not standard or os.getpid() != self._script_id:

@@ -1,6 +1,6 @@
-"""Runs the calls of `lull.map`, Dask and joblib with `local=True`, in workers that are kept.
+"""Runs the calls of `lull.map`, Dask and joblib with `local=True`, in reusable processes.
 
-Those workers start without the script, and each loop or graph brings its code and values anew.
+Those start without the script, so each loop or graph brings its code and values anew.
 """
 
 from __future__ import annotations
@@ -35,9 +35,9 @@ _kept_executors: dict[str, TaskExecutor] = {}
 
 
 class LocalDispatcher(LocalSide):
-    """Runs the calls of one map, loop or graph in local workers, with the help of donors.
+    """Runs one `lull.map`, joblib loop or Dask graph in local processes, with donors' help.
 
-    `open_workers` returns the given number of workers. By default, they are a standard executor's.
+    `open_workers(n)` starts `n` of joblib's processes. Without it, a `ProcessPoolExecutor` is used.
     """
 
     def __init__(
@@ -73,7 +73,7 @@ class LocalDispatcher(LocalSide):
         return future
 
     def end(self) -> None:
-        """Cancels what is left of a loop or a graph, however that has ended, and reports on it."""
+        """Cancels the unfinished calls of the map, loop or graph, and prints how donors helped."""
         self.tracker.cancel()
         self.leave()
         # A callback would wait for its own thread.
@@ -86,7 +86,10 @@ class LocalDispatcher(LocalSide):
 
 
 class LocalSubmitter:
-    """Gives a `LocalRequest` the methods of a `DonorRequest`, so that front ends can use either."""
+    """Submits the calls of one map, loop or graph to local processes, and returns futures.
+
+    It has the methods of `DonorRequest`, which submits to donors, so callers can use either.
+    """
 
     def __init__(self, dispatcher: LocalDispatcher, request: LocalRequest) -> None:
         self._dispatcher, self.request, self.declare = dispatcher, request, request.declare
@@ -107,7 +110,7 @@ def open_dispatcher(
 
 
 def _kept_executor(processes: int) -> TaskExecutor:
-    """Returns the executor that is kept from one loop to the next.
+    """Returns a process pool that successive maps, joblib loops and Dask graphs reuse.
 
     It is replaced if new processes would start with other variables, folders or arguments.
     """

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class LocalExecutor(TaskExecutor):
-    """A mixin for `ProcessPoolExecutor` that turns each submission into a `Task`."""
+    """A mixin for `ProcessPoolExecutor` that tracks waiting calls, so donors can compute them."""
 
     _options: Options
 
@@ -112,7 +112,10 @@ class LocalExecutor(TaskExecutor):
             self._side.leave()
 
     def _start_workers(self) -> None:
-        """Starts the workers early, if choosing a route needs the state that they start with."""
+        """Starts the workers early if Lull needs to know the variables that they start with.
+
+        Those decide whether a function can be sent to them by name.
+        """
         if self._side.router.awaits_initial_state and not self._processes:
             super().submit(int)
 
@@ -128,7 +131,7 @@ class ExplicitExecutor(LocalExecutor):
 
 
 def _submitted_task(task: Task) -> None:
-    """Marks the tasks of a map on their way through the standard `map` to `submit`."""
+    """A dummy function that `map` submits, to tell `submit` that its argument is a ready task."""
 
 
 @functools.cache

@@ -1,4 +1,7 @@
-"""Runs `lull.map(local=True)` as a pool's calls, since a closed job cannot give items back."""
+"""Runs `lull.map(local=True)` as the calls of a process pool, with donors' help.
+
+The job of a plain `lull.map` would not do, since it cannot give items back to this machine.
+"""
 
 from __future__ import annotations
 
@@ -70,7 +73,10 @@ def _values_of(
 def _chunks(
     dispatcher: LocalDispatcher, function: Callable[..., object], rows: Sequence[object], count: int
 ) -> Iterator[Calls]:
-    """Yields the rows in chunks, which grow once workers have reported that items are quick."""
+    """Yields a map's calls in chunks, which grow once workers report that calls are quick.
+
+    Each of `rows` holds the arguments of one call.
+    """
     workload, start = script_offers().workload_of(function, dispatcher.options), 0
     size_max = count / (_CHUNKS_PER_PROCESS_MIN * dispatcher.tracker.processes)
     while start < len(rows):

@@ -30,9 +30,10 @@ _StandardPool: Any = object
 
 
 class _MapSpec(NamedTuple):
-    """Describes a map, and passes through `Pool`'s methods in place of a function or mapper.
+    """Describes one call of `map`, `imap` or the like, for the code that splits it into tasks.
 
-    `_guarded_task_generation` then makes the map's tasks from it.
+    It reaches `_guarded_task_generation` through the standard `Pool`'s methods, which take it for
+    the function to apply.
     """
 
     request: LocalRequest | None
@@ -43,7 +44,10 @@ class _MapSpec(NamedTuple):
 
 
 class LocalPool(_StandardPool):  # type: ignore[misc]
-    """A mixin for the `Pool` of multiprocessing or `multiprocess` that turns calls into tasks."""
+    """A mixin for `Pool` that tracks waiting calls, so that donors can compute some of them.
+
+    It fits the pools of both `multiprocessing` and `multiprocess`.
+    """
 
     _options: Options
     _package: types.ModuleType
@@ -65,7 +69,10 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         self._supervisor = supervisor = side.open_supervisor()
         self.Process = lambda _context, **arguments: supervisor.Process(**arguments)
         self._iterations: dict[int, _MapSpec] = {}
-        """Each thread's latest `imap`. A chunked one names its function only in the first chunk."""
+        """The latest `imap` of each thread, by the thread's id.
+
+        It is kept here because a chunked `imap` passes its function only inside its chunks.
+        """
         self._latest_iteration: tuple[Hashable, CallGroup] | None = None
         side.router.note_start()
         try:
@@ -236,7 +243,10 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
 
 
 def _calls_of(mapping: _MapSpec, task: Any) -> Calls:
-    """Returns the calls of a standard task: one item, or a pair of a function and a chunk."""
+    """Converts a unit of work of the standard `Pool` to `Calls`.
+
+    `task` is one item, or a pair of a function and a chunk.
+    """
     items = (task,) if mapping.shape == ONE_ITEM else task[1]
     if mapping.request and mapping.shape == STARMAP_CHUNK:
         items = [tuple(row) for row in items]
@@ -244,7 +254,10 @@ def _calls_of(mapping: _MapSpec, task: Any) -> Calls:
 
 
 def _pool_messages(messages: Iterator[Any], side: LocalSide) -> Iterator[Any]:
-    """Makes each `Task` the function of its message, in which the pool had made it the argument."""
+    """Rewrites the pool's messages to workers, so that workers call each `Task` in them.
+
+    The standard pool has put the task where the function's argument belongs.
+    """
     for job, index, function, args, kwargs in messages:
         if type(task := args[0]) is Task:
             function, args = task, task.body

@@ -22,7 +22,10 @@ _BYTES_AHEAD_MAX = 64 * 2**20
 
 
 class LokyWorkers:
-    """Runs packed tasks in loky for one `Parallel` at a time. `options` are `LokyBackend`'s."""
+    """Runs Lull's tasks in joblib's process pool, loky, for one `Parallel` loop at a time.
+
+    `options` are those of joblib's `LokyBackend`.
+    """
 
     def __init__(self, processes: int, parallel: Any, options: dict[str, Any]) -> None:
         import joblib.executor
@@ -70,7 +73,10 @@ def _open(
 
 
 def patch_loky_backend(backend: Any, create_options: Callable[[], Options | None]) -> None:
-    """Lets donors help the class `LokyBackend`, whose batches and workers stay as they are."""
+    """Patches joblib's default backend, so that donors can compute its waiting calls.
+
+    Its batches and worker processes stay as they are.
+    """
     # Before joblib 1.5, the method is named `apply_async`.
     name = "submit" if "submit" in vars(backend) else "apply_async"
     standard_submit, standard_terminate = getattr(backend, name), backend.terminate
@@ -95,7 +101,7 @@ def _only_value(batch: Callable[[], list[object]]) -> object:
 
 
 class _TrackedLoop:
-    """One `Parallel` loop under `python -m lull`, whose batches become tasks."""
+    """Tracks the batches of one joblib loop under `python -m lull`, so donors can get them."""
 
     def __init__(self, backend: Any, options: Options) -> None:
         self._parallel, reduction = (
@@ -119,7 +125,10 @@ class _TrackedLoop:
         return future
 
     def _read_ahead(self, finished: Task, _future: object) -> None:
-        """Dispatches further batches, since joblib's two for each process leave none to offer."""
+        """Makes joblib queue further batches, so that some are waiting for donors to take.
+
+        By itself, joblib queues only two for each process.
+        """
         parallel, sizes = self._parallel, self._sizes
         with parallel._lock:
             del sizes[finished]
@@ -142,7 +151,7 @@ class _TrackedLoop:
 
 
 def _sizes_of(calls: list[Any]) -> dict[int, int]:
-    """Estimates the memory that waiting calls keep in use, by the ids of their arguments."""
+    """Maps the id of each argument of these calls to an estimate of its size in bytes."""
     arguments = [one for _, args, kwargs in calls for one in (*args, *kwargs.values())]
     return {id(one): _rough_size(one) for one in arguments}
 

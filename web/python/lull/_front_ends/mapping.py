@@ -1,4 +1,4 @@
-"""Submits the closed job of `lull.map`, `lull.submit` or `lull.run`, with all items at once."""
+"""Submits the job of `lull.map`, `lull.submit` or `lull.run`, with all its items at once."""
 
 from __future__ import annotations
 
@@ -64,7 +64,8 @@ def submit_function(function: Any, inputs: Inputs, options: Options, is_detached
 def _resume(job: Job, spec: dict[str, Any], saved: SavedResults, identities: MapIdentities) -> None:
     """Starts the job for a map with `resume=`, unless all of its results are saved.
 
-    An index determines random numbers, so the job keeps all items, and donors skip the saved ones.
+    An item's random numbers depend on its index, so the job keeps all items, and donors skip the
+    saved ones.
     """
     job.stream.look_up(identities.of, identities.known_count)
     is_saved = bytes(index in job.stream.arrived for index in range(identities.known_count))
@@ -96,14 +97,17 @@ def submit_command(command: str, inputs: Inputs, settings: dict[str, Any]) -> Jo
 
 
 def _as_arguments(item: Any, command: str = "") -> Any:
-    """Spells floats and dates as Python does: JavaScript would write 2.0 as 2."""
+    """Turns an item's floats and dates into text, for use as a command's arguments.
+
+    Otherwise JavaScript would do so, and write 2.0 as 2.
+    """
     if isinstance(item, dict):
         return {k: _as_arguments(v) if _uses_column(command, k) else v for k, v in item.items()}
     return str(item) if isinstance(item, (float, datetime.date)) else item
 
 
 def _uses_column(command: str, column: object) -> bool:
-    """Whether the command uses a column, as in {name} or {name/.}.
+    """Whether a command has a placeholder for this column of a table, as in {name} or {name/.}.
 
     It may use a numbered column through {.}, {0} or {-1}.
     """

@@ -1,4 +1,4 @@
-"""Turns a `Pool` or an `Executor` with `local=True` into the standard one, with Lull's layers."""
+"""Turns a `lull.Pool` or `lull.Executor` with `local=True` into an extended standard pool."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Takes calls to donors: all at once in a closed job, or as they come in an open one."""
+"""Sends calls to donors: all at once, or one batch after another to a job that stays open."""

@@ -18,7 +18,7 @@ from lull._shipping.call_bundle import CallBundle, Invocation
 
 
 class CallGroup:
-    """The calls of one request, which the script abandons together after Ctrl-C or an error."""
+    """The calls of one map or submission, which are given up together after Ctrl-C or an error."""
 
     def __init__(self, abandon: Callable[[list[CallIdentity]], None]) -> None:
         self._abandon = abandon
@@ -44,7 +44,10 @@ class CallGroup:
         self._abandon(self.identities)
 
     def on_raise(self) -> None:
-        """Abandons a group of several calls, as one error costs the script all their results."""
+        """Handles an error in one of several calls, which costs the script all their results.
+
+        With `resume=`, a retry then counts as the same calls, and finds what they have saved.
+        """
         if len(self.identities) > 1:
             self._abandon(self.identities)
 
@@ -52,7 +55,8 @@ class CallGroup:
 class CallFuture(concurrent.futures.Future[Any]):
     """The future of a call that goes to donors.
 
-    It can be cancelled until its result arrives, because the call's effects arrive with the result.
+    It can be cancelled until its result arrives, because only then are its files and printed text
+    written on this machine.
     """
 
     def __init__(self, group: CallGroup, on_settled: Callable[[CallFuture], None]) -> None:
@@ -88,7 +92,7 @@ class CallFuture(concurrent.futures.Future[Any]):
             self.resolve(None, error)
 
     def resolve(self, value: object, error: BaseException | None) -> None:
-        """Sets the result or the error of a future that the caller has claimed."""
+        """Sets the future's result or error. The caller must have got True from `claim`."""
         try:
             if error is None:
                 self.set_result(value)
@@ -116,11 +120,11 @@ class CallThread(threading.Thread):
 
 
 class JobCall:
-    """The part of a call that an open job needs. If the job ends early, `future` gets the error."""
+    """A call in a job that accepts calls as they come. If the job ends early, `future` fails."""
 
     future: CallFuture
     item: SplitItem
-    """The encoded call. A large one is replaced by an empty item once it has been sent."""
+    """The call as encoded for donors. A large one is emptied once it has been sent."""
     on_result: Callable[[Any, str, dict[str, Any]], None]
     sent_bytes = 0
 

@@ -1,4 +1,4 @@
-"""Encodes the calls of one pool, with a bundle that grows by the code that they bring."""
+"""Encodes the calls of one pool for donors, and collects the code that they need."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class WorkerSetup(NamedTuple):
     initializer: Callable[..., Any] | None = None
     initargs: Iterable[object] = ()
     calls_max: int | None = None
-    """An interpreter is replaced after this many calls or chunks."""
+    """The number of calls or chunks after which a donor starts a fresh Python interpreter."""
     processes: int | None = None
     context: Any = None
     """The `multiprocessing` context that starts local workers, if the user has chosen one."""
@@ -33,7 +33,7 @@ NO_SETUP = WorkerSetup()
 
 
 class CallEncoder:
-    """Encodes a pool's calls as items, and holds the bundle of code that they share."""
+    """Encodes a pool's calls for donors, and collects their code and variables in a bundle."""
 
     def __init__(self, options: Options, setup: WorkerSetup) -> None:
         if (start := setup.initializer) is not None and not callable(start):
@@ -44,7 +44,7 @@ class CallEncoder:
         self.seed = None if options.seed is None else Seed(options.seed)
 
         self.encoding = threading.RLock()
-        """The lock that guards the bundles."""
+        """The lock to hold while encoding calls, or reading the code collected for them."""
         self._bundle: CallBundle | None = None
         # The key of a saved result covers the modules that only calls import.
         self.is_passive = options.is_local and not options.resume
@@ -52,9 +52,10 @@ class CallEncoder:
         self.splitter = ItemSplitter(lambda: options.is_local or gateway.has("itemPieces"))
 
     def inherit(self) -> Inheritance | None:
-        """Returns the record of the globals that forked workers keep, if the front end forks.
+        """Returns a record of the globals that a standard pool's forked workers would keep.
 
-        The first call creates it, and so must come when a process pool would fork.
+        It is None for interfaces that do not stand in for such workers. The first call creates it,
+        and so must come when a process pool would fork.
         """
         if self._inheritance is None and self.options.front_end.inherits_globals:
             # With local processes, time spent on warnings delays calls that could already run.
@@ -70,6 +71,6 @@ class CallEncoder:
         return bundle, *added
 
     def renew(self) -> None:
-        """Drops the current bundle, so that later calls get the current values of globals."""
+        """Forgets the collected code and variables, so that later calls get current values."""
         with self.encoding:
             self._bundle = None

@@ -45,9 +45,9 @@ _INTERRUPT_POLL_SECONDS = 0.5
 
 
 class Dispatcher(CallEncoder):
-    """Sends a pool's calls to donors in batches, and settles their futures as results arrive.
+    """Sends a pool's calls to donors in batches, and completes their futures as results arrive.
 
-    Its thread lives only while calls are unsettled, and may keep the script from exiting.
+    Its thread lives only while calls are unfinished, and may keep the script from exiting.
     """
 
     def __init__(self, options: Options, setup: WorkerSetup = NO_SETUP) -> None:
@@ -126,7 +126,11 @@ class Dispatcher(CallEncoder):
         self.leave()
 
     def leave(self) -> None:
-        """Prepares for a retry if the script is leaving the pool by Ctrl-C or an exception."""
+        """Prepares for a retry if the script is leaving the pool by Ctrl-C or an exception.
+
+        With `resume=`, the retry counts as the same calls. Without it, Lull may suggest that
+        option.
+        """
         if is_interrupted() or isinstance(sys.exc_info()[1], Exception):
             resume_suggestion.on_interruption()
             if is_interrupted() or self._has_failure:
@@ -177,7 +181,7 @@ class Dispatcher(CallEncoder):
             self._settle(activity, call, self.receiver.receive(call, job_id, line))
 
     def _replay(self, activity: Activity, batch: list[Call]) -> Iterator[Call]:
-        """Settles the calls that have a saved result, and yields the others."""
+        """Completes the calls whose results `resume=` has saved, and yields the others."""
         for call in sorted(batch, key=self.receiver.replay_order):
             if outcome := self.receiver.replay(call):
                 activity.replayed += 1
@@ -260,7 +264,7 @@ class Dispatcher(CallEncoder):
             activity.finished.set()
 
     def _abort(self, activity: Activity, error: BaseException) -> None:
-        """Fails all unsettled calls after the dispatcher's thread has died.
+        """Fails all unfinished calls after the thread that sends them has died.
 
         Later calls get a new thread.
         """
@@ -373,6 +377,7 @@ class Dispatcher(CallEncoder):
 def _weight(call: Call) -> int:
     """Returns the bytes that a queued call adds to a batch.
 
-    A call that is so large that it may be refused counts in full, with the pieces that it shares.
+    Large values that calls share are sent only once, and normally left out. They do count for a
+    call that is so large that the job may refuse it.
     """
     return call.item.size if call.item.size > BATCH_BYTES_MAX else call.item.weight

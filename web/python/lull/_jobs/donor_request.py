@@ -1,4 +1,4 @@
-"""Submits the calls of a request to donors, for pools without `local=True`."""
+"""Submits the calls of a map or submission to donors, for pools without `local=True`."""
 
 from __future__ import annotations
 
@@ -18,14 +18,17 @@ if TYPE_CHECKING:
 
 
 class DonorRequest(Request):
-    """A request whose calls all go to donors, through a dispatcher."""
+    """One map, Dask graph or single submission, whose calls all go to donors."""
 
     def __init__(self, dispatcher: Dispatcher, *inputs: Iterable[object]) -> None:
         super().__init__(dispatcher, *inputs)
         self._dispatcher = dispatcher
 
     def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
-        """Captures the code and variables of a function that will be called later."""
+        """Records a function's code and the variables it uses now, for calls that come later.
+
+        `is_only` promises that these calls use no other function.
+        """
         with contextlib.suppress(LullError), self._dispatcher.encoding:
             bundle, _, capture = self._dispatcher.encode(Invocation(function, (), {}), self._moment)
             seeds = self._prepare(bundle, capture).seeds
@@ -58,7 +61,10 @@ class DonorRequest(Request):
         return future
 
     def copies_generator(self, function: Callable[..., Any]) -> bool:
-        """Whether each chunk gets a copy of a generator in this partial or bound method."""
+        """Whether `function` holds a random generator of which each chunk would get a copy.
+
+        That can happen to a partial or a bound method, with `streams=False`.
+        """
         is_plain = self._encoder.options.has_streams or type(function) is types.FunctionType
         return not is_plain and bool(generators_in(function))
 

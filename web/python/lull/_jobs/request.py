@@ -1,4 +1,4 @@
-"""Gives the calls of one request their variables, random streams and identities for `resume=`."""
+"""Gives the calls of one map or submission their variables, seeds and keys for `resume=`."""
 
 from __future__ import annotations
 
@@ -46,10 +46,10 @@ _SHARED_BYTES_MIN = 256
 
 
 class Request:
-    """The calls that a script makes in one step: a map, a graph, or a single call.
+    """The calls that a script makes in one step: a map, a Dask graph, or a single call.
 
-    They see the script's variables and seeds as these are when the request is created. Only a map
-    has `inputs`.
+    They see the script's variables and seeds as these are when the request is created. `inputs` are
+    the iterables of a map, and are empty otherwise.
     """
 
     def __init__(self, encoder: CallEncoder, *inputs: Iterable[object]) -> None:
@@ -141,7 +141,7 @@ class Request:
 
 
 class Prepared(NamedTuple):
-    """The data that a request's calls share if they reach the same code and variables."""
+    """The code, variables, seeds and result decoder that calls of one map or graph share."""
 
     bundle: CallBundle
     capture: Capture
@@ -152,16 +152,19 @@ class Prepared(NamedTuple):
     version: CodeVersion | None
 
     def pack(self, streams: StreamKeys) -> bytes:
-        """Encodes `generators` and `streams`, the last two fields of a call's `CallContext`."""
+        """Encodes what a donor needs to seed one call's random generators.
+
+        The bytes are the last two fields of a `CallContext`, which travels with the call.
+        """
         return pack(self.generators) + pack(list(streams.for_context))
 
 
 class StreamKeys(NamedTuple):
-    """The keys from which the random streams of one call or chunk are derived."""
+    """The bytes from which the random generators of one call or chunk are seeded."""
 
     for_context: PackedKeys
     seeded: dict[str, bytes]
-    """The keys of the random sources that have a seed, by source."""
+    """The keys of only those sources of randomness, such as "random", that have a seed."""
     undo: Undo
     on_draws: Callable[[Sequence[str]], None] | None
 

@@ -1,4 +1,4 @@
-"""Builds the request that submits a job."""
+"""Builds and sends the HTTP request that submits a job."""
 
 from __future__ import annotations
 
@@ -45,9 +45,10 @@ def post_job(
 
 
 def with_uploads(gateway: Gateway, spec: dict[str, Any], inline: bool = False) -> dict[str, Any]:
-    """Stores the files that `spec` names, and puts references in their place.
+    """Uploads the files that a job's description names, and returns it with references to them.
 
-    `inline` files travel in the request instead. They belong to the job, and are freed with it.
+    With `inline`, the files are put into the description instead. They then belong to the job, and
+    are freed with it.
     """
 
     def store(name: str, file: Any) -> Any:

@@ -1,6 +1,6 @@
 """With `LULL_DEBUG=1`, logs where the calls of pools with `local=True` ran, and why.
 
-Only the script's process logs, because in a worker a logging handler would count as a trace of the
+Only the script's process logs, because in a worker, logging would look like a side effect of the
 call. Without the variable, nothing is recorded, and the logger is never touched.
 """
 
@@ -39,17 +39,18 @@ _debug_logger = _create_debug_logger() if os.environ.get("LULL_DEBUG") == "1" el
 @dataclasses.dataclass
 class _LoggedTask:
     first_call: int
-    """The number of the task's first row among all calls of its function."""
+    """The number of the task's first call among all calls of its function."""
     next_row: int = 0
-    """The first row whose outcome has not been recorded."""
+    """The index of the task's first call whose outcome has not been recorded."""
     spans: dict[int, tuple[int, str]] = dataclasses.field(default_factory=dict)
-    """The end of each offered span and the outcome that it has so far, by its first row."""
+    """The ranges of the task's calls that donors got, as `{start: (end, outcome so far)}`."""
 
 
 class CallLog:
-    """Collects the outcomes of a script's calls, and logs those with equal outcomes as one line.
+    """Collects where a script's calls ran, and logs those with equal outcomes as one line.
 
-    `lock` is `Offers.lock`. The calls of each function are numbered from 0, as they are submitted.
+    The calls of each function are numbered from 0, as they are submitted. `lock` is the one that
+    all local pools share.
     """
 
     def __init__(self, lock: threading.RLock) -> None:
@@ -69,13 +70,13 @@ class CallLog:
             self._call_counts[task.workload] = first + task.rows
 
     def note_offer(self, span: Span) -> None:
-        """Records that donors get this span. The caller holds the lock."""
+        """Records that donors get this range of calls. The caller holds the lock."""
         if _debug_logger:
             self._tasks[span.task].spans[span.start] = span.end, _TOO_LATE
             self._record(span.task, span.start, span.end, "offered to donors")
 
     def note_withdrawal(self, task: Task, reason: str) -> None:
-        """Records that donors lose all spans of this task. The caller holds the lock."""
+        """Records that this task's calls are taken back from donors. The caller holds the lock."""
         if _debug_logger:
             for span in task.spans.values():
                 self._tasks[task].spans.pop(span.start, None)
@@ -83,14 +84,17 @@ class CallLog:
                 self._record(task, span.start, span.end, text)
 
     def note_outcome(self, task: Task, start: int, outcome: str, reason: str = "") -> None:
-        """Sets what is logged for the span at row `start`, once a worker has passed it."""
+        """Sets the outcome to log for the range of calls that donors got from index `start` on.
+
+        It is logged once a worker has passed those calls.
+        """
         if _debug_logger:
             with self._lock:
                 if start in (spans := self._tasks[task].spans):
                     spans[start] = spans[start][0], _with_reason(outcome, reason)
 
     def advance(self, task: Task, row: int, outcome: str = "") -> None:
-        """Records the outcomes of the rows before `row`. The caller holds the lock.
+        """Records the outcomes of a task's calls before index `row`. The caller holds the lock.
 
         An `outcome` applies to all of them, in place of the one that each has so far.
         """

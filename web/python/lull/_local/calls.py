@@ -8,7 +8,10 @@ from typing import Any, Callable, NamedTuple
 from lull._shipping.call_bundle import Invocation
 
 ONE_CALL, CALL_BATCH, STARMAP_CHUNK, MAP_CHUNK, ONE_ITEM = range(5)
-"""The shapes of tasks. `ONE_CALL` and `ONE_ITEM` return a value, and the others a list."""
+"""The ways in which a task holds its calls: singly, in joblib's batch, or as items of a map.
+
+`ONE_CALL` and `ONE_ITEM` return a value, and the others a list.
+"""
 
 
 class Calls(NamedTuple):
@@ -17,7 +20,7 @@ class Calls(NamedTuple):
     shape: int
     function: Callable[..., object]
     rows: Sequence[Any]
-    """The items of a chunk, or for other shapes each call's function, `args` and `kwargs`."""
+    """One entry for each call: an item of a map, or else a tuple `(function, args, kwargs)`."""
 
     @staticmethod
     def single(
@@ -37,7 +40,7 @@ class Calls(NamedTuple):
         return Calls(self.shape, function, self.rows[start:end])
 
     def invocation(self) -> Invocation:
-        """Returns the calls in the form that donors get. Only a chunk may have several rows."""
+        """Returns the calls in the form that donors get. Only a map's chunk may hold several."""
         if not self.is_chunk:
             [(function, args, kwargs)] = self.rows
             return Invocation(function, tuple(args), dict(kwargs))

@@ -1,4 +1,7 @@
-"""Chooses the waiting rows that donors get. Workers go from the front, and donors from the back."""
+"""Chooses the waiting calls that donors get.
+
+Local workers start at the front of the queue, and donors at the back.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,10 @@ _PROBE_SECONDS = (10, 40, 160)
 
 
 def spans_for_donors(tracker: TaskTracker, current: Task, size: int) -> Iterator[Span]:
-    """Yields spans of `size` rows that the worker running `current` can encode, best first."""
+    """Yields ranges of up to `size` waiting calls to offer to donors, best first.
+
+    They have the same code as `current`, since the worker that runs that task will encode them.
+    """
     workload = current.workload
     if not workload.was_offered:
         yield from _probes(tracker, current, size)
@@ -43,7 +49,10 @@ def _offerable(tracker: TaskTracker, current: Task, backwards: bool = False) -> 
 
 
 def _probes(tracker: TaskTracker, current: Task, size: int) -> Iterator[Span]:
-    """Yields a few early spans, whose results soon show whether donors can help."""
+    """Yields a few ranges of calls near the queue's front, as a trial for donors.
+
+    Workers reach those soon, so it shows early whether donors can help.
+    """
     rows_per_second = tracker.processes / current.workload.seconds_per_row
     targets, passed = [int(seconds * rows_per_second) for seconds in _PROBE_SECONDS], 0
     for task in _offerable(tracker, current):

@@ -17,13 +17,16 @@ _StandardResult: Any = object
 
 
 def guard_result(result: Any, group: CallGroup) -> None:
-    """Makes Ctrl-C cancel `group` while the script waits for this result, iterator or future."""
+    """Makes Ctrl-C cancel the calls in `group` while the script waits for `result`.
+
+    That may be an `AsyncResult`, the iterator of an `imap`, or a future.
+    """
     standard: type = type(result)
     result._group, result.__class__ = group, _guarded_class(standard)
 
 
 class _GuardedAsyncResult(_StandardResult):  # type: ignore[misc]
-    """A mixin for the result of a `Pool`'s `apply_async` or `map_async`."""
+    """A mixin for a `Pool`'s `AsyncResult` that cancels its calls if Ctrl-C ends a wait for it."""
 
     def wait(self, timeout: float | None = None) -> None:
         with self._group.blocking():
@@ -37,7 +40,7 @@ class _GuardedAsyncResult(_StandardResult):  # type: ignore[misc]
 
 
 class _GuardedIterator(_StandardResult):  # type: ignore[misc]
-    """A mixin for the iterator of a `Pool`'s `imap` or `imap_unordered`."""
+    """A mixin for the iterator of an `imap` that cancels its calls if Ctrl-C ends a wait for it."""
 
     def next(self, timeout: float | None = None) -> Any:
         def has_news(seconds: float) -> Any:
@@ -56,7 +59,7 @@ class _GuardedIterator(_StandardResult):  # type: ignore[misc]
 
 
 class _GuardedFuture(_StandardResult):  # type: ignore[misc]
-    """A mixin for the future of an executor."""
+    """A mixin for an executor's future that cancels its call if Ctrl-C ends a wait for it."""
 
     def exception(self, timeout: float | None = None) -> Any:
         def has_ended(seconds: float) -> bool:

@@ -27,16 +27,16 @@ _uninherited: weakref.WeakSet[Connection | Listener] = weakref.WeakSet()
 
 
 class Endpoint(NamedTuple):
-    """The address of a `LinkServer`, and the key that a worker needs to connect to it."""
+    """The address and the secret key with which a worker process connects to the script."""
 
     address: str
     key: bytes
 
 
 class LinkServer:
-    """The script's server for the workers of one pool.
+    """A server in the script's process, through which a pool's workers call methods of the script.
 
-    Each worker gets a thread and a session from `open_session()`, whose methods it calls.
+    Each worker gets a thread, and its own object from `open_session()`, whose methods it calls.
     """
 
     def __init__(
@@ -122,7 +122,10 @@ def _reply(method: Callable[..., object], arguments: tuple[object, ...]) -> byte
 
 
 class Link:
-    """A worker's proxy for its `WorkerSession` in the script, which connects on first use."""
+    """A worker's connection to the script, which opens on first use.
+
+    Calling a method on it calls that method of the worker's `WorkerSession` in the script.
+    """
 
     def __init__(self, endpoint: Endpoint) -> None:
         self.endpoint, self._lock = endpoint, threading.RLock()

@@ -43,9 +43,10 @@ _WAITING_FORKS_MAX = 16
 
 
 class LocalSide(CallEncoder):
-    """The script's side of one pool with `local=True`, which turns calls into tasks.
+    """The part of a pool with `local=True` that lives in the script's process.
 
-    If `setup` has no context, Lull chooses the workers, and they start without the script.
+    It wraps calls as tasks that donors can help with, and answers the pool's workers. If `setup`
+    has no multiprocessing context, Lull chooses the workers, and they do not import the script.
     `pickler` is the class with which the pool pickles its tasks.
     """
 
@@ -108,7 +109,10 @@ class LocalSide(CallEncoder):
         arguments: Iterable[object],
         *inputs: Iterable[object],
     ) -> LocalRequest | None:
-        """Begins a map or a submission. Returns None if its calls need no packing."""
+        """Begins a map or a submission, and returns the object that pickles its calls.
+
+        Returns None if the standard pool can send them as they are.
+        """
         self.router.note_start()
         if not self.options.is_explicit and self._can_name(function, arguments):
             return None
@@ -132,9 +136,10 @@ class LocalSide(CallEncoder):
         rows: int,
         is_lazy: bool,
     ) -> Iterable[Task]:
-        """Returns the tasks of a map, which has `rows` calls, or 0 if their number is unknown.
+        """Returns a task for each batch of a map's calls.
 
-        Unless the map `is_lazy`, packing copies its arguments at once.
+        `rows` is the number of all calls, or 0 if that is unknown. Unless the map `is_lazy`, the
+        arguments that Lull pickles itself are copied at once.
         """
         workload = self._offers.workload_of(function, self.options)
         # If `resume=` may refuse one of its calls, none starts before all are looked up.
@@ -158,14 +163,14 @@ class LocalSide(CallEncoder):
         return self.tracker.add_all(workload, tasks, rows)
 
     def follow(self, task: Task, future: Future[Any]) -> None:
-        """Ties a task to the future that an executor has returned for it."""
+        """Lets Lull cancel a task through its future, and notice when it has finished."""
         task.cancel_in_pool = future.cancel
         self.tracker.listen()
         future.add_done_callback(functools.partial(_finish_future, self.tracker, task))
 
     @contextlib.contextmanager
     def blocking(self) -> Iterator[None]:
-        """Surrounds a wait for all calls. Ctrl-C cancels them if the workers ignore it."""
+        """Wraps a wait for all calls, and cancels them on Ctrl-C if the workers ignore it."""
         try:
             yield
         except KeyboardInterrupt:
@@ -181,7 +186,10 @@ class LocalSide(CallEncoder):
             self.receiver.abandon()
 
     def wait_for_undoing(self) -> None:
-        """Waits until the writes of cancelled calls are undone, before an exit or a retry."""
+        """With `resume=`, waits until cancelled calls' writes to files have been undone.
+
+        That must happen before an exit or a retry.
+        """
         if self.receiver.saved and not isinstance(threading.current_thread(), CallThread):
             self.receiver.saved.ledger.wait_for_cancelled()
 
@@ -192,7 +200,10 @@ class LocalSide(CallEncoder):
         self._reporter = Reporter(is_quiet=True)
 
     def _can_name(self, function: object, arguments: Iterable[object]) -> bool:
-        """Whether the pool's own pickler can send this call, judging only its outer objects."""
+        """Whether the pool's own pickler can send this call so that workers find its code.
+
+        Only the function and the arguments themselves are examined, not what containers hold.
+        """
         parts = [function, *arguments]
         for part in () if self._pickles_code else parts:
             if type(part) is functools.partial:
@@ -212,7 +223,10 @@ class LocalSide(CallEncoder):
         return WorkerStart(*layers, setup.initializer, initargs)
 
     def _open_forks(self, objects: dict[int, object], calls: int) -> TaskExecutor:
-        """Returns an executor of new forks, which inherit `objects` and know them by number."""
+        """Returns an executor of newly forked workers, for code that cannot be sent to old ones.
+
+        They inherit `objects`, so pickles can refer to those by their keys.
+        """
         import multiprocessing
 
         start = self._worker_start()._replace(inherited=objects, is_explicit=True)
@@ -228,7 +242,7 @@ class LocalSide(CallEncoder):
 
 
 def end_side(side: LocalSide) -> None:
-    """Reports on an executor that takes no more tasks, and closes its side once it is idle."""
+    """Prints how donors helped an executor that is shutting down, and cleans up once it is idle."""
     # A fork may collect its copy of the executor, whose locks another thread held at that moment.
     if os.getpid() != side.process_id:
         return
@@ -249,7 +263,10 @@ def _cancel_group(tracker: TaskTracker, find_group: Callable[[], CallGroup | Non
 
 @functools.cache
 def launch_reporter() -> Reporter:
-    """Returns the reporter that all pools under `python -m lull` share, which reports at exit."""
+    """Returns the object that prints notices for all pools under `python -m lull`.
+
+    It prints their summary at exit.
+    """
     reporter = Reporter(is_quiet=False, is_launched=True)
     atexit.register(reporter.report)
     return reporter

@@ -12,22 +12,25 @@ from lull._protocol.call_context import PackedKeys
 
 
 class Packed(NamedTuple):
-    """Pickled calls that need what a standard pool lacks: code by value, streams or `resume=`."""
+    """Calls that Lull has pickled itself, because they need more than a standard pool offers.
+
+    That is code sent by value, random seeds for each call, or `resume=`.
+    """
 
     route: int
     extent: int
-    """The number of bytes of the route's bundle that a worker needs for these calls."""
+    """How many bytes of the pool's pickled code a worker must have loaded to run these calls."""
     roots: bytes
-    """A pickle of the calls' functions and classes, which `calls` names by negative numbers."""
+    """A pickle of the calls' functions and classes, which the field `calls` refers to by number."""
     calls: Any
-    """The pickled `Calls`: a `SpooledPickle` in the script, and bytes in a worker."""
+    """The pickled calls: bytes in a worker, and in the script an object that may use the disk."""
     keys: PackedKeys | None
     arrays: list[Any]
-    """The large arrays in `calls`, which loky shares with its workers through memory maps."""
+    """The calls' large array arguments, which joblib shares with workers through memory maps."""
 
 
 class PackedResult(NamedTuple):
-    """The pickled outcome of packed calls. `data` is empty if the script already has it."""
+    """A task's result or exception, as pickled by Lull. `data` is empty if the script has it."""
 
     data: bytes = b""
     traceback: str = ""
@@ -35,18 +38,18 @@ class PackedResult(NamedTuple):
 
 
 class Scope(NamedTuple):
-    """The settings that all tasks of one route share."""
+    """The settings that a worker applies to tasks that share their code and variables."""
 
     streams: StreamScope
     changes: list[bytes]
     catches_errors: bool
-    """Whether a chunk goes on after an error, with a `RowFailure` as that row's value."""
+    """Whether a chunk goes on after a call raises, with a `RowFailure` as that call's value."""
     resumes: bool
     needs_fork: bool = False
 
 
 class CodeUpdate(NamedTuple):
-    """The part of a bundle that a worker lacks."""
+    """The user's code that a worker has yet to load, and the settings that go with it."""
 
     is_new: bool
     extent: int
@@ -54,7 +57,7 @@ class CodeUpdate(NamedTuple):
     pickles: bytes
     first_lines: list[int]
     paths: dict[str, str]
-    """The paths of the source files, by their aliases."""
+    """The real path of each source file, by the name that the sent code has for it."""
     importable: set[str]
     """The user's modules that have finished loading."""
     initializer: int | None
@@ -73,7 +76,7 @@ class EncodingOrder(NamedTuple):
     """A request that a worker encode waiting calls for donors, with its own state."""
 
     calls: bytes
-    """Consecutive pickles of triples: `Calls` or `Packed`, the first row, and the end row."""
+    """Consecutive pickles of `(calls, start, end)`, one for each range of calls to encode."""
     options: Options
     wheel_names: list[str]
     folder: str
@@ -84,31 +87,35 @@ class EncodingOrder(NamedTuple):
 
 
 class Precondition(NamedTuple):
-    """The state from which a donor computes, which a worker must have to use the answer.
+    """The variables, arguments and seeds from which a donor computes some calls.
 
-    It also names the definitions and files that the result may refer to.
+    A local worker uses the donor's result only if its own state matches. This also names the
+    functions, classes and files that the result may refer to.
     """
 
     variables: dict[str, bytes]
     arguments: bytes
     numbers: list[int | None]
-    """The job's number for each of the state's definitions."""
+    """The number by which donors know each function, class or sentinel that the calls reach."""
     file_aliases: dict[str, str]
     context: bytes
     """The packed seeds from which the donor draws its random numbers."""
 
 
 class EncodedCalls(NamedTuple):
-    """A worker's response to an `EncodingOrder`, with the code and the items for donors."""
+    """Waiting calls that a local worker has encoded for donors, and the code that they need."""
 
     code: BundleCode
     items: list[tuple[SplitItem, Precondition]]
-    """One item for each encoded span. The worker may stop before the end of the order."""
+    """Each encoded range of calls, with the state that it starts from.
+
+    The worker may have stopped before it had encoded all that it was asked for.
+    """
     seconds: float
 
 
 class Answer(NamedTuple):
-    """A donor's result for the rows from the worker's next one up to `end`."""
+    """A donor's result for a task's calls, from the worker's next one up to index `end`."""
 
     end: int
     line: dict[str, Any]
@@ -118,12 +125,12 @@ class Answer(NamedTuple):
 
 
 class PollReply(NamedTuple):
-    """The script's reply to the poll of a worker that is about to run a row."""
+    """The script's reply to a worker that asks for news before it runs a call."""
 
     is_cancelled: bool = False
     next_stop: int | None = None
-    """A later row of this task, before which the worker must poll again."""
+    """The index of a later call of this task, before which the worker must ask the script again."""
     wants_next_task: bool = False
-    """Whether the worker must poll before its next task, however soon that comes."""
+    """Whether the worker must ask the script for news before its next task, however soon."""
     answer: Answer | None = None
     order: EncodingOrder | None = None

@@ -49,7 +49,7 @@ class Offers:
 
     def __init__(self) -> None:
         self.lock = threading.RLock()
-        """The lock that guards the accounts, the sender's state and the tasks of all pools."""
+        """The lock that guards the tasks of all pools, and the records of what donors got."""
         self.payoff, self.log = Payoff(), CallLog(self.lock)
         self.sender = Sender(self.lock, self.payoff, self.keep_local, self.note_failure)
         self._workloads: dict[Hashable, Workload] = {}
@@ -68,9 +68,10 @@ class Offers:
         self.sender.wake()
 
     def order(self, tracker: TaskTracker, current: Task) -> tuple[EncodingOrder, list[Span]] | None:
-        """Returns an order to encode waiting calls, and its spans, if donors should get more.
+        """Chooses waiting calls for donors, or returns None if they should get no more now.
 
-        The order is for the worker that runs `current`, which has run that function before.
+        Returns a request to encode the calls, and their ranges. The request is for the worker that
+        runs `current`, which has run that function before.
         """
         workload = current.workload
         with self.lock:
@@ -105,7 +106,10 @@ class Offers:
         return order, spans[:count]
 
     def take(self, tracker: TaskTracker, spans: list[Span], encoded: EncodedCalls | None) -> None:
-        """Passes the calls that a worker has encoded to the sender, and releases the rest."""
+        """Queues the calls that a worker has encoded, to be sent to donors.
+
+        Those of `spans` that it has not encoded may be chosen again later.
+        """
         items, workload = encoded.items if encoded else [], spans[0].task.workload
         with self.lock:
             self._encoding.discard(workload)
@@ -129,7 +133,7 @@ class Offers:
             self.sender.send(tracker, encoded.code, spans[: len(items)])
 
     def note_use(self, tracker: TaskTracker, span: Span, judging_seconds: float) -> None:
-        """Counts a donor's answer that a worker has used in place of running the span."""
+        """Counts the calls and the time that a worker has saved by using a donor's result."""
         with self.lock:
             rows, workload = span.end - span.start, span.task.workload
             seconds = rows * workload.seconds_per_row
@@ -149,14 +153,14 @@ class Offers:
                 )
 
     def note_failure(self, tracker: TaskTracker, workload: Workload, reason: str) -> None:
-        """Counts a span that donors failed to help with. After many, the function stays local."""
+        """Counts a failure of donors to help with a function. After many, it runs only here."""
         with self.lock:
             tracker.reporter.reason = reason
             if workload.note_failure():
                 self.keep_local(tracker, workload, reason)
 
     def keep_local(self, tracker: TaskTracker, workload: Workload, reason: str) -> None:
-        """Withdraws a function's calls from donors, pauses its offers, and tells the user why."""
+        """Takes a function's calls back from donors, sends none for a while, and says why."""
         with self.lock:
             workload.pause()
             workload.local_reason = reason
@@ -170,7 +174,7 @@ class Offers:
         tracker.reporter.explain(workload.name, reason)
 
     def _choose(self, tracker: TaskTracker, current: Task) -> list[Span]:
-        """Returns the spans to offer now, which are none unless sending them is likely to pay."""
+        """Returns the ranges of calls to send to donors now, if that is likely to save time."""
         workload, payoff, reporter = current.workload, self.payoff, tracker.reporter
         if workload.is_local or not payoff.knows_pace(tracker.processes):
             return []
@@ -207,7 +211,7 @@ class Offers:
         return spans
 
     def _return(self, spans: list[Span]) -> None:
-        """Releases spans that were chosen but not sent, so that a later order may choose them."""
+        """Puts back calls that were chosen for donors but not sent, so they can be chosen again."""
         with self.lock:
             for span in spans:
                 if span in span.task.probes:
@@ -224,7 +228,10 @@ def _upload_cost(tracker: TaskTracker) -> float:
 def _pickled_calls(
     tracker: TaskTracker, spans: list[Span], bodies: list[tuple[Any, ...]]
 ) -> tuple[bytes, int]:
-    """Returns the `calls` field of an order, and the number of spans that fit into it."""
+    """Pickles ranges of calls for a worker to encode, until a limit on the size is reached.
+
+    Returns the bytes, and how many of `spans` they cover.
+    """
     pickler, count = offer_pickler(tracker.pickler, output := io.BytesIO()), 0
     for count, (span, body) in enumerate(zip(spans, bodies), 1):  # noqa: B007
         calls = body.part(span.start, span.end) if type(body) is Calls else body[0]
@@ -240,5 +247,8 @@ def script_offers() -> Offers:
 
 @functools.cache
 def _offers_of_process(_id: int) -> Offers:
-    """Returns the offers of a process. A fork gets new ones, as it has no threads or jobs yet."""
+    """Returns the one `Offers` of the process with this id, which chooses calls for donors.
+
+    A fork gets a new one, as it has no threads or jobs yet.
+    """
     return Offers()

@@ -25,7 +25,7 @@ _DONOR_DELAY_SECONDS = 6
 
 
 def sending_cost(rows: int, size: float) -> float:
-    """Returns the cost of sending one item, given its `size` in bytes."""
+    """Returns the processor seconds that it takes to send `rows` calls of `size` bytes in all."""
     return SECONDS_PER_CALL + rows * SECONDS_PER_ROW + size * SECONDS_PER_BYTE
 
 
@@ -34,7 +34,7 @@ def rows_per_item(seconds_per_row: float) -> int:
 
 
 def receiving_cost(seconds: float) -> float:
-    """Returns the cost of receiving the result of a call that would take `seconds` here."""
+    """Returns the processor seconds needed to receive the result of a call of `seconds` length."""
     return SECONDS_PER_PART * min(1, seconds / _PART_SECONDS)
 
 
@@ -43,21 +43,25 @@ def is_worth_sending(seconds: float, cost: float) -> bool:
 
 
 class Payoff:
-    """The account of work and costs, which covers a whole script so that short pools add up."""
+    """Weighs the work that donors could take over against the time that asking them costs.
+
+    It covers a whole script, so that short pools add up.
+    """
 
     def __init__(self) -> None:
         self.computed = self.donated = self.spent = 0.0
         self.in_earlier_rounds = 0.0
-        """The part of `computed` that was done before a pool last ran out of calls."""
+        """The seconds of local work that were done before a pool last ran out of calls."""
 
     def knows_pace(self, processes: int) -> bool:
         """Whether the workers have computed for long enough to tell how long calls take."""
         return self.computed >= _OBSERVED_SECONDS_MIN * processes
 
     def repays_start(self, processes: int, waiting: float, cost: float) -> bool:
-        """Whether the expected work repays the `cost` of starting to ask donors.
+        """Whether the expected work repays the `cost` of starting to ask donors, in seconds.
 
-        Earlier rounds count extra, because a script that has long worked in rounds tends to go on.
+        That work is what is `waiting`, plus what is done. Earlier maps count extra, because a
+        script that has long worked in rounds tends to go on.
         """
         expected = waiting + self.computed + self.in_earlier_rounds / 2
         return (
@@ -67,5 +71,8 @@ class Payoff:
         )
 
     def allowance(self, waiting: float) -> float:
-        """Returns what sending further calls may cost, which grows with what donors return."""
+        """Returns the seconds that may still be spent on sending calls to donors.
+
+        That grows with the work that donors return. `waiting` is the seconds of work in the queue.
+        """
         return _RISKED_SHARE * (waiting + self.computed) + self.donated / 2 - self.spent

@@ -1,4 +1,4 @@
-"""Pickles values between the script and its own processes, which know some objects by number."""
+"""Pickles values for the script and its workers, with numbers for objects that both have."""
 
 from __future__ import annotations
 
@@ -27,7 +27,10 @@ _LARGE_ARRAY_BYTES = 2**20
 
 
 def _numbered_object(number: int | str) -> object:
-    """Stands for a numbered object in a pickle. `load_local` replaces it with a lookup."""
+    """A placeholder in pickles for an object that the receiver already has, under `number`.
+
+    `load_local` replaces this function with a lookup.
+    """
 
 
 def _default_generator(module: str) -> object:
@@ -36,7 +39,7 @@ def _default_generator(module: str) -> object:
 
 
 def reduce_exception(error: BaseException) -> Any:
-    """Reduces an exception so that loading skips its constructor, which may refuse `args`."""
+    """Tells pickle how to restore an exception without its constructor, which may refuse `args`."""
     return new_instance, (type(error), error.args), vars(error)
 
 
@@ -75,9 +78,10 @@ def _handle_reducer(kind: type) -> Any:
 
 
 class CallPickler(LocalPickler):
-    """Pickles calls without the user's functions and classes, which it collects as `roots`.
+    """Pickles calls with numbers in place of the user's functions and classes.
 
-    The argument `roots` has further objects to leave out.
+    It collects those in its attribute `roots`, to be sent separately. The argument `roots` has
+    further objects to treat that way.
     """
 
     def __init__(
@@ -158,7 +162,10 @@ def load_local(data: bytes, objects: Mapping[Any, object]) -> Any:
 def dump_local(
     value: object, numbers: Mapping[int, int], fallback: type[pickle.Pickler] | None = None
 ) -> bytes:
-    """Pickles a value. `fallback` is a more capable pickler class for objects without a number."""
+    """Pickles a value, writing only a number for each object whose id is a key of `numbers`.
+
+    `fallback` is a more capable pickler class, such as cloudpickle's, for all other objects.
+    """
     output = io.BytesIO()
     pickler: pickle.Pickler = LocalPickler(output.write, numbers)
     if fallback:
@@ -168,7 +175,10 @@ def dump_local(
 
 
 def offer_pickler(kind: type[pickle.Pickler], output: io.BytesIO) -> pickle.Pickler:
-    """Returns a pickler of the pool's `kind` that refuses what only one process may load."""
+    """Returns a pickler of the class `kind` for calls that are meant for donors.
+
+    It refuses what works only on this machine, such as pipes, shared memory and memory maps.
+    """
 
     def refuse_handles(value: object) -> object:
         refuse_shared_state(value)

@@ -45,7 +45,7 @@ class PoolPipes:
         self._feeder: threading.Thread | None = None
         self._is_stopped = False
         self.cache: dict[int, Any] = {}
-        """The pool's unfinished results."""
+        """The pool's own table of the `AsyncResult`s and `imap` iterators that are unfinished."""
         self.damage: Exception | None = None
         """The error of a worker whose death has left the pipes unusable, if there was one."""
 
@@ -120,7 +120,10 @@ class PoolPipes:
             self._changed.notify_all()
 
     def drain(self) -> None:
-        """Empties the task pipe until the feeder ends. The workers must have stopped reading."""
+        """Discards tasks from the pipe until the thread that writes buffered ones has ended.
+
+        The workers must have stopped reading.
+        """
         while self._feeder and self._feeder.is_alive():
             if self._tasks._reader.poll(0.01):
                 self._tasks._reader.recv_bytes()

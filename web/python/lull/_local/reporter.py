@@ -41,7 +41,7 @@ class Reporter:
         self._is_launched, self.seed_remedy = is_launched, ""
         self.display = Display(None, progress=False)
         self.submitted = self.finished = self.donated = 0
-        """The numbers of calls, in which each call of a chunk counts."""
+        """How many calls were submitted, have finished, and came from donors, even in chunks."""
         self.saved_seconds = 0.0
         """The wall time that donors have saved, less what asking them has cost."""
         self.reason = "The work was too short to repay sending it."
@@ -75,7 +75,10 @@ class Reporter:
         self.say(f"{name}() runs on this machine only. {self._for_user(reason)}")
 
     def say(self, line: str) -> None:
-        """Shows a line once, whatever its numbers, since a script may open thousands of pools."""
+        """Shows a line unless it was shown before, perhaps with other numbers in it.
+
+        A script may open thousands of pools, which would each repeat it.
+        """
         if (pattern := re.sub(r"\d+", "", line)) not in _said_lines:
             _said_lines.add(pattern)
             self.show(line)
@@ -97,7 +100,10 @@ class Reporter:
         return f"about {seconds:.0f} s" if seconds < 120 else f"about {seconds / 60:,.0f} min"
 
     def _for_user(self, reason: str) -> str:
-        """Rewords a reason so that its remedy exists for the way in which Lull was started."""
+        """Rewords why donors cannot help, so that the advice fits how Lull was started.
+
+        Under `python -m lull`, for example, `shared=` becomes `--shared`.
+        """
         line = first_line_of(reason)
         for general, local in _LOCAL_ADVICE.items():
             line = line.replace(general, local)

@@ -1,4 +1,7 @@
-"""Packs the calls of one map or submission, if they need more than the standard pool offers."""
+"""Pickles the calls of one map or submission, if they need more than a standard pool offers.
+
+That is code sent by value, random seeds for each call, or `resume=`.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +33,7 @@ from lull._shipping.call_seeds import Seed, captured_seed
 
 
 class _Routing(NamedTuple):
-    """The route, code and seeds that calls with the same functions and classes share."""
+    """How workers get the code of calls with the same functions and classes, and their seeds."""
 
     route: Route
     roots: list[object]
@@ -39,24 +42,30 @@ class _Routing(NamedTuple):
     prepared: Prepared | None
     seeds: dict[str, Seed]
     refusal: str
-    """The reason why the code could not be bundled, or "" if it was or did not need to be."""
+    """The reason why the code cannot be sent by value, or "" if it can or need not be."""
     is_named: bool
 
 
 class LocalRequest(Request):
-    """One map or submission, whose calls it packs with their code, seeds and saved results."""
+    """One map or submission of a local pool, which pickles its calls for the workers.
+
+    It adds their code and seeds, and looks up the results that `resume=` has saved.
+    """
 
     def __init__(self, encoder: CallEncoder, router: Router, *inputs: Iterable[object]) -> None:
         super().__init__(encoder, *inputs)
         self._router, self._options = router, encoder.options
         self._routings: dict[tuple[int, ...], _Routing] = {}
         self._refusals: dict[tuple[object, ...], str] = {}
-        """The reasons why bundling has failed, by code. Trying again for each call is slow."""
+        """Maps code that cannot be sent by value to the reason, since trying again is slow."""
         self.refusal: LullError | None = None
         """The error with which `resume=` has refused one of this request's calls, if any."""
 
     def declare(self, function: Callable[..., object], is_only: bool = False) -> None:
-        """Captures the code and variables of a function that will be called later."""
+        """Records a function's code and the variables it uses now, for calls that come later.
+
+        `is_only` promises that these calls use no other function.
+        """
         # The function's calls will report any error.
         with contextlib.suppress(Exception), self._encoder.encoding:
             calls = Calls.single(function, (), {})
@@ -66,7 +75,10 @@ class LocalRequest(Request):
                 self._seeds = routing.seeds
 
     def pack(self, task: Task, spool: Spool | None, position: int = 0) -> Task:
-        """Packs a task's calls, or sets its `failure`. `position` tells equal calls apart."""
+        """Pickles a task's calls with their code and seeds, or sets the task's `failure`.
+
+        `spool` stores large arguments while they wait, and `position` tells equal calls apart.
+        """
         task.group = self.calls
         task.failure = cancellation() if self.calls.is_interrupted else self.refusal
         if task.failure:
@@ -107,7 +119,10 @@ class LocalRequest(Request):
     def _look_up(
         self, task: Task, call: Invocation, routing: _Routing, streams: StreamKeys
     ) -> SavedCall:
-        """Looks the task up in the journal of `resume=`, and raises if that refuses it."""
+        """Looks for the task's result among those that `resume=` has saved.
+
+        Raises if `resume=` refuses the task, as when it cannot tell what the calls depend on.
+        """
         results, prepared = self._receiver.saved, routing.prepared
         assert results
         try:
@@ -176,7 +191,10 @@ class LocalRequest(Request):
         return self._routings[key]
 
     def _capture(self, calls: Calls, roots: list[object]) -> tuple[Prepared | None, str]:
-        """Bundles the code and its variables now, since the script may change them later."""
+        """Copies the calls' code and its variables now, since the script may change them later.
+
+        Returns the copy and "", or None and the reason why that has failed.
+        """
         code = tuple([getattr(root, "__code__", root) for root in roots if callable(root)])
         if code in self._refusals:
             return None, self._refusals[code]

@@ -1,4 +1,4 @@
-"""Describes how workers get the code of packed calls."""
+"""Describes how local workers get the code of the calls that Lull pickles for them."""
 
 from __future__ import annotations
 
@@ -18,15 +18,19 @@ _route_ids = itertools.count(1)
 
 @dataclasses.dataclass(eq=False)
 class Route:
-    """The source from which workers get some calls' code: a bundle, new forks, or neither.
+    """The way in which local workers get the code of some calls.
 
-    With neither, they need only the pickle of the calls' functions and classes.
+    They load it by value from `bundle`, or were forked with it (`forks`). With neither, they need
+    only a pickle of the calls' functions and classes.
     """
 
     scope: Scope
     objects: Mapping[int, object] = dataclasses.field(default_factory=dict)
-    """The objects that the route's calls and results may name by number, besides their roots."""
+    """Objects that the script and the workers both have, by the numbers that pickles use for them.
+
+    The calls' own functions and classes are numbered separately.
+    """
     bundle: CallBundle | None = None
     forks: TaskExecutor | None = None
-    """An executor whose workers were forked for this route, and so have its code and values."""
+    """An executor whose workers were forked for these calls, and so have their code and values."""
     id: int = dataclasses.field(default_factory=lambda: next(_route_ids))

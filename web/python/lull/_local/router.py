@@ -1,7 +1,7 @@
-"""Chooses how workers get the code of packed calls.
+"""Chooses how local workers get the code of a call, in the first of four ways that works.
 
 1. By name, as in a standard pool, if the workers have that code and the script's values for it.
-2. From a bundle, if that has all that the code needs.
+2. By value, as donors do, if all that the code needs can be copied.
 3. In new forks, which have everything.
 4. Without forks, by name or by cloudpickle.
 """
@@ -38,7 +38,7 @@ FORKED, SPAWNED, SCRIPTLESS = range(3)
 
 
 class Router:
-    """Chooses the `Route` for the code of each packed call of one pool.
+    """Chooses how one pool's workers get each call's code: by name, by value, or in new forks.
 
     `open_forks` returns an executor of new forks that know the given objects. It is None if the
     pool may not fork.
@@ -52,14 +52,17 @@ class Router:
     ) -> None:
         self._encoder, self._kind, self._open_forks = encoder, kind, open_forks
         self._initial_state: dict[str, bytes] = {}
-        """The state with which the workers have started. It is read only if it is needed."""
+        """Digests of the variables that the workers started with. They are read only if needed."""
         self._has_initial_state = threading.Event()
         self.has_failed_start: Callable[[], bool] = bool
         self._script_names: set[str] | None = None
         self._check_results: dict[Hashable, tuple[object, bool]] = {}
         self._routes: weakref.WeakValueDictionary[Hashable, Route] = weakref.WeakValueDictionary()
         self._last_route: Route | None = None
-        """The latest route, kept alive so that calls made one at a time can share it."""
+        """The way of sending code to workers that was chosen last.
+
+        The cache of these is weak, so this keeps it alive for calls that are made one at a time.
+        """
 
     @property
     def awaits_initial_state(self) -> bool:
@@ -71,7 +74,7 @@ class Router:
         return self._open_forks is not None
 
     def note_start(self) -> None:
-        """Records the script's names and state, just before the pool's workers start."""
+        """Records the script's globals just before the workers start, to know what they inherit."""
         if self._script_names is None:
             self._script_names = set(vars(sys.modules["__main__"]))
             self._encoder.inherit()
@@ -92,7 +95,10 @@ class Router:
         return not is_own_module(str(definition.__module__)) or is_importable(definition)
 
     def is_named(self, roots: list[Any]) -> bool:
-        """Whether the workers have this code, and the values that the script has for it."""
+        """Whether the functions and classes in `roots` can be sent to the workers by name.
+
+        The workers must have that code, and the same values as the script for its variables.
+        """
         inheritance = self._encoder.inherit()
         if not inheritance or self._kind == SCRIPTLESS:
             return False
@@ -107,9 +113,10 @@ class Router:
         return self._check_once(self._reaches_generators, roots)
 
     def require_unchanged(self, roots: list[Any]) -> None:
-        """Raises if a variable that the code reaches has changed since the workers were forked.
+        """Raises if the functions in `roots` use a variable that has changed since the fork.
 
-        A key for `resume=` has the script's values, whereas forks keep their first ones.
+        `resume=` would save a result under the new value, although the workers still have the old
+        one.
         """
         if self._kind == FORKED:
             self._check_once(self._is_as_forked, roots)
@@ -117,9 +124,10 @@ class Router:
     def route(
         self, roots: list[Any], scope: Scope, prepared: Prepared | None, is_named: bool, calls: int
     ) -> tuple[Route, bytes]:
-        """Returns the route and the pickle of `roots`, the functions and classes of some calls.
+        """Chooses how workers get `roots`, the functions and classes of some calls.
 
-        `prepared` is None if the code cannot be bundled.
+        Returns that choice, and the pickle from which a worker loads them. `is_named` says whether
+        names will do. `prepared` is the code's copy by value, or None if there is none.
         """
         if is_named:
             return self._shared(scope, None), dump_local(roots, {})
@@ -144,7 +152,10 @@ class Router:
     def code_update(
         self, bundle: CallBundle, loaded: tuple[object, int, int]
     ) -> tuple[CodeUpdate, tuple[object, int, int]]:
-        """Returns what a worker lacks of the bundle, and what it has then."""
+        """Returns the code in `bundle` that a worker has yet to load, and the new `loaded`.
+
+        `loaded` is the worker's bundle, and how many of its bytes and source files the worker has.
+        """
         job, is_new = bundle.job, loaded[0] is not bundle
         size, count = (0, 0) if is_new else loaded[1:]
         with self._encoder.encoding:
@@ -165,7 +176,10 @@ class Router:
         return self._shared(scope, prepared.bundle), dump_local(roots, prepared.bundle.job.numbers)
 
     def _shared(self, scope: Scope, bundle: CallBundle | None) -> Route:
-        """Returns an equal route if one exists, since workers keep their state within a route."""
+        """Returns the `Route` for this code and these settings, reusing an equal one if it exists.
+
+        Workers keep their variables from call to call only while that object stays the same.
+        """
         key = bundle, repr(scope.streams), *scope.changes
         objects = bundle.job.objects if bundle else {}
         self._last_route = self._routes.get(key) or Route(scope, objects, bundle)

@@ -45,7 +45,10 @@ _FailureCallback = Callable[[TaskTracker, Workload, str], None]
 
 
 class Sender:
-    """The script's only contact with donors for `local=True`. `lock` is `Offers.lock`."""
+    """Sends calls to donors and receives their results, for all pools with `local=True`.
+
+    `lock` is the one that all those pools share.
+    """
 
     def __init__(
         self,
@@ -60,13 +63,13 @@ class Sender:
             collections.deque()
         )
         self._out: dict[Span, TaskTracker] = {}
-        """The spans that were sent, until their job is told that they are used or withdrawn."""
+        """The ranges of calls that donors got, until their job is told they are used or dropped."""
         self._jobs: list[OpenJob] = []
         self._current: OpenJob | None = None
         self._local_items, self._reported_at = 0.0, 0.0
         self.has_asked = self._is_due = self._retires_job = False
         self.pending = self.answer_bytes = 0
-        """The number of spans that await an answer, and the bytes of the unused answers."""
+        """How many ranges of calls await a donor's result, and the bytes of the unused results."""
         self._is_idle = threading.Event()
         self._is_idle.set()
 
@@ -76,7 +79,10 @@ class Sender:
         self.wake()
 
     def note_work(self, workload: Workload, rows: int) -> None:
-        """Counts local work for the job's page, in items of the size that donors get."""
+        """Counts `rows` calls that ran here, so that the job's web page can show them as progress.
+
+        They are converted to items of the size that donors get.
+        """
         self._local_items += rows / rows_per_item(workload.seconds_per_row)
         if time.monotonic() - self._reported_at > _REPORT_EVERY_SECONDS:
             self.wake()
@@ -159,7 +165,7 @@ class Sender:
             atexit.register(self.flush)
 
     def _keep(self, tracker: TaskTracker, span: Span, job: str, line: dict[str, Any]) -> None:
-        """Stores a donor's answer, which a worker will decode when it reaches those rows."""
+        """Stores a donor's result, which a worker will decode when it reaches those calls."""
         workload, rows = span.task.workload, span.end - span.start
         with self._lock:
             if not span.is_awaited:
@@ -180,7 +186,7 @@ class Sender:
             self._payoff.donated += seconds - receiving_cost(seconds)
 
     def _lose(self, tracker: TaskTracker, span: Span, future: CallFuture) -> None:
-        """Counts a span as failed, because its job has ended without an answer."""
+        """Counts a range of calls as failed on donors, because its job ended without a result."""
         with self._lock:
             if span.is_awaited and not span.task.is_cancelled:
                 self._fail(tracker, span, str(future.exception()))
@@ -192,7 +198,7 @@ class Sender:
         self._on_failure(tracker, span.task.workload, reason)
 
     def _withdraw(self) -> None:
-        """Tells the jobs which spans were used or are no longer needed, and how much ran here."""
+        """Tells the jobs which results were used or are no longer needed, and how much ran here."""
         now, is_used = time.monotonic(), dict[JobCall, bool]()
         with self._lock:
             trackers = set(self._out.values())

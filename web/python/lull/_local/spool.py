@@ -19,7 +19,7 @@ _Block = Callable[[], bytes]
 
 
 class _Segment:
-    """A temporary file of blocks, which is deleted once the last of them is dropped."""
+    """A temporary file that holds pieces of data, and is deleted once none is needed any more."""
 
     def __init__(self) -> None:
         self._file, self._lock = tempfile.TemporaryFile(buffering=0), threading.Lock()  # noqa: SIM115
@@ -41,7 +41,10 @@ class _Segment:
 
 
 class Spool:
-    """Stores data in memory or in temporary files, as blocks: functions that return the data."""
+    """Keeps data in memory up to a limit, and beyond that in temporary files.
+
+    For each piece of data, it returns a function that reads it back.
+    """
 
     def __init__(self) -> None:
         self.blocks: weakref.WeakValueDictionary[bytes, _Block] = weakref.WeakValueDictionary()
@@ -62,7 +65,10 @@ class Spool:
 
 
 class SpooledPickle:
-    """A pickle whose large parts wait in a spool. One that is about to be sent needs no `spool`."""
+    """A pickle whose large parts wait in `spool`, which moves them to disk if memory is short.
+
+    One that is about to be sent needs no `spool`.
+    """
 
     def __init__(self, spool: Spool | None) -> None:
         self._spool, self._parts = spool, list[Union[bytes, _Block]]()

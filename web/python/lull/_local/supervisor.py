@@ -40,7 +40,7 @@ class WorkerDeath(NamedTuple):
 
 
 class WorkerSupervisor:
-    """A multiprocessing context that gives each worker a `WorkerStatus`, and reports deaths."""
+    """A multiprocessing context that records what each worker does, to explain its death."""
 
     def __init__(self, context: Any, start: WorkerStart, imports_script: bool = True) -> None:
         self._context, self._start, self._imports_script = context, start, imports_script
@@ -89,7 +89,10 @@ class WorkerSupervisor:
             return any(process.exitcode for process in starting) or self._has_failed_start
 
     def deaths(self, dead: list[Any] | None = None) -> list[WorkerDeath]:
-        """Returns each worker's death once, and releases the pool's lock if the worker held it."""
+        """Describes the workers that have died since the last call, or those in `dead`.
+
+        It also releases any lock of the pool's queues that they held.
+        """
         with self._lock:
             if dead is None:
                 dead = [process for process in self._statuses if process.exitcode is not None]

@@ -1,4 +1,4 @@
-"""Records each task that the script has given to a pool, and which of its rows donors have."""
+"""Records each task that the script has given to a pool, and which of its calls donors have."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _task_ids = itertools.count(1)
 
 
 class Span(JobCall):
-    """A range of a task's rows, which donors get as one item."""
+    """A range of consecutive calls of one task, which donors get as one item of their job."""
 
     precondition: Precondition
     workspace: Workspace
@@ -31,7 +31,7 @@ class Span(JobCall):
     def __init__(self, task: Task, start: int, end: int) -> None:
         self.task, self.start, self.end = task, start, end
         self.answer: tuple[str, dict[str, Any]] | None = None
-        """The donor's answer, as the job's id and the line of its results, once it has arrived."""
+        """The job's id and the donor's undecoded result, once that has arrived."""
         self.answer_bytes = 0
         self.is_used = False
 
@@ -41,15 +41,15 @@ class Span(JobCall):
 
 
 class Task:
-    """The script's record of one task, which the pool gets in place of the user's function.
+    """One call or chunk of calls, which the pool gets in place of the user's function.
 
-    The elements of `body` are its arguments. In a worker, it unpickles as a function that runs the
-    calls.
+    The script tracks its progress here. In a worker, it unpickles as a function that runs the
+    calls, with the elements of `body` as its arguments.
     """
 
     route: Route | None = None
     objects: Mapping[int, object] = {}
-    """The objects that the task's packed calls and their results name by number."""
+    """The objects that the task's pickled calls and results refer to by number, not by value."""
     saved: SavedCall | None = None
     group: CallGroup | None = None
     outcome: tuple[object, BaseException | None] | None = None
@@ -63,22 +63,25 @@ class Task:
     is_announced = False
     """Whether the length of the task's map was known in advance."""
     probes: tuple[Span, ...] = ()
-    """The spans that were offered early as a trial, and so lie before `offered_from`."""
+    """The ranges of calls that donors got out of turn, as an early trial of whether they can help.
+
+    They lie before `offered_from`.
+    """
     next_row = 0
-    """The first row that has neither begun nor been answered."""
+    """The index of the first call that has neither begun here nor been settled by a donor."""
     endpoint: Endpoint
 
     def __init__(self, workload: Workload, calls: Calls) -> None:
         self.id, self.workload, self.rows = next(_task_ids), workload, len(calls.rows)
         self.body: tuple[Any, ...] = calls
-        """The task's `Calls`, or a tuple with their `Packed` form."""
+        """The arguments that a worker gets: the task's `Calls`, or a tuple with their pickle."""
         self._is_one_item = calls.shape == ONE_ITEM
         """Whether the task is one item of an `imap`. `resume=` packs and saves that as a chunk."""
         self.is_divisible = calls.is_chunk
         self.spans: dict[int, Span] = {}
-        """The spans that donors have, by their first row."""
+        """The ranges of this task's calls that donors have, by the index of their first call."""
         self.offered_from = self.rows
-        """The first of the rows that were chosen for donors, who get them from the end."""
+        """The index of the first call chosen for donors, who get a task's calls from the end."""
 
     def __reduce__(self) -> Any:
         if type(self.failure) is LullError:
@@ -89,7 +92,10 @@ class Task:
         return open_task, (self.id, *self.endpoint)
 
     def has_code_of(self, running: Task) -> bool:
-        """Whether the worker of `running` can load this task without changing its state."""
+        """Whether the worker that runs `running` can unpickle this task without loading other code.
+
+        Loading that would change its state.
+        """
         if self.route is None or running.route is None:
             return self.route is running.route
         own, other = self.body[0], running.body[0]
@@ -97,7 +103,7 @@ class Task:
         return self.route is running.route and own.extent <= other.extent and has_roots
 
     def unpack(self, result: PackedResult) -> tuple[object, BaseException | None]:
-        """Returns the value and the error that the pool is to deliver for a packed result."""
+        """Returns the value and the error that the pool delivers for a worker's pickled result."""
         value: Any
         value, error = self.outcome or self.load(result)
         return value[0] if self._is_one_item and error is None else value, error

@@ -1,4 +1,4 @@
-"""Lets a `ProcessPoolExecutor` unpack results and, with a supervisor, survive a worker's death."""
+"""Lets a `ProcessPoolExecutor` decode Lull's results, and survive the death of a worker."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _StandardClass: Any = object
 
 
 class TaskExecutor(_StandardClass):  # type: ignore[misc]
-    """A mixin that lets `ProcessPoolExecutor` run tasks.
+    """A mixin for `ProcessPoolExecutor` that runs Lull's `Task`s and decodes their results.
 
     It is no subclass, because the standard class is slow to import.
     """
@@ -39,7 +39,10 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
         return super().submit(task, *task.body)  # type: ignore[no-any-return]
 
     def __setattr__(self, name: str, value: Any) -> None:
-        """Hooks into the manager thread, which every Python stores here just before starting it."""
+        """Sets an attribute, and hooks into the executor's manager thread if that is the value.
+
+        Every version of Python stores that thread just before starting it.
+        """
         if name == "_executor_manager_thread" and value is not None:
             value.wait_result_broken_or_wakeup = _ResultWaiter(
                 value, self.supervisor, self.unpacks_results
@@ -48,7 +51,10 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
 
 
 class _ResultWaiter:
-    """Replaces the manager thread's wait for events, to unpack results and replace dead workers."""
+    """Replaces the wait for results in a `ProcessPoolExecutor`'s manager thread.
+
+    It also decodes the results that Lull has pickled, and replaces dead workers.
+    """
 
     def __init__(
         self, manager: Any, supervisor: WorkerSupervisor | None, unpacks_results: bool
@@ -111,9 +117,10 @@ def _has_ended(process: BaseProcess) -> bool:
 def open_task_executor(
     supervisor: WorkerSupervisor, processes: int, is_for_route: bool = False
 ) -> TaskExecutor:
-    """Returns an executor that the user never sees.
+    """Returns a process pool for Lull's own use, which the user never sees.
 
-    One that `is_for_route` leaves its results packed, because its forks work for another pool.
+    With `is_for_route`, its workers are forks that run tasks for another pool, whose own workers
+    lack the code. It then leaves the results pickled, for that pool to decode.
     """
     executor: TaskExecutor = _task_executor_class()(processes, supervisor)
     executor.supervisor, executor.unpacks_results = supervisor, not is_for_route

@@ -23,9 +23,10 @@ _FORK_WAIT_SECONDS_MAX = 1
 
 
 class TaskTracker:
-    """The unfinished tasks of one pool, and the server through which its workers reach them.
+    """The unfinished tasks of one pool, and the server at which its workers ask about them.
 
-    `lock` is `Offers.lock`, and `pickler` is the class that the pool pickles with.
+    `lock` is the one that all local pools share, and `pickler` is the class that the pool pickles
+    with.
     """
 
     open_session: Callable[[], contextlib.AbstractContextManager[object]]
@@ -45,7 +46,7 @@ class TaskTracker:
         self.tasks: dict[int, Task] = {}
         """The unfinished tasks by their ids, in the order of their submission."""
         self.waiting_rows: collections.Counter[Workload] = collections.Counter()
-        """The number of each function's rows that have not begun, including announced ones."""
+        """How many calls of each function have not begun, including a map's unread input."""
         self.span_count = self.cancelled_count = 0
         self.wants_more = False
         """Whether the pool should read further ahead in its input than it otherwise would."""
@@ -55,7 +56,10 @@ class TaskTracker:
         self.on_disconnect: Callable[[], None] = lambda: None
         self.has_failure = False
         self.forks: weakref.WeakSet[TaskExecutor] = weakref.WeakSet()
-        """The executors that were forked for routes. Each ends with its route or the pool."""
+        """The extra executors that were forked for code that the pool's own workers cannot get.
+
+        Each ends when no call needs it any more, or with the pool.
+        """
         self._finished = threading.Condition(lock)
         self._server: LinkServer | None = None
         self._owner, self._is_closing = os.getpid(), False
@@ -85,7 +89,7 @@ class TaskTracker:
         return task
 
     def add_all(self, workload: Workload, tasks: Iterable[Task], rows: int) -> Iterator[Task]:
-        """Adds a map's tasks as the pool reads them, and counts all of its `rows` in advance."""
+        """Adds a map's tasks as the pool reads them, but counts its `rows` calls in advance."""
         self._announce(workload, rows)
         try:
             for task in tasks:
@@ -98,7 +102,7 @@ class TaskTracker:
             self._announce(workload, -rows)
 
     def advance(self, task: Task, row: int, outcome: str = "") -> None:
-        """Notes that the task's rows before `row` have begun, and so need no donor any more.
+        """Notes that a task's calls before index `row` have begun, and so need no donor any more.
 
         If they will not run at all, `outcome` tells the log why.
         """
@@ -118,8 +122,8 @@ class TaskTracker:
     def note_error(self, error: BaseException | None) -> None:
         """Notes a task's error.
 
-        A refusal is kept for the final report, because a script that does not read its results
-        would never learn of it.
+        If `resume=` has refused the task, that is kept for the final report, because a script that
+        does not read its results would never learn of it.
         """
         self.has_failure |= error is not None
         if isinstance(error, LullError) and error.code == "refused":
@@ -143,7 +147,7 @@ class TaskTracker:
                 self.close()
 
     def cancel(self, group: object = None) -> None:
-        """Cancels the tasks of a group, or all. Those that are running lose their worker."""
+        """Cancels the tasks of one map or submission, or all, and kills their workers."""
         with self.lock:
             tasks = [task for task in self.tasks.values() if group in (None, task.group)]
             self._mark_cancelled(tasks)
@@ -157,9 +161,10 @@ class TaskTracker:
             self.kill({task.id for task in tasks})
 
     def wait_for_fewer_routes(self, limit: int) -> None:
-        """Waits until at most `limit` routes have forks, which live until their tasks have run.
+        """Waits until at most `limit` extra executors, forked for particular code, have tasks left.
 
-        The wait has a deadline, because those tasks may be waiting for the script.
+        That limits the number of processes. The wait has a deadline, because those tasks may be
+        waiting for the script.
         """
         with self._finished:
             self._finished.wait_for(lambda: self._forked_routes() <= limit, _FORK_WAIT_SECONDS_MAX)

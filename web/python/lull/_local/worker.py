@@ -41,17 +41,18 @@ _SLICE_SECONDS_MAX = 0.001
 _SLICE_ROWS_MAX = 64
 
 _workers: dict[int, PoolWorker] = {}
-"""The worker of each process id, since a fork of a worker is not that worker."""
+"""The worker's state, by process id, so that a fork of a worker does not use its parent's."""
 
 
 class PoolWorker:
-    """Lull's state in one worker process, which runs each task's rows or uses donors' answers.
+    """Runs tasks in one worker process, and uses donors' results in place of calls where it can.
 
-    `inherited` has the objects of the route for which this process was forked, if it was.
+    If the process was forked to run particular code, `inherited` has that code's objects, by
+    number.
     """
 
     _script: WorkerSession
-    """The proxy for this worker's session in the script, which `link_to` sets."""
+    """The proxy through which this worker calls the script's process. `link_to` sets it."""
 
     def __init__(
         self, status: WorkerStatus | None = None, inherited: Mapping[int, object] | None = None
@@ -80,7 +81,11 @@ class PoolWorker:
         return self._script
 
     def prepare(self, has_streams: bool, is_explicit: bool, resumes: bool) -> LocalStreams:
-        """Sets up random streams, forwarded output and the watch on files, as the pool needs."""
+        """Sets up what the pool needs in this worker, and returns what seeds its generators.
+
+        `has_streams` gives each call its own random numbers, `is_explicit` forwards printed text to
+        the script, and `resumes` reports the files that calls use.
+        """
         if self._streams is None or has_streams != self._streams.has_streams:
             self._streams = LocalStreams(has_streams, lambda line: self._script.say(line))
         if is_explicit and self._output is None:
@@ -181,7 +186,10 @@ class PoolWorker:
     def _poll_for_answer(
         self, calls: Calls, row: int, run: Callable[[int, int], list[object]]
     ) -> list[object] | None:
-        """Returns the values of the next rows, if a donor's answer has settled them."""
+        """Asks the script for a donor's result for the calls from index `row` on.
+
+        Returns their values, or None if they have yet to run.
+        """
         self._poll(row)
         if not (answer := self._reply.answer):
             return None
@@ -207,7 +215,7 @@ class PoolWorker:
         return values
 
     def _state_reader(self) -> StateReader:
-        """Returns the reader of the worker's state, which caches it until the next call runs."""
+        """Returns the object that hashes this worker's variables. It caches until a call runs."""
         assert self._streams
         self._reader = self._reader or StateReader(self._streams.managed_ids())
         return self._reader
@@ -257,9 +265,10 @@ class PoolWorker:
 
 
 def open_task(task: int, address: str, key: bytes) -> Callable[..., object]:
-    """Returns the function that a `Task` unpickles as, and notes the task in the worker's status.
+    """Returns the function that runs a task in a worker. Unpickling a `Task` calls this.
 
-    That happens before its calls are unpickled, which may end the process.
+    It also records the task's id for the script. That comes before the calls are unpickled, which
+    may end the process.
     """
     if (worker := _workers.get(os.getpid())) and worker.status:
         worker.status.claim(task)

@@ -1,8 +1,8 @@
-"""Decides whether a worker may use a donor's answer in place of running the calls.
+"""Decides whether a worker may use a donor's result in place of running the calls.
 
-The donor began with the state that this worker has now, and its calls left no trace but their
-results, their printed text and their outputs. The donor has observed the latter. For a sample, the
-worker runs the calls after all, observes them too, and compares.
+The donor must have begun with the state that this worker has now. Its calls must have left nothing
+behind but their results, printed text and declared output files, which the donor has checked. For a
+sample, the worker runs the calls after all, observes them too, and compares.
 """
 
 from __future__ import annotations
@@ -34,12 +34,18 @@ _UNPICKLING_HOOKS = ("__reduce__", "__reduce_ex__", "__setstate__", "__getnewarg
 
 
 def state_digests(state: State) -> tuple[dict[str, bytes], bytes]:
-    """Returns the `variables` and the `arguments` of a `Precondition` for this state."""
+    """Returns the digests of a call's variables and settings, and of its function and arguments.
+
+    A donor's result counts only if these match the ones that it was computed from.
+    """
     return {**state.variables, **state.settings}, state.function + state.arguments
 
 
 class AnswerJudge:
-    """Uses, checks or rejects the donors' answers for one task. `script` is the worker's link."""
+    """Uses, checks or rejects the donors' results for one task, in the worker that runs it.
+
+    `script` is the worker's connection to the script's process.
+    """
 
     def __init__(
         self, script: WorkerSession, task: int, calls: Calls, streams: LocalStreams
@@ -49,7 +55,11 @@ class AnswerJudge:
     def settle(
         self, answer: Answer, start: int, reader: StateReader, run: Callable[[], list[object]]
     ) -> list[object] | None:
-        """Returns the values of the answer's rows, or None if they have yet to run."""
+        """Returns the values of the calls that a donor has answered, from index `start` on.
+
+        They are the donor's, or for a sample those of `run()`. Returns None if the answer is
+        rejected, so that the calls have yet to run.
+        """
         part, began_at = self._calls.part(start, answer.end), time.perf_counter()
         try:
             state = reader.read(part.function, part.rows)
@@ -97,7 +107,7 @@ class AnswerJudge:
     def _require_own_arguments(
         self, start: int, end: int, changed: set[int], reader: StateReader
     ) -> None:
-        """Raises if a donor's call has changed an argument that other rows of its task share."""
+        """Raises if a donor's call has changed an argument that other calls of its chunk share."""
         parts = argument_parts(*self._calls.part(start, end).invocation()[1:])
         own = reader.read(None, [one for position, one in enumerate(parts) if position in changed])
         later = reader.read(None, self._calls.rows[end:])
@@ -113,7 +123,7 @@ class AnswerJudge:
         reader: StateReader,
         run: Callable[[], list[object]],
     ) -> list[object]:
-        """Runs the answer's rows here too, reports any difference, and returns the local values."""
+        """Runs a donor's calls here too, reports any difference, and returns the local values."""
         try:
             with (
                 self._streams.checking(answer.precondition.context),

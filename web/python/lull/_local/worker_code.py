@@ -1,4 +1,4 @@
-"""Unpacks packed calls in a worker, and packs their outcomes."""
+"""Loads, in a worker, the calls that Lull has pickled and their code, and pickles the results."""
 
 from __future__ import annotations
 
@@ -23,9 +23,10 @@ from lull._shipping.changed_variables import ChangedVariables
 
 
 class WorkerCode:
-    """The code that a worker has loaded for its current route.
+    """Loads the user's code and calls in a local worker, and pickles their results.
 
-    `inherited` has the objects of the route for which this process was forked, if it was.
+    If the process was forked to run particular code, `inherited` has that code's objects, by
+    number.
     """
 
     scope: Scope
@@ -51,12 +52,15 @@ class WorkerCode:
         return packed.route != self._route or packed.extent > self._extent
 
     def leave(self) -> None:
-        """Leaves the route, so that calls which name their code find the worker's own modules."""
+        """Sets aside code that came by value, so that calls by name find the worker's modules."""
         self._route, self._roots_pickle = 0, None
         self._loader.unload()
 
     def follow(self, route: int, scope: Scope, code: CodeUpdate | None) -> None:
-        """Switches to a route, and loads the part of its bundle that the worker lacks."""
+        """Switches the worker to the code and settings of another group of calls.
+
+        `route` is that group's id, and `code` is the part of its code that the worker lacks.
+        """
         self.leave()
         self.scope, self._known = scope, self._inherited
         if code:
@@ -66,7 +70,7 @@ class WorkerCode:
         self._route = route
 
     def enter(self, packed: Packed) -> bool:
-        """Loads the functions and classes of packed calls, and returns whether they are new."""
+        """Loads the functions and classes of pickled calls, and returns whether they are new."""
         if packed.roots == self._roots_pickle:
             return False
         self.roots = numbered_roots(load_local(packed.roots, self._known))
@@ -75,7 +79,7 @@ class WorkerCode:
         return True
 
     def unpack(self, packed: Packed) -> Calls:
-        """Unpickles calls of the current route, whether or not `enter` has been called for them."""
+        """Unpickles calls whose code the worker has loaded, but keeps its current functions."""
         objects = self._objects
         if packed.roots != self._roots_pickle:
             objects = {**self._known, **numbered_roots(load_local(packed.roots, self._known))}
@@ -86,7 +90,10 @@ class WorkerCode:
         return Calls(*load_local(packed.calls, collections.ChainMap[Any, Any](arrays, objects)))
 
     def runner(self, calls: Calls) -> Callable[[int, int], list[object]]:
-        """Returns a `calls.run` that also supplies the `task` parameter and awaits coroutines."""
+        """Returns a function `run(start, end)` that returns the values of that slice of calls.
+
+        It supplies a parameter named `task` if the user's function has one, and awaits coroutines.
+        """
         if not calls.is_chunk:
             rows = [
                 (_with_task(one, args, kwargs), args, kwargs) for one, args, kwargs in calls.rows
@@ -120,7 +127,7 @@ class WorkerCode:
         return PackedResult(self._dump(value))
 
     def pack_error(self, error: BaseException) -> PackedResult:
-        """Packs `error`, which must be the exception that is being handled, with its traceback."""
+        """Pickles `error`, which must be the exception being handled, with its traceback."""
         text = _own_traceback()
         try:
             return PackedResult(self._dump(error), text)

@@ -71,7 +71,7 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
 
 
 def take_collected_uses() -> list[FileUse]:
-    """Returns and forgets the uses that were collected for the call that has just ended.
+    """Returns and forgets the inputs that the last call used, such as environment variables.
 
     Compiled libraries raise no audit events, so having loaded one counts as using it.
     """
@@ -81,7 +81,10 @@ def take_collected_uses() -> list[FileUse]:
 
 @contextlib.contextmanager
 def observing_uses(is_on: bool) -> Iterator[None]:
-    """Turns the watch on or off in this thread, since what Lull reads is no part of a call."""
+    """Turns the recording of used files on or off for a block, in this thread.
+
+    What Lull itself reads is no part of a call.
+    """
     was_busy, _observing.is_busy = getattr(_observing, "is_busy", False), not is_on
     try:
         yield
@@ -121,7 +124,7 @@ def _audited_uses(
 
 
 def _imports(frame: types.FrameType | None) -> bool:
-    """Whether a loader works for an import, and not for code that has named a path."""
+    """Whether Python is loading code at `frame` for an import, and not from an explicit path."""
     while frame and _module_of_frame(frame).startswith(_CODE_LOADERS):
         if frame.f_code.co_name == "_find_and_load":
             return True
@@ -169,7 +172,10 @@ def _file_uses(event: str, path: Any, *details: Any) -> Iterator[tuple[str, Any]
 
 
 def _collect_use(use: FileUse) -> None:
-    """Collects a use, unless Lull itself made it, as when it bundles state for donors."""
+    """Records that the running call has used an input, such as an environment variable.
+
+    Lull's own uses do not count, as when it copies variables for donors.
+    """
     frame = sys._getframe(1).f_back
     # Lull never calls `os.getenv`, except as the function of a map.
     while (
@@ -181,7 +187,10 @@ def _collect_use(use: FileUse) -> None:
 
 
 def _watch_environment() -> None:
-    """Watches the environment through the class behind `os.environ`, `environb` and `getenv`."""
+    """Patches the class of `os.environ`, to record which variables calls read.
+
+    That also covers `os.environb` and `os.getenv`.
+    """
     kind: Any = type(os.environ)
     get_item, iterate = kind.__getitem__, kind.__iter__
 
@@ -220,7 +229,7 @@ class _WatchedArguments(list[str]):
 
 
 class _WatchedStat:
-    """Wraps `os.stat` or `lstat`, which raise no audit event.
+    """Wraps `os.stat` or `lstat` to record the paths that calls test, as no audit event does.
 
     It is a class because, like them, it must not bind as a method.
     """
@@ -245,7 +254,10 @@ class _WatchedStat:
 
 
 def _note_test(path: Any, frame: types.FrameType | None) -> None:
-    """Collects a test of a path by the user's code. Libraries probe many that do not matter."""
+    """Records that the user's code has tested a path, as with `os.path.exists`.
+
+    Tests by libraries are ignored, since they try many paths that do not matter.
+    """
     function = "stat"
     while frame and _module_of_frame(frame).partition(".")[0] in _PATH_MODULES:
         function, frame = frame.f_code.co_name, frame.f_back

@@ -1,4 +1,4 @@
-"""Loads a bundle on the machine that it came from."""
+"""Loads code that was sent by value, as for donors, in a worker on the user's own machine."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from lull._shipping.loader import Loader
 
 
 class _Unsent:
-    """A placeholder for a value that the bundle could not copy, which raises when it is used."""
+    """A placeholder for a value that could not be sent to the worker, which raises when used."""
 
     def __init__(self, message: str) -> None:
         self._message = message
@@ -31,7 +31,7 @@ class _Unsent:
 
 
 class NativeLoader(Loader):
-    """Loads a bundle in a local worker.
+    """Loads the user's functions and variables in a local worker that got them by value.
 
     It also imports the user's modules, as a process pool does, since that may configure libraries.
     """

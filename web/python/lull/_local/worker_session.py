@@ -1,4 +1,4 @@
-"""Answers the requests that a worker makes over its link to the script."""
+"""Answers, in the script's process, the requests of the pool's worker processes."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _applying = threading.Lock()
 
 
 class WorkerSession:
-    """The script's end of one worker's link. The worker calls these methods by name."""
+    """Serves one worker in the script's process. The worker calls these methods over a socket."""
 
     def __init__(self, tracker: TaskTracker, offers: Offers, router: Router) -> None:
         self._tracker, self._offers, self._router, self._reporter = (
@@ -45,7 +45,7 @@ class WorkerSession:
         """The functions that the worker has run, so that their imports and caches are ready."""
         self._ordered: list[Span] = []
         self._loaded: tuple[object, int, int] = (None, 0, 0)
-        """The worker's bundle, and how many of its bytes and sources the worker has."""
+        """The code that the worker loads from, and how many of its bytes and files it has."""
         self._id = os.urandom(16).hex()
         self._saving: Task | None = None
         self._unsaved = contextlib.ExitStack()
@@ -54,7 +54,10 @@ class WorkerSession:
         return self
 
     def __exit__(self, *_: object) -> None:
-        """Releases the worker's order and undoes its unsaved task, since it may have died."""
+        """Cleans up after a worker that has disconnected, and may have died.
+
+        The calls that it was to encode may be chosen again, and `resume=` undoes its unsaved task.
+        """
         self.offer(None)
         self._tracker.on_disconnect()
         if self._saving:
@@ -62,7 +65,10 @@ class WorkerSession:
             self._unsaved.__exit__(type(error), error, None)
 
     def poll(self, id: int, row: int) -> PollReply:
-        """Notes that the worker has reached this row, and replies with any answer or order."""
+        """Notes that the worker has reached call number `row` of task `id`, and replies with news.
+
+        That may be a donor's result for the call, or a request to encode waiting calls for donors.
+        """
         tracker, answer = self._tracker, None
         with tracker.lock:
             task = tracker.tasks.get(id)
@@ -96,14 +102,14 @@ class WorkerSession:
             self._offers.take(self._tracker, spans, encoded)
 
     def refuse(self, id: int, start: int, reason: str) -> None:
-        """Notes that the worker cannot use the answer that begins at row `start`."""
+        """Notes that the worker has rejected a donor's result for the calls from index `start`."""
         task = self._task(id)
         self._tracker.log.note_outcome(task, start, "ran here, rejecting a donor's result", reason)
         self._tracker.advance(task, start + 1)
         self._offers.note_failure(self._tracker, task.workload, reason)
 
     def accept(self, id: int, start: int, effects: Effects, seconds: float) -> int:
-        """Returns whether the worker is to use, check or drop an answer that it has found valid.
+        """Decides whether the worker is to use, check or drop a donor's result that it found valid.
 
         If the answer is to be used, this writes its outputs. `seconds` is the time that the worker
         took to judge it.
@@ -164,7 +170,7 @@ class WorkerSession:
         self._router.note_initial_state(variables)
 
     def route(self, id: int) -> tuple[Scope, CodeUpdate | None]:
-        """Returns the scope of the task's route, and the code that the worker lacks for it."""
+        """Returns the settings for running task `id`, and any of its code that the worker lacks."""
         route = self._task(id).route
         assert route
         if route.bundle is None:
@@ -173,13 +179,13 @@ class WorkerSession:
         return route.scope, update
 
     def run_in_fork(self, id: int) -> PackedResult:
-        """Runs the task in the forks of its route, while the pool's own worker waits."""
+        """Runs a task in a process forked to have its code, while the pool's worker waits."""
         task = self._task(id)
         assert task.route and task.route.forks
         return cast(PackedResult, task.route.forks.start(task).result())
 
     def begin_saved(self, id: int) -> bool:
-        """Replays a task that `resume=` has saved, or returns True if the worker must run it."""
+        """Delivers a task's result if `resume=` has saved it, or returns True if it must run."""
         task = self._task(id)
         assert task.saved
         with contextlib.ExitStack() as running:
@@ -200,13 +206,19 @@ class WorkerSession:
         return False
 
     def permit(self, use: FileUse) -> str | None:
-        """Returns why a use of a file is refused, "" if it is not, or None outside a saved task."""
+        """Records for `resume=` that the running task uses a file, and returns why it may not.
+
+        Returns "" if it may, and None if no task is being recorded.
+        """
         return self._saving.saved.permit(use) if self._saving and self._saving.saved else None
 
     def end_saved(
         self, result: PackedResult, drawn: Collection[str], uses: Iterable[FileUse]
     ) -> None:
-        """Saves the result of the task that `begin_saved` has let the worker run."""
+        """Saves the result of the task that the worker has just run, for `resume=`.
+
+        `drawn` names the sources of random numbers that it used, and `uses` its other inputs.
+        """
         task, self._saving = self._saving, None
         assert task and task.saved
         with self._unsaved:

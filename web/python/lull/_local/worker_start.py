@@ -26,11 +26,14 @@ class WorkerStart(NamedTuple):
     """The settings with which the workers of one pool start."""
 
     is_explicit: bool
-    """Whether the pool has all of Lull's layers, as `Options.is_explicit` says."""
+    """Whether the pool has all that `local=True` adds, such as recovery from crashes.
+
+    An unchanged program under `python -m lull` has not.
+    """
     has_streams: bool
     resumes: bool
     initializer: Callable[..., object] | bytes | None
-    """The pool's initializer. If a worker cannot unpickle it, the code's bundle brings it."""
+    """The pool's initializer, or its pickle. If that cannot be loaded, it comes later by value."""
     initargs: tuple[object, ...]
     endpoint: Endpoint | None = None
     """The server to which the worker reports the variables that it starts with, if any."""
@@ -87,7 +90,10 @@ def script_setting() -> tuple[str | None, str]:
 
 
 def start_loky_worker(file: str | None, _setting: str) -> None:
-    """Initializes a worker of loky, which replaces its workers whenever these arguments change."""
+    """Initializes one of joblib's workers, so that it knows the script's file and ends with it.
+
+    `_setting` is unused, but joblib replaces its workers whenever these arguments change.
+    """
     name_script(file)
     _follow_script()
 

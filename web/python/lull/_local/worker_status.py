@@ -15,14 +15,17 @@ _PHASE_FIELD, _TASK_FIELD = range(2)
 
 
 class WorkerStatus:
-    """One worker's phase and task. `heap` is `multiprocessing.heap` or `multiprocess.heap`."""
+    """What one worker is doing and for which task, in memory that it shares with the script.
+
+    `heap` is `multiprocessing.heap` or `multiprocess.heap`.
+    """
 
     def __init__(self, heap: types.ModuleType) -> None:
         self._buffer = heap.BufferWrapper(16)
         self._buffer.create_memoryview()[:] = bytes(16)
 
     def read(self) -> tuple[int, int]:
-        """Returns the phase, and the id of the task or 0."""
+        """Returns what the worker is doing, such as `WRITING_RESULT`, and its task's id or 0."""
         phase, task = self._buffer.create_memoryview().cast("q")
         return phase, task
 

@@ -1,7 +1,8 @@
-"""Decides which random numbers a local worker's calls draw, and whether a donor's would do.
+"""Seeds a local worker's random generators, and decides whether a donor's numbers would do.
 
-With streams, each call's keys seed the generators, here as on donors. Without them, the worker's
-generators are its own. A donor then starts from fresh ones, which stand in for unseeded ones only.
+By default, each call brings keys that seed the generators, here as on donors. With `streams=False`,
+the worker's generators run on from call to call. A donor then starts from fresh ones, which can
+stand in only for generators that the user has not seeded.
 """
 
 from __future__ import annotations
@@ -48,9 +49,12 @@ class StreamScope(NamedTuple):
     """The script's description of the random generators that a function reaches."""
 
     generators: list[str]
-    """The digests of the generators, as in a `CallContext`."""
+    """The digests that identify the generators. Each one's position gives it its own numbers."""
     digests: dict[int, str]
-    """The digest of each generator, by its id in the script, or by its number as a root."""
+    """The digest of each generator, by its id in the script.
+
+    A generator that was pickled along with the function has its negative number as its key.
+    """
     uses_numpy: bool = False
     has_seed: bool = False
     """Whether the user has passed the option `seed`."""
@@ -82,7 +86,7 @@ class LocalStreams:
 
     @property
     def rows(self) -> int:
-        """The number of the current chunk's rows that have keys. Without streams, it is 0."""
+        """How many calls of the current chunk have their own seeds, or 0 with `streams=False`."""
         return self._calls.rows
 
     def before_initializer(self, initializer: Callable[[], object]) -> None:
@@ -90,7 +94,10 @@ class LocalStreams:
             self._older = {id(one) for one in find_generators([initializer], ())[0]}
 
     def enter(self, scope: StreamScope, roots: dict[int, object], others: Iterable[object]) -> None:
-        """Finds the generators that streams must seed, whenever the function or scope changes."""
+        """Finds the random generators to seed for each call, among `roots` and `others`.
+
+        It must run whenever the worker's function or its settings change.
+        """
         if scope.uses_numpy or "numpy" in sys.modules:
             with contextlib.suppress(ImportError):
                 importlib.import_module("numpy.random")
@@ -111,7 +118,11 @@ class LocalStreams:
         self._managed, self._watched_rows = shared, 0
 
     def begin_call(self, streams: PackedKeys | None, notes_draws: bool) -> None:
-        """Begins a task and its first row. `streams` is None in a pool without streams."""
+        """Seeds the random generators for a task's first call, from the keys in `streams`.
+
+        That is None if calls have no seeds of their own. `notes_draws` records which generators
+        they use.
+        """
         calls = self._calls
         if self._is_first_call:
             self._watch.catch_up()
@@ -140,7 +151,10 @@ class LocalStreams:
             self._calls.begin_row(row)
 
     def drawn(self) -> set[str]:
-        """Returns the random sources that the call has drawn from, if `notes_draws` was set."""
+        """Returns the sources of random numbers, such as "numpy.random", that the call has used.
+
+        They are recorded only if `begin_call` was given `notes_draws`.
+        """
         if self._calls.notes_draws:
             self._drawn.update(self._calls.draws.take())
             self._calls.watch()
@@ -153,7 +167,10 @@ class LocalStreams:
             self._entropy.key = None
 
     def managed_ids(self) -> Set[int]:
-        """Returns the ids of the generators whose states are no part of the worker's state."""
+        """Returns the ids of the random generators to ignore when comparing a worker's variables.
+
+        They are those of `random` and `numpy.random`, and those that Lull seeds for each call.
+        """
         defaults = {id(one) for one in default_generators().values()}
         if not self.rows:
             return defaults
@@ -162,7 +179,11 @@ class LocalStreams:
     def donor_context(
         self, streams: PackedKeys | None, start: int, end: int | None = None
     ) -> bytes:
-        """Returns the last two fields of a `CallContext`, for these rows and a new bundle."""
+        """Encodes the seeds that a donor needs for a task's calls from `start` up to `end`.
+
+        The bytes are the last two fields of a `CallContext`. They assume that the donor gets a
+        fresh copy of this worker's variables.
+        """
         end, indexed = end or start + 1, self._calls.indexed
         part = slice(start * STREAM_KEY_BYTES, end * STREAM_KEY_BYTES)
         keys = {s: own[part] for s, own in zip(RANDOM_SOURCES, streams[0])} if streams else {}
@@ -177,7 +198,10 @@ class LocalStreams:
         return pack(self._calls.current_digests() if streams else []) + pack(packed)
 
     def refusal(self, effects: Effects) -> str:
-        """Returns why an answer's random numbers keep this worker from using it, or ""."""
+        """Returns why the random numbers that a donor drew keep this worker from using its result.
+
+        Returns "" if they do not.
+        """
         if self.rows:
             digests = set(effects.drawn).difference(RANDOM_SOURCES)
             if digests and (self._shares_indexed or not digests <= self._indexed().keys()):
@@ -196,7 +220,10 @@ class LocalStreams:
         return ""
 
     def adopt(self, effects: Effects) -> None:
-        """Leaves the generators as the call would have. `refusal` must have accepted the answer."""
+        """Leaves the random generators as if a donor's call had run here.
+
+        `refusal` must have accepted its `effects`.
+        """
         if self.rows:
             if digests := set(effects.drawn).difference(RANDOM_SOURCES):
                 used = [one for digest, one in self._indexed().items() if digest in digests]
@@ -212,7 +239,7 @@ class LocalStreams:
 
     @contextlib.contextmanager
     def checking(self, donor_context: bytes) -> Iterator[None]:
-        """Starts the call that runs inside from the seeds that a donor had for it."""
+        """Gives the call in the block the seeds that a donor had, so results are comparable."""
         _, streams = unpack(b"\x92" + donor_context)
         self._checked_keys = keys = row_keys(streams, 0)
         self._reseed(keys)
@@ -226,7 +253,11 @@ class LocalStreams:
                 self._reseed(keys._replace(entropy=self._entropy.system(STREAM_KEY_BYTES)))
 
     def _reseed(self, keys: RowKeys) -> None:
-        """Seeds the generators from `keys`. Without streams, it seeds only unseeded defaults."""
+        """Seeds the random generators from `keys`.
+
+        With `streams=False`, it seeds only `random` and `numpy.random`, unless the user has done
+        so.
+        """
         if self.rows:
             return self._calls.seed(keys)
         self._watch.catch_up()

@@ -16,7 +16,7 @@ _PAUSE_SECONDS_MAX = 3600
 
 
 class Workload:
-    """The pace of one function's calls, and how well donors have done with them."""
+    """How long one function's calls take, and how well donors have done with them."""
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -25,7 +25,7 @@ class Workload:
         self.seconds = 0.0
         """The time that local workers have spent on the function."""
         self.argument_bytes = self.result_bytes = 0.0
-        """The sizes of one row's arguments and result, known once donors have had some rows."""
+        """The bytes of one call's arguments and result, known once donors have had some calls."""
         self.answers = self.checks = self.used_rows = 0
         self.used_since_check = 0
         self.has_differed = self.was_offered = False
@@ -43,9 +43,9 @@ class Workload:
 
     @property
     def needs_check(self) -> bool:
-        """Whether the next answer must be checked by running its calls here too.
+        """Whether the next result from a donor must be checked by running its calls here too.
 
-        The more answers wait for their turn, the more are checked before any is used.
+        The more results wait for their turn, the more are checked before any is used.
         """
         first = min(1 + self.answers // _ANSWERS_PER_CHECK_MIN, _FIRST_CHECKS_MAX)
         gap = max(self.answers // _SPREAD_CHECKS, _ANSWERS_PER_CHECK_MIN)
@@ -63,12 +63,12 @@ class Workload:
         self._credit += 2
 
     def note_failure(self) -> bool:
-        """Counts a useless answer, and returns whether there are too many for the useful ones."""
+        """Counts a donor's useless result, and returns whether there have been too many."""
         self._credit -= 1
         return self._credit <= 0
 
     def pause(self) -> None:
-        """Stops offering the function's calls for a while.
+        """Stops sending the function's calls to donors for a while.
 
         Most causes may pass: a site comes back, a cache fills, or a file is shared.
         """

@@ -1,1 +1,1 @@
-"""Parses and validates the options that the user passes to a front end."""
+"""Parses and validates the options of `lull.map`, the pools, and the backends."""

@@ -1,4 +1,7 @@
-"""Describes how the front ends differ from each other. Released programs depend on all of it."""
+"""Describes how `lull.map`, the pools, joblib and Dask differ in their behaviour.
+
+Released programs depend on all of it.
+"""
 
 from __future__ import annotations
 
@@ -17,9 +20,9 @@ class FrontEnd(NamedTuple):
     implies_outputs: bool = False
     """Whether files are treated as if `outputs=` had been given."""
     inherits_globals: bool = False
-    """Whether the front end replaces forked workers, which keep the globals they started with."""
+    """Whether this interface stands in for forked workers, which keep their first globals."""
     shares_jobs: bool = False
-    """Whether a later use of the front end gets the same jobs, and so the same interpreters."""
+    """Whether later loops or graphs reuse the same jobs, and so the same interpreters on donors."""
     is_daemon: bool = False
     """Whether the script may exit without waiting for the results of its calls."""
     shares_memory_maps: bool = True

@@ -1,4 +1,4 @@
-"""Parses the options of all front ends, so that no later stage sees the user's dictionary."""
+"""Parses the options of `lull.map` and all pools, so no other code sees the raw dictionary."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ class Options:
         self.resume: str | os.PathLike[str] | None = raw.get("resume")
         self.seed = None if raw.get("seed") is None else str(raw["seed"])
         self.has_streams: bool = raw.get("streams", True)
-        """Whether each call gets its own stream from every random generator that it reaches."""
+        """Whether Lull seeds each random generator that a call reaches, anew for each call."""
         self.unpickles = bool(raw.get("unpickle"))
         self.has_bar = bool(raw.get("progress"))
         self.shows_links = self.has_bar or raw.get("progress") is None
@@ -68,14 +68,17 @@ class Options:
         """
         own = (*_CLIENT_OPTIONS, "args", "packages", "shared", "streams")
         self.forwarded = {name: value for name, value in raw.items() if name not in own}
-        """The options that are passed on to the SDK. The gateway validates them."""
+        """The options of the job itself, which are passed on to Lull's JavaScript client.
+
+        They are validated there.
+        """
         self.limits: dict[str, int] = raw.get("limits") or {}
         if front_end.is_pool:
             self.forwarded["limits"] = {"itemMs": _CALL_MS_DEFAULT, **self.limits}
             # A job's seed goes by an item's index, which depends on how calls are batched.
             self.forwarded.pop("seed", None)
         self.semantics = sorted(p for p in self.forwarded.items() if p[0] not in SCHEDULING_OPTIONS)
-        """The forwarded options that may change a result, as pairs of a name and a value."""
+        """The job's options that may change a result, as pairs of a name and a value."""
         if not self.has_streams:
             self.semantics.append(("streams", False))
         self._validate()

@@ -18,13 +18,16 @@ variables.
 """
 STREAM_KEY_BYTES = 8
 UNNAMED_FOLLOW = "unnamed"
-"""A separator in the list of generators' digests that a local worker sends.
+"""A separator in the list of random generators that a local worker sends with a call.
 
-The generators after it are seeded from the call's entropy key. If a list has this separator, a
-donor leaves alone every generator that is not listed.
+A donor seeds the generators after it from the call's general key, the one for unseeded numbers. If
+a list has this separator, a donor leaves alone every generator that is not listed.
 """
 UNKNOWN_REPETITION = -1
-"""The repetition of a call whose generators in collections cannot be given the states it needs."""
+"""Marks a call for which a donor cannot get the states of generators in lists or dictionaries.
+
+It takes the place of `RowKeys.repetition`, and makes the call fail on the donor.
+"""
 ITEM_TASK = "lull:task"
 """The only key of a dictionary that stands for the `task` argument of an item of `lull.map`.
 
@@ -32,23 +35,25 @@ Its value holds the task's `index` and `args`.
 """
 
 PackedKeys = tuple[list[bytes], int]
-"""The stream keys of a chunk, and its repetition.
+"""The keys that seed the random generators for a chunk of calls, and a `RowKeys.repetition`.
 
 The list has an entry for each of `RANDOM_SOURCES`, which joins the keys of the chunk's calls. A
-source whose entry is empty uses the entropy's keys. If a further entry follows the sources, it has
-the repetition of each call.
+source whose entry is empty uses the keys of `ENTROPY`. If a further entry follows the sources, it
+has a repetition for each call.
 """
 
 
 class RowKeys(NamedTuple):
-    """The keys from which the random streams of one call in a chunk are derived."""
+    """The bytes from which the random generators of one call in a chunk are seeded."""
 
     own: dict[str, bytes]
-    """The keys of the sources that the script has seeded."""
+    """The key of each source of randomness that the script has seeded, such as "numpy.random"."""
     entropy: bytes
-    """The key of all other sources. If it is empty, they continue the previous call's streams."""
+    """The key for all unseeded random generators. If it is empty, they go on from the last call."""
     repetition: int
-    """A number that tells the call from earlier ones that may have used the same `generators[n]`.
+    """Tells the call from earlier ones that may have used the same generator in a collection.
+
+    Two calls that draw from `generators[3]`, say, then get different numbers.
     """
 
     def of(self, source: str) -> bytes:
@@ -56,9 +61,9 @@ class RowKeys(NamedTuple):
 
 
 def keyed_rows(packed: PackedKeys) -> int:
-    """Returns how many calls of a chunk have keys of their own.
+    """Returns how many calls of a chunk have keys of their own to seed random generators with.
 
-    Unseeded calls need none, and continue the streams of the chunk's first call.
+    Unseeded calls need none, and go on drawing where the previous call stopped.
     """
     return max(len(keys) for keys in packed[0]) // STREAM_KEY_BYTES
 
@@ -77,15 +82,18 @@ class CallContext(NamedTuple):
     """The code, variables and random keys that travel with a pool's call."""
 
     code: bytes
-    """The code that the job does not have yet, as a packed list of increments."""
+    """The code that this call needs and the job does not have yet, as an encoded list of parts."""
     changes: list[bytes]
-    """The variables whose values differ from the job's.
+    """The variables whose values have changed since they were sent with the job.
 
-    Each entry is a pickled list of values, followed by their slots and the caches that they
-    outdate.
+    Each entry is a pickled list of values, followed by the variables that they belong in and the
+    caches that they make stale.
     """
     generators: list[str]
-    """The digests of the captured generators. Their positions tell their streams apart."""
+    """Digests that identify the random generators in the code's variables.
+
+    Each generator's position in this list gives it numbers of its own.
+    """
     streams: PackedKeys
 
 
@@ -114,7 +122,10 @@ def has_item_task(args: Sequence[object]) -> bool:
 def with_item_task(
     function: Callable[..., Any], args: Sequence[object], create: Callable[[int, Any], object]
 ) -> Callable[..., Any]:
-    """Wraps the function so that a real task from `create` replaces an `ITEM_TASK` argument."""
+    """Wraps an item's function so that it gets a real `task` argument, made by `create`.
+
+    That replaces the dictionary which stands for it in `args`. Without one, nothing is wrapped.
+    """
     if has_item_task(args):
         return lambda item, task: function(item, create(*task[ITEM_TASK]))
     return function

@@ -11,7 +11,7 @@ from lull._values.registry import require_type
 DEFAULT_SOURCES = ("random", "numpy.random")
 TWISTER_WORDS = 624
 FROM_ENTROPY = b""
-"""The packed state that stands for any outcome of `seed()` without an argument."""
+"""The encoded state of a random generator on which `seed()` was called without an argument."""
 
 # A state has the Mersenne Twister's words and position, and a cached normal variate, if any.
 _TWISTER_STATE = struct.Struct(f"<{TWISTER_WORDS + 1}I?d")
@@ -26,7 +26,7 @@ def pack_default_state(state: GeneratorState) -> bytes:
 
 
 def unpack_default_state(source: str, data: bytes) -> tuple[object, ...]:
-    """Decodes a packed state into the form that the generator of `source` accepts.
+    """Decodes a generator's state into the form that `source`, "random" or "numpy.random", takes.
 
     Raises a ValueError for a state that could crash a generator, or make it loop forever.
     """
@@ -42,7 +42,7 @@ def unpack_default_state(source: str, data: bytes) -> tuple[object, ...]:
 
 
 def check_default_states(pairs: object) -> None:
-    """Raises unless `pairs` holds valid sources and states, as a donor's `Effects.seeded` must."""
+    """Raises unless a donor's `pairs` each hold "random" or "numpy.random", and a valid state."""
     if len(checked := require_type(pairs, tuple, list)) > len(DEFAULT_SOURCES):
         raise ValueError("There are too many generators.")
     for pair in checked:

@@ -28,7 +28,7 @@ class Slot(NamedTuple):
         return holder, name
 
     def key(self) -> tuple[int, str]:
-        """Returns a key that is equal for all slots that address the same variable."""
+        """Returns a key that is equal for all addresses of the same variable."""
         owner, name = self.place()
         return id(owner), name
 

@@ -1,4 +1,4 @@
-"""Digests large and plain data at the speed of compiled code, and without a whole copy."""
+"""Hashes large or simple data at the speed of compiled code, and without copying all of it."""
 
 from __future__ import annotations
 
@@ -38,7 +38,10 @@ def atom_digest(value: Any) -> bytes:
 
 
 def plain_digest(values: Any, mutable_ids: set[int] | None = None) -> bytes | None:
-    """Digests atoms, or small and shallow containers of atoms. Returns None for other values."""
+    """Hashes numbers, strings and the like, or small and shallow containers of them.
+
+    Returns None for other values. It adds the ids of lists and dictionaries to `mutable_ids`.
+    """
     level = values
     for _ in range(_PLAIN_DEPTH_MAX):
         kinds = set(map(type, level))

@@ -64,9 +64,9 @@ def qualified_name(cls: type) -> str:
 
 
 def without_private_mapping(value: Any) -> Any:
-    """Returns a plain array in place of a memory map whose file no write can reach.
+    """Returns a read-only or copy-on-write memory map as a plain array, and other values as is.
 
-    loky gives its workers each large array as such a map.
+    joblib gives its workers each large array as such a map.
     """
     numpy = loaded_namespace("numpy")
     is_private = type(value) is numpy.get("memmap") and value.mode in (None, "r", "c")
@@ -74,7 +74,7 @@ def without_private_mapping(value: Any) -> Any:
 
 
 class InstanceLayout:
-    """Reads the instances of one class."""
+    """Lists the values that instances of one class hold, so that changes can be detected."""
 
     def __init__(self, cls: type) -> None:
         self._bases = bases = class_attribute(cls, "__mro__")
@@ -217,7 +217,7 @@ def _neighbor_tree_parts(tree: Any) -> Sequence[object]:
 def _file_parts(file: Any) -> Sequence[object]:
     """Lists the name and position of a file that is open only for reading.
 
-    A `Watch` notices writes instead, since asking a text file for its position would flush it.
+    Writes are detected elsewhere, since asking a text file for its position would flush it.
     """
     if file.closed or not file.readable():
         return [file.closed]

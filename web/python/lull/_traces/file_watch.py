@@ -29,7 +29,7 @@ _DESCRIPTORS_PROBED = 256
 
 
 class WrittenFile(NamedTuple):
-    """Describes how a call has written to one file in its outputs."""
+    """Describes how a call has written to one file that its `outputs=` covers."""
 
     offset: int | None
     """The file's size before the call if the call only appended to it, and otherwise None."""
@@ -81,7 +81,7 @@ class ChangedPaths:
                 vars(owner)["open"] = plain_open
 
     def outside_outputs(self) -> str:
-        """Returns a path outside the outputs that the call has created or changed, or ""."""
+        """Returns a path that the call has created or changed outside its `outputs=`, or ""."""
         paths = (path for path in self._changed() if not self._is_output(path))
         return next((path for path in paths if os.path.lexists(path)), "")
 
@@ -89,7 +89,7 @@ class ChangedPaths:
         return next((path for path in self._changed() if not os.path.lexists(path)), "")
 
     def written(self) -> dict[str, WrittenFile]:
-        """Returns the files that the call has written in the outputs, by their real paths."""
+        """Returns the files that the call has written within its `outputs=`, by real path."""
         paths = [path for path in self._changed() if self._is_output(path)]
         # A folder that was moved into the outputs has brought its files.
         for moved in [path for path in paths if path in self._offsets]:
@@ -149,7 +149,7 @@ class OpenFiles:
             file._CHUNK_SIZE = 1
 
     def finish(self) -> str:
-        """Returns a phrase for what the call has done to an open file, or ""."""
+        """Stops watching, and returns a phrase such as "left a file open for writing", or ""."""
         self._hooks.close()
         for file, size in self._chunk_sizes:
             with contextlib.suppress(ValueError):
@@ -212,7 +212,7 @@ def _descriptor_of(file: Any) -> int | None:
 
 
 def _buffered_bytes(file: Any) -> int | None:
-    """Returns None if the file is closed, or has no buffer of its own."""
+    """Returns how many bytes wait in a file's buffer, or None if it is closed or has no buffer."""
     with contextlib.suppress(AttributeError, OSError, ValueError):
         while True:
             before, position = file.raw.tell(), file.tell()

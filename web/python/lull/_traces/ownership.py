@@ -1,4 +1,4 @@
-"""Tells the user's definitions, whose variables count as state, from those of libraries."""
+"""Tells the user's modules and classes from libraries', as only the user's are watched."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Notices what a call leaves to happen later, and log records that go elsewhere than a console."""
+"""Notices the threads, timers and handlers that a call leaves behind, and where it logs to."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from typing import Any, Callable
 from lull._traces.ownership import is_importing_library, loaded_namespace
 
 NoteTrace = Callable[[str], None]
-"""A callback for a trace. It takes a phrase that can follow "a call", as in "started a program"."""
+"""A callback that is told of a call's side effect, by a phrase such as "started a program"."""
 
 
 @contextlib.contextmanager

@@ -36,9 +36,12 @@ class State(NamedTuple):
     argument_ids: set[int]
     """The ids of the mutable objects that the arguments reach."""
     definitions: list[object]
-    """The user's functions, classes and sentinels, in an order that depends only on the state."""
+    """The user's functions, classes and `object()` sentinels that the call can reach.
+
+    Their order is the same in every process that has this state.
+    """
     function_generators: bytes
-    """The part of `function` that comes from random generators."""
+    """The digests of the random generators that the function holds, as in a closure or partial."""
 
 
 class StateReader:
@@ -80,13 +83,16 @@ class StateReader:
         return _variable_digests(self._read_variables(map(module_variable, own_modules())))
 
     def fits(self, state: State, origin: Mapping[str, bytes]) -> bool:
-        """Whether another process has `state`. `origin` has its `read_all` and its `settings`."""
+        """Whether another process has the same variables and settings as `state`.
+
+        `origin` has that process's digests: the result of its `read_all`, and its settings.
+        """
         undefined = _variable_digests([(self._walk(()), StateVariable("", 0, ()))])[""]
         entries = {**state.variables, **state.settings}.items()
         return all(origin.get(name, undefined) == one for name, one in entries if " #" not in name)
 
     def forget(self) -> None:
-        """Clears the cache in which each variable keeps the digest of its first reading."""
+        """Clears the cached digests, so that the next reading sees current values."""
         self._readings.clear()
         self._layouts.clear()
 
@@ -109,14 +115,17 @@ class StateReader:
 
 
 def argument_parts(args: Iterable[object], kwargs: Mapping[str, object] | None) -> list[object]:
-    """Returns each argument of a single call. The rows of a chunk are many, and count as one."""
+    """Returns a call's arguments as a list.
+
+    If `kwargs` is None, `args` holds a whole chunk of calls, which counts as one argument.
+    """
     return [args] if kwargs is None else [*args, *kwargs.values()]
 
 
 def changed_name(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> str:
-    """Returns the name of an entry whose digest differs between two readings, or "".
+    """Returns the name of a variable or setting whose digest has changed, or "".
 
-    A name that only one side has counts only if both have listed its module or class.
+    A name that is in only one dictionary counts only if both list the names of its module or class.
     """
     changed = [name for name, digest in before.items() if after.get(name, digest) != digest]
     name = min(changed, key=lambda one: one.endswith(ALL_NAMES), default="")
@@ -129,7 +138,10 @@ def changed_name(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> str
 
 
 class _IgnoredIds:
-    """The ids of the objects that are no state: the given ones, and the default generators."""
+    """The ids of the objects whose changes are ignored.
+
+    They are the given ones, and the generators behind `random` and `numpy.random`.
+    """
 
     def __init__(self, given: Container[int]) -> None:
         self._given = given
@@ -168,7 +180,10 @@ def _variable_digests(readings: list[tuple[Reading, StateVariable]]) -> dict[str
 
 
 def _sentinel_sharing(readings: list[tuple[Reading, StateVariable]]) -> dict[str, set[bytes]]:
-    """Returns an entry that says which variables hold the same sentinel, since all look alike."""
+    """Returns a digest entry that records which variables hold the same `object()` sentinel.
+
+    Their own digests cannot show that, since all sentinels look alike.
+    """
     holders = [
         (variable.name, id(one))
         for reading, variable in readings

@@ -19,7 +19,10 @@ from lull._traces.ownership import (
 )
 
 ALL_NAMES = "*"
-"""The suffix in the name of the variable that lists all names in a module or a class."""
+"""Ends the name of a made-up variable, such as `Model.*`, that lists a class's or module's names.
+
+Adding or deleting a name then shows as a change.
+"""
 CACHE_WRAPPER: Any = type(functools.cache(len))
 
 # Python keeps these for itself. Some appear on first use, and others depend on the start method.
@@ -111,9 +114,9 @@ def _is_cache_class(value: object) -> bool:
 
 
 def _library_attribute(owner: Any, name: str) -> Iterator[StateVariable]:
-    """Yields the variable for an attribute of a module or class that the user's code assigns.
+    """Yields an attribute of a module or class that the user's code assigns, such as `math.tau`.
 
-    A library's variables count as state only in that case.
+    A library's variables are watched for changes only in that case.
     """
     if module_namespace(owner):
         yield _global_variable(module_namespace(owner), name)

@@ -42,7 +42,7 @@ _CODE_ATTRIBUTES = (
 
 
 class MutableIds(set[int]):
-    """The ids of the mutable objects that a walk has met.
+    """The ids of the mutable objects that were found inside a value while hashing it.
 
     It keeps the visited objects alive, so that no temporary object's id is reused.
     """
@@ -52,7 +52,7 @@ class MutableIds(set[int]):
 
 
 class Reading:
-    """The findings of a walk from one value.
+    """The digest of one value, and the variables, functions and classes that it leads to.
 
     `digest` is None if part of the value is unreadable.
     """
@@ -66,10 +66,10 @@ class Reading:
 
 
 class ValueWalk:
-    """Traverses one value and all that it holds, to produce a `Reading`.
+    """Hashes one value and all that it holds, and notes the variables that it leads to.
 
-    `layouts` is a cache by the id of a class. `mutable_ids` collects the ids of the mutable objects
-    that the walk meets.
+    `layouts` caches how to read each class's instances. `mutable_ids` collects the ids of the
+    mutable objects on the way.
     """
 
     def __init__(
@@ -92,7 +92,7 @@ class ValueWalk:
         return self._reading
 
     def _digest(self, root: object) -> bytes:
-        """Digests a value with its own stack, as data may be deeper than the recursion limit."""
+        """Hashes a value without recursion, as data may be deeper than the recursion limit."""
         stack: list[Any] = [self._visit(root)]
         digest: bytes | None = None
         while stack:

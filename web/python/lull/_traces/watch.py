@@ -39,18 +39,18 @@ _active_watches: list[Watch] = []
 
 
 class Watch:
-    """A context manager that records the traces, written files and printed text of one call.
+    """A context manager that records the side effects, written files and printed text of a call.
 
-    `outputs` are the absolute paths of the call's declared outputs.
+    `outputs` are the absolute paths that the call may write to.
     """
 
     def __init__(self, outputs: Sequence[str]) -> None:
         self.trace = ""
-        """The first trace that the call has left, as a phrase that can follow "a call"."""
+        """The call's first side effect, as a phrase such as "started a program", or ""."""
         self.unshared_path = ""
-        """If the trace is a file that the outputs could declare, this is its path."""
+        """If the call's side effect is a file written outside `outputs=`, this is its path."""
         self.written: dict[str, WrittenFile] = {}
-        """The files that the call wrote in the outputs, by their real paths."""
+        """The files that the call wrote within its `outputs=`, by their real paths."""
         self._paths = ChangedPaths(outputs)
         self._printed: list[str] = []
         self._hooks = contextlib.ExitStack()

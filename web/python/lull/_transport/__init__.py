@@ -1,1 +1,1 @@
-"""Finds a gateway, and talks to it."""
+"""Finds and talks to the gateway, the helper process that connects Python to Lull's site."""

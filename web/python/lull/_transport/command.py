@@ -1,4 +1,4 @@
-"""Finds Lull's command line: that of the npm package, which can do more, or else the wheel's."""
+"""Finds the `lull` command: the npm package's, which can do more, or else this package's."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class LullCommand(NamedTuple):
 def find_command() -> LullCommand | None:
     """Returns the command that starts Lull's command line, or None if there is none.
 
-    Raises if the wheel's command line has no runtime.
+    Raises if this package includes one, but there is neither Node nor Deno to run it.
     """
     is_single_file = __name__ == PACKAGE
     for installed in find_programs("lull", path_folders()):

@@ -1,4 +1,7 @@
-"""Finds the gateway that the user started, or starts one that belongs to this process alone."""
+"""Finds or starts a gateway, the helper process that connects Python to Lull's site.
+
+It is either one that the user has started, or one that belongs to this process alone.
+"""
 
 from __future__ import annotations
 
@@ -29,10 +32,10 @@ def advertised_gateway(folder: pathlib.Path | None = None) -> str | None:
 
 
 def start_gateway(site: str, is_named: bool, is_local: bool, certificate: str | None = None) -> str:
-    """Starts a gateway for this process, and returns its address.
+    """Starts the helper process that connects this script to the site, and returns its address.
 
-    The gateway exits when this process closes the gateway's standard input. Unless the user has
-    named the site, the gateway computes on this machine if no site is running.
+    That gateway exits when this process closes its standard input. Unless the user has named the
+    site, it computes on this machine if no site is running.
     """
     if not (command := find_command()):
         raise _start_failure(_missing_command_advice(site))
@@ -75,9 +78,9 @@ def start_gateway(site: str, is_named: bool, is_local: bool, certificate: str | 
 
 
 def _shielded_from_ctrl_c() -> dict[str, Any]:
-    """Returns the options of `Popen` that keep Ctrl-C from reaching the gateway.
+    """Returns the options of `Popen` that keep Ctrl-C from reaching the new process.
 
-    After Ctrl-C, the gateway is still needed to cancel the job.
+    That process connects the script to the site, and is still needed to cancel the job.
     """
     if sys.platform == "win32":
         return {"creationflags": subprocess.CREATE_NEW_PROCESS_GROUP}

@@ -1,4 +1,4 @@
-"""Reads a table with the gateway's own reader, but without a gateway or a site."""
+"""Reads a table, such as a CSV file, with the `lull` command, and without contacting a site."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ _NO_TABLE_READER = (
 
 
 def read_table(description: dict[str, Any]) -> list[Any]:
-    """Returns the rows of the table in an `Inputs.description`, as a donor's function gets them."""
+    """Returns the rows of a table, as a donor's function would get them.
+
+    `description` holds the table's file and the options for reading it.
+    """
     request = dump_fields(description)
     if not (command := find_command()):
         raise LullError(_NO_TABLE_READER, "unreachable")

@@ -49,7 +49,10 @@ def variable_in(frame: FrameType, name: str) -> object:
 
 @functools.cache
 def steps_by_offset(code: CodeType) -> dict[int, tuple[Any, list[tuple[str, str]]]]:
-    """Maps each offset to its instruction and its accesses: "LOAD" or "STORE", and a name."""
+    """Maps each bytecode offset to its instruction, and the variables that it reads or assigns.
+
+    Those are pairs such as `("LOAD", "x")` and `("STORE", "y")`.
+    """
 
     def accesses(step: dis.Instruction) -> list[tuple[str, str]]:
         kinds = re.findall("(LOAD|STORE)_(?:FAST|DEREF|GLOBAL|NAME)", step.opname)

@@ -1,4 +1,4 @@
-"""Finds out by trial whether a call of NumPy keeps the low bits of wrapped integers right.
+"""Tests whether a NumPy call keeps the low bits right for integers that overflowed 32 bits.
 
 Sums, products and rearrangements do, while comparisons and quotients do not. So the call is
 repeated in 64 bits, with other high bits in place of the lost ones, and the results are compared.
@@ -24,9 +24,10 @@ def keeps_low_bits(
     is_wrapped: Callable[[Any], object],
     bits: int,
 ) -> bool:
-    """Whether the low bits of a NumPy call's result are independent of its arguments' lost bits.
+    """Whether the low bits of a NumPy call's result are right although arguments have overflowed.
 
-    Only the low `bits` of a wrapped argument are right. `keywords` name the last arguments.
+    `is_wrapped` tells which arguments have, so that only their low `bits` are right. `keywords`
+    name the last arguments.
     """
     owner = function.__self__ if type(function) in (BuiltinMethodType, MethodType) else None
     if isinstance(owner, (numpy.ndarray, numpy.generic, numpy.ufunc)):
@@ -59,9 +60,9 @@ def keeps_low_bits(
         return result
 
     def scrambler(multiplier: int, offset: int, step: int) -> Callable[[Any], Any]:
-        """Returns a function that makes up high bits for an array.
+        """Returns a function that makes up high bits for an array, in place of the lost ones.
 
-        Without a step, equal values stay equal. The opposite sign reverses their order.
+        If `step` is 0, equal values stay equal. Negating `multiplier` reverses their order.
         """
         return lambda wide: (
             multiplier

@@ -1,4 +1,4 @@
-"""Follows wrapped values through the user's code until their mask, and notices any other use.
+"""Follows overflowed integers through the user's code, and notices uses before they are masked.
 
 A value has wrapped if it overflowed a donor's 32-bit integer, so that only its low bits are right.
 A mask, such as `& 0xFFFF`, discards the other bits.
@@ -60,21 +60,22 @@ _CLEAN = object()
 
 
 class Tainted(NamedTuple):
-    """The shadow of a value that was computed from wrapped integers."""
+    """Stands for a value that was computed from integers which overflowed 32 bits."""
 
     bits: int
     """The number of the value's low bits that are right."""
     sources: frozenset[int]
-    """The ids of the wrapped arrays that the value comes from."""
+    """The ids of the overflowed arrays that the value comes from."""
     is_converted: bool = False
     """Whether the value may be a Python int, because it has passed through `int()` or `item()`."""
 
 
 class TaintTracker:
-    """Mirrors the user's bytecode, and calls `on_use` if it uses a wrapped value before its mask.
+    """Follows overflowed integers through the user's bytecode, and calls `on_use` if one matters.
 
-    `wrap_in(value, key)` is None unless `value[key]` has wrapped elements. `try_mask(ufunc_name,
-    operand, taint, frame)` tells whether an operation is the mask.
+    It does not matter if a mask, such as `& 0xFFFF`, discards its wrong high bits first.
+    `wrap_in(value, key)` is None unless `value[key]` has overflowed elements. `try_mask(ufunc_name,
+    operand, taint, frame)` tells whether an operation is such a mask.
     """
 
     def __init__(
@@ -111,7 +112,7 @@ class TaintTracker:
         self._is_call_tried = False
 
     def of_operation(self, frame: Any, *operands: Any) -> Tainted | None:
-        """Returns the taint of the value that the frame's running instruction computes."""
+        """Returns how an overflow affects the value that the frame is computing, or None."""
         if self._is_call_tried:
             return None
         return self._taint_of(self._derive(*self._stacks.get(frame, [])[-1:], *operands))
@@ -124,7 +125,7 @@ class TaintTracker:
         return id(value) in self._copies
 
     def is_live(self, frame: FrameType | None, has_wraps: bool) -> bool:
-        """Whether the code may still read a tainted value."""
+        """Whether the code may still read a value that comes from overflowed integers."""
         values = [value for stack in self._stacks.values() for value in stack]
         if has_wraps or self._copies:
             return self._reaches_taint([*values, *values_read_later(frame)])
@@ -157,9 +158,10 @@ class TaintTracker:
         return _CLEAN
 
     def _keep(self, *shadows: Any) -> None:
-        """Counts it as a use if a tainted shadow is stored where it cannot be followed.
+        """Counts an overflowed value as used if it is stored where it cannot be followed.
 
-        A real value is recognised wherever it is kept, but the trail of a shadow would end.
+        `shadows` are real values, which are recognised wherever they are kept, or `Tainted` markers
+        in their place, whose trail would end.
         """
         self._use(*(one for one in shadows if type(one) is Tainted))
 
@@ -235,10 +237,10 @@ class TaintTracker:
             stack += [self._result(step, operands, frame)] * results
 
     def _real_operands(self, frame: FrameType, shadows: list[Any]) -> list[Any]:
-        """Returns the real operands behind the shadows on top of a frame's stack.
+        """Returns the real values on top of a frame's stack, which the tracker knows as `shadows`.
 
-        NumPy's values get the taint of their shadows. For any other value, a tainted shadow is
-        returned in its place.
+        If a shadow is a `Tainted`, the marker of an overflow, a NumPy value is recorded as
+        affected. Any other value is replaced by that marker.
         """
         values = self._native.operands(frame, len(shadows))
         for at, (value, shadow) in enumerate(zip(values, shadows)):
@@ -308,9 +310,9 @@ class TaintTracker:
         return _CLEAN if _NON_READING_OPCODES.match(name) else self._use(*operands)
 
     def _masks_scalar(self, operator: str, shadows: list[Any], frame: FrameType) -> bool:
-        """Whether an operation on Python's or 64-bit integers is the mask of a tainted value.
+        """Whether an `&` or `%` on Python's or 64-bit integers discards the bits that overflowed.
 
-        Only arrays and scalars of 32 bits report their own masks.
+        This is needed because only arrays and scalars of 32 bits report such masks themselves.
         """
         if operator not in _MASKING_UFUNCS or (taint := self._derive(*shadows)) is _CLEAN:
             return False
@@ -326,7 +328,7 @@ class TaintTracker:
         return False
 
     def _carries_flags(self, frame: FrameType, shadows: list[Any]) -> bool:
-        """Whether the array that is assigned to will flag the elements that get a tainted value."""
+        """Whether an array that is assigned an overflowed value will itself mark those elements."""
         if self._derive(shadows[0]) is _CLEAN:
             return False
         value, array = self._real_operands(frame, shadows)[:2]
@@ -378,9 +380,9 @@ class TaintTracker:
         receiver: Any,
         *args: Any,
     ) -> Any:
-        """Returns the shadow of a call's result.
+        """Returns the tracker's stand-in for a call's result: a `Tainted` if it has overflowed.
 
-        `otherwise` gives the result if a tainted value goes to a function that is not known.
+        `otherwise` gives the result if an overflowed value goes to a function that is not known.
         """
         if type(function) is MethodType:
             function, receiver = function.__func__, function.__self__
@@ -418,5 +420,8 @@ class TaintTracker:
 
 
 def _pop_operands(stack: list[Any], count: int) -> list[Any]:
-    """Pops `count` shadows. Those from before the wrap are missing, and count as clean."""
+    """Pops `count` entries from the tracker's copy of a frame's stack.
+
+    Those from before the overflow are missing, and count as unaffected by it.
+    """
     return [stack.pop() if stack else _CLEAN for _ in range(count)][::-1]
