@@ -1,1 +1,1 @@
-"""Gives each call its random streams, in the same way on donors and in local processes."""
+"""Gives each call its own random numbers, in the same way on donors and in local processes."""

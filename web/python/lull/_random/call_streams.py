@@ -1,6 +1,6 @@
-"""Seeds the generators for each call of a pool, from the keys that the call brings.
+"""Seeds the random generators for each call of a pool, from bytes (keys) sent with the call.
 
-Donors and local workers both use this driver, so a call draws the same numbers wherever it runs.
+Donors and local workers both use this code, so a call draws the same numbers wherever it runs.
 """
 
 from __future__ import annotations
@@ -37,9 +37,9 @@ REPLACEMENT_NOTICE = (
 
 
 class CallStreams:
-    """Gives each call its own stream from every random generator that it can reach.
+    """Reseeds every random generator that a call can reach, so that each call has its own numbers.
 
-    `announce` is called once, when the replacement of a seeded generator first matters.
+    `announce` is called once, to tell the user when that first overrides a seed of the program's.
     """
 
     def __init__(self, entropy: Entropy, announce: Callable[[], None] | None) -> None:
@@ -47,32 +47,33 @@ class CallStreams:
         self.indexed, self.draws = IndexedGenerators(), Draws(entropy)
         self.notes_draws = False
         self.keys_entropy = True
-        """Whether generators that a call creates without a seed follow its key.
+        """Whether generators that a call creates without a seed are seeded from the call's key.
 
-        Otherwise they get the system's entropy.
+        The key is a seed that is sent with the call. Otherwise they get the system's entropy.
         """
         self.seeded_tests: dict[str, Callable[[], bool]] = {}
-        """Maps a source to a test of whether its generator was seeded before the first call."""
+        """For "random" and "numpy.random", a test of whether it was seeded before any call."""
         self._shared: list[RandomGenerator] = []
         self._loaded: dict[int, tuple[RandomGenerator, str, Callable[[], bool]]] = {}
-        """Maps an id to its generator, the digest of its first state, and its `seeded_test`."""
+        """Each generator by id, with its first state's digest and a test for a chosen seed."""
         self._possibly_seeded = Draws(Entropy())
-        """Watches for draws from generators that may be seeded, until `announce` is called."""
+        """Watches for draws from generators that the program may have seeded, to tell the user."""
         self._chunk: PackedKeys = [], 0
         self.rows = 0
-        """The number of the chunk's calls that have keys of their own."""
+        """The number of calls in the present batch that were sent with seeds of their own."""
         self.keys: RowKeys | None = None
-        """The keys of the call that is running."""
+        """The bytes from which the running call's generators are seeded."""
         self.generators: list[tuple[str, int, RandomGenerator]] = []
-        """The running call's generators, each as a source, a position and the generator.
+        """The running call's generators, each as (kind, position within that kind, generator).
 
-        The source and the position depend only on the call.
+        The kind is one of `RANDOM_SOURCES`, such as "numpy.random". Kind and position enter the
+        generator's seed, and depend only on the call.
         """
 
     def load(self, shared: list[RandomGenerator], digests: Mapping[int, str]) -> None:
-        """Registers the generators that calls share, and must run before anything seeds them.
+        """Registers the random generators that calls share. It must run before they are seeded.
 
-        `digests` maps a generator's id to the digest that it has in the script.
+        `digests` maps a generator's id to the digest of its state in the submitting script.
         """
         self._shared = shared
         for generator in shared:
@@ -81,7 +82,11 @@ class CallStreams:
             self._loaded[key] = generator, digest, test or seeded_test(generator)
 
     def select(self, digests: list[str]) -> None:
-        """Gives each generator its source and position, from the digests of a `CallContext`."""
+        """Lists in `generators` the random generators to seed for the next call.
+
+        `digests` are the digests of their states, as sent with the call. Their order gives each
+        generator the position that enters its seed.
+        """
         end = digests.index(UNNAMED_FOLLOW) if UNNAMED_FOLLOW in digests else len(digests)
         places = reversed(list(enumerate(digests[:end])))
         named, unnamed = (
@@ -101,9 +106,10 @@ class CallStreams:
         self.generators = [*defaults, *captured, *others]
 
     def current_digests(self) -> list[str]:
-        """Returns digests with which `select` gives copies of the generators the same positions.
+        """Returns the digests of the generators' states, to send with copies of the generators.
 
-        The copies must be made from the generators' present states.
+        Given these, `select` in another process has the copies seeded like the originals. The
+        copies must be made from the generators' present states.
         """
         places: dict[str, list[str]] = {CAPTURED: [], ENTROPY: []}
         for source, position, generator in self.generators:

@@ -32,9 +32,11 @@ _OPAQUE_HOLDERS = (
 def find_generators(
     roots: list[Any], ignored: Container[int], limit: int | None = None
 ) -> tuple[list[Any], list[Any]]:
-    """Those that all items share, and those that are one of several in a collection.
+    """Finds the random generators that can be reached from `roots`, and returns two lists.
 
-    `ignored` are ids. With a `limit`, only that many of the nearest objects are searched.
+    The first has those that all items share. The second has those that are one of several in a
+    collection, as in `generators[item]`. `ignored` has the ids of generators to skip. With a
+    `limit`, only that many of the nearest objects are searched.
     """
 
     def generators(values: Iterable[Any]) -> dict[int, Any]:
@@ -51,7 +53,10 @@ def find_generators(
 
 
 def generators_in(value: Any) -> list[Any]:
-    """Those that a variable holds. This runs at every checkpoint, so the search is bounded."""
+    """Returns the random generators in a value.
+
+    This runs at every checkpoint, so it searches only the nearest objects.
+    """
     return [one for one in _reachable([value], _NEAREST, _state, _sample) if is_generator(one)]
 
 
@@ -80,7 +85,10 @@ def _parts(value: Any) -> tuple[int, list[Any]]:
 
 
 def _job_variables(value: Any) -> list[Any]:
-    """A pool's code leads into the worker's own bookkeeping, which every call changes."""
+    """Returns the objects that a value refers to, or nothing if the value is Lull's own.
+
+    A pool's code leads into the worker's own bookkeeping, which every call changes.
+    """
     owner = value if type(value) is types.FunctionType else type(value)
     if is_lull_module(str(owner.__module__)):
         return []
@@ -109,7 +117,7 @@ def _sample(value: Any) -> Iterable[Any]:
 
 
 def _state(value: Any) -> Iterable[Any]:
-    """What belongs to this object itself."""
+    """Returns what an object itself holds, such as its attributes, closure or defaults."""
     kind = type(value)
     if kind in _COLLECTIONS or issubclass(kind, (type, types.ModuleType)):
         return ()
@@ -129,7 +137,7 @@ def _state(value: Any) -> Iterable[Any]:
 
 
 def _scope(value: Any) -> Iterable[Any]:
-    """What it shares with other objects: its class, and the user's global variables."""
+    """Returns what an object shares with others: its class, and the user's global variables."""
     kind = type(value)
     if issubclass(kind, type):
         return [*vars(value).values(), *value.__bases__] if is_own_module(value.__module__) else ()

@@ -1,4 +1,7 @@
-"""Notes which random sources a call draws from. With `resume=`, only their seeds count."""
+"""Notes which kinds of random generator a call draws from.
+
+With `resume=`, only their seeds must be unchanged for the call's saved result to be reused.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,10 @@ class Draws:
         self._watched: dict[int, tuple[str, RandomGenerator, GeneratorState]] = {}
 
     def watch(self, generators: Iterable[tuple[str, RandomGenerator]]) -> None:
-        """Starts to watch pairs of a source and a generator that has just been given its stream."""
+        """Starts to watch generators that have just been seeded for a call.
+
+        Each is paired with the name to report if it is drawn from, such as "numpy.random".
+        """
         self._watched = {}
         for source, generator in generators:
             self.add(source, generator)
@@ -29,7 +35,7 @@ class Draws:
     def release(self, generator: RandomGenerator) -> None:
         """Notes whether a generator has been drawn from, and stops watching it.
 
-        This must precede a seeding, after which its numbers no longer come from the call's stream.
+        This must run before the call seeds the generator, since Lull's seed no longer matters then.
         """
         source, _, state = self._watched.pop(id(generator), ("", None, ()))
         if source and not same_state(generator_state(generator), state):
@@ -42,7 +48,7 @@ class Draws:
             self._sources.add(ENTROPY)
 
     def take(self) -> list[str]:
-        """Returns the sources that have been drawn from, and forgets them."""
+        """Returns the names of the generators that have been drawn from, and forgets them."""
         self.release_all()
         sources, self._sources = self._sources, set()
         return sorted(sources)

@@ -1,4 +1,4 @@
-"""Stands in for the system's entropy, so that a call's key covers `default_rng()` and the like."""
+"""Replaces the system's entropy, so that a call's seed also determines `default_rng()`."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from typing import Callable
 
 
 class Entropy:
-    """A replacement for the system's entropy, whose bytes are derived from a call's key.
+    """A repeatable replacement for `os.urandom`, whose bytes follow from the running call's seed.
 
     Create it only once. Its owner passes `seed` and `random_bits` to the generators.
     """
 
     def __init__(self) -> None:
         self.key: bytes | None = None
-        """The key of the running call. Without a key, bytes come from the system."""
+        """The running call's seed. If it is None, bytes come from the system."""
         self.draws = self.other_draws = 0
-        """The position in the key's stream, and the number of draws outside it, as by imports."""
+        """The number of the call's own draws, and of those counted apart, as by imports."""
         self.only_seeds = False
-        """Whether the key only seeds generators, and none of those that an import creates."""
+        """Whether `key` only seeds generators, while `os.urandom` and imports get real entropy."""
         self.on_system_draw: Callable[[types.FrameType], None] | None = None
         self.system = os.urandom
 
@@ -69,7 +69,7 @@ class Entropy:
 
 
 def task_random() -> float:
-    """Implements `task.random()`, which follows the call's key even where `os.urandom` does not."""
+    """Implements `task.random()`, which follows the call's seed even if `os.urandom` does not."""
     owner = getattr(os.urandom, "__self__", None)
     follows_key = isinstance(owner, Entropy) and not owner.only_seeds
     return (random.SystemRandom() if follows_key else random.Random()).random()

@@ -1,7 +1,8 @@
-"""Manages generators in a collection, as in `generators[item]`, where each belongs to one item.
+"""Manages random generators in a collection, as in `generators[item]`, with one for each item.
 
-Such a generator is not replaced, so the first map draws what a loop draws. A loop would also have
-advanced it, so each later repetition seeds it anew from its original state.
+Such a generator keeps its state, so the first map draws what a loop draws. A loop would also have
+advanced it, so each later map seeds it anew, from its original state and a number that tells the
+maps apart (the repetition).
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ _WATCHED = 32
 
 
 class IndexedGenerators:
-    """Tracks the states of the generators in collections, and which item has drawn from each."""
+    """Tracks which item has drawn from each random generator in a list or a dictionary."""
 
     def __init__(self) -> None:
         self.repetition = 0
@@ -87,9 +88,6 @@ class IndexedGenerators:
 
 
 def base_seed(generator: RandomGenerator, salt: int | None) -> int:
-    """Derives a seed from the generator's state and the salt.
-
-    Without a salt, the seed is random.
-    """
+    """Derives a seed from the generator's state and `salt`. Without a salt, it is random."""
     key = os.urandom(16) if salt is None else Encoder({}).encode((generator_state(generator), salt))
     return int.from_bytes(hashlib.sha256(key).digest()[:16], "little")

@@ -1,4 +1,4 @@
-"""Tracks whether a local worker's default generators have been seeded."""
+"""Tracks whether `random` and `numpy.random` have been seeded in a local worker process."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from lull._random.states import seeded_test
 
 
 class SeedWatch:
-    """Observes each seeding of the default generators in this process.
+    """Observes each seeding of `random` and `numpy.random` in this process.
 
     Its hooks cannot be removed, so `seed_watch` creates only one instance.
     """
@@ -30,7 +30,7 @@ class SeedWatch:
         self.on_seeding: Callable[[RandomGenerator], None] = lambda _: None
         self.on_numpy_import: Callable[[], None] = lambda: None
         self.tests = {"random": seeded_test(default_generators()["random"])}
-        """Maps a source to a test of whether its generator is seeded. Each seeding replaces it."""
+        """For "random" and "numpy.random", a test of whether the program chose its latest seed."""
         self._numpy_mark = object()
         hook_standard_generators(self.entropy, self)
         when_imported("numpy.random", self._watch_numpy)
@@ -48,7 +48,7 @@ class SeedWatch:
             self._mark_numpy(generator, is_explicit)
 
     def catch_up(self) -> None:
-        """Notices a seeding of NumPy's generator that has bypassed the hooks."""
+        """Updates `tests` if `numpy.random` was seeded in a way that was not observed."""
         generator: Any = default_generators().get("numpy.random")
         if generator and generator._bit_generator._seed_seq is not self._numpy_mark:
             self.tests["numpy.random"] = seeded_test(generator)

@@ -27,7 +27,7 @@ class SeedingListener(Protocol):
         """
 
     def after_seeding(self, generator: RandomGenerator, is_explicit: bool) -> None:
-        """Runs after a seeding, which `is_explicit` unless the generator has taken entropy."""
+        """Runs after a seeding. `is_explicit` is false if it was given no seed or state."""
 
 
 def hook_standard_generators(entropy: Entropy, listener: SeedingListener) -> None:

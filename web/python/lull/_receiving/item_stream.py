@@ -1,4 +1,4 @@
-"""Delivers the outcomes of a closed job's items in order, from donors and from the journal."""
+"""Delivers the results of `lull.map` in order, whether from donors or saved by `resume=`."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ _IN_JOURNAL: list[Any] = [None]
 
 
 class ItemStream:
-    """Reads the outcomes of one `lull.map`, and writes the files that they bring."""
+    """Reads each item's value or error for one `lull.map`, and writes the item's output files."""
 
     def __init__(self, receiver: Receiver, decoder: ResultDecoder) -> None:
         self._receiver, self._decoder, self._gateway = receiver, decoder, receiver.session.gateway
         self.needs_donors = True
         self._plain = Expected("", decoder)
         self._expected: dict[int, Expected] = {}
-        """The items that are resumable or cross-checked, by index."""
+        """How to receive each item that `resume=` saves or `cross_check=` recomputes, by index."""
         self.arrived: dict[int, Outcome] = {}
-        """The outcomes received so far with `resume=`, by index.
+        """The values and errors received so far with `resume=`, by index.
 
-        Their files wait in the journal.
+        The contents of their output files stay in the `resume=` folder until they are written.
         """
 
     def look_up(self, identify: Callable[[int], CallIdentity], count: int) -> None:
-        """Looks up the first `count` items in the journal, and adds saved results to `arrived`."""
+        """Adds to `arrived` the results that `resume=` has saved for the first `count` items."""
         indexes = range(len(self._expected), count)
         new = [Expected("", self._decoder, identity=identify(at)) for at in indexes]
         self._receiver.look_up(new, self._receiver.session.files.workspace)
@@ -76,7 +76,7 @@ class ItemStream:
                 return
 
     def _reordered(self, job: str) -> Iterator[Outcome]:
-        """Saves results as they finish, but yields them in order, as their files require."""
+        """Saves results as they finish, but yields them by index, to write files in order."""
         query = "form=encoded&order=completed&acknowledge=off&attached=on"
         arrived, turn, ending = self.arrived, 0, None
         try:

@@ -33,18 +33,25 @@ class _Quiet:
     __slots__ = ()
 
     def __init_subclass__(cls) -> None:
-        """Does not call those of the other bases."""
+        """Keeps the `__init_subclass__` of a subclass's other bases from running."""
 
 
 def _quiet_subclass(name: str, bases: list[Any], namespace: dict[str, Any]) -> Any:
-    """Runs neither their `__init_subclass__` nor their metaclass, which might register it."""
+    """Creates a subclass without running its bases' `__init_subclass__` or their metaclass's code.
+
+    Either might register the new class somewhere.
+    """
     metaclass = max((type(base) for base in bases), key=lambda one: len(one.__mro__))
     standard: Any = abc.ABCMeta if issubclass(metaclass, abc.ABCMeta) else type
     return standard.__new__(metaclass, name, (_Quiet, *bases), namespace)
 
 
 class OutcomeDecoder(ResultDecoder):
-    """Refuses a value that it could only approximate. Adds the paths that it builds to `paths`."""
+    """Decodes a donor's result for a pool's call into its value, or the exception that it raised.
+
+    It refuses a value that it could only approximate. It adds each path object that it builds to
+    `paths`, so that a file which a donor has named is not sent later.
+    """
 
     def __init__(
         self,
@@ -119,7 +126,10 @@ class OutcomeDecoder(ResultDecoder):
         return broken
 
     def _exception_class(self, names: list[tuple[int | None, str, str]]) -> Any:
-        """Never one like SystemExit, with which a donor could end the program unnoticed."""
+        """Returns the class for a donor's exception, given the names of its class and bases.
+
+        It is never one like SystemExit, with which a donor could end the program unnoticed.
+        """
         found = [self._find(*name) for name in names]
         bases = [cls for cls in found if issubclass(type(cls), type) and issubclass(cls, Exception)]
         if bases and bases[0] is found[0]:
@@ -136,7 +146,10 @@ class OutcomeDecoder(ResultDecoder):
 
 
 def _mark_source_as_remote(error: Exception, attributes: dict[str, Any]) -> None:
-    """IPython shows a line of the file that a SyntaxError names, unless the name is in brackets."""
+    """Puts the file name of a donor's SyntaxError in angle brackets, if IPython is loaded.
+
+    IPython would otherwise show a line of the local file with that name.
+    """
     if "IPython" in sys.modules and issubclass(type(error), SyntaxError):
         attributes.pop("filename", None)
         # The descriptor itself, so that no method of a subclass runs.

@@ -1,4 +1,4 @@
-"""Decodes, compares, saves and writes each result that comes from a donor or from the journal."""
+"""Decodes, checks and saves each result, new or reused by `resume=`, and writes its files."""
 
 from __future__ import annotations
 
@@ -40,9 +40,9 @@ class Expected:
         return bool(self.saved and self.saved.is_saved)
 
     def compared(self, outcome: Outcome) -> Outcome:
-        """Returns the outcome, with an error if the cross-check finds that its value differs.
+        """Returns the outcome, with an error if `cross_check=` has computed another value here.
 
-        Only the last call of a chunk is recomputed.
+        Of a batch of calls, only the last is recomputed.
         """
         # The files that a saved call has read may be its own outputs by now.
         is_unrepeatable = self.is_saved and outcome.effects.read and outcome.effects.written
@@ -53,7 +53,10 @@ class Expected:
 
 
 class Receiver:
-    """Takes the results of one pool or map through the cross-check, the journal and the disk."""
+    """Handles the results of one pool or map: decodes them and writes their files.
+
+    It also checks them for `cross_check=`, and saves and reuses them for `resume=`.
+    """
 
     def __init__(self, session: Session) -> None:
         self.session, options = session, session.options
@@ -71,9 +74,9 @@ class Receiver:
         )
 
     def look_up(self, calls: Sequence[Expected], workspace: Workspace) -> None:
-        """Finds out which calls have a saved result.
+        """Finds out which calls have a result that `resume=` has saved.
 
-        All calls are looked up before any is replayed, so that a refusal precedes any write.
+        All are looked up before any is reused, so that no file is written if resuming is refused.
         """
         for call in calls:
             call.workspace = workspace
@@ -91,7 +94,7 @@ class Receiver:
     def replay_order(self, call: Expected) -> tuple[object, ...]:
         """Returns a sort key that puts saved results in the order in which they arrived.
 
-        They are replayed in that order, since each may have updated another's file.
+        Their files are restored in that order, since each call may have updated another's file.
         """
         return (0, call.saved.position) if call.saved and call.is_saved else (1,)
 
@@ -119,9 +122,9 @@ class Receiver:
         return outcome._replace(line={**logs, **outcome.line}, effects=effects)
 
     def write(self, call: Expected, outcome: Outcome) -> None:
-        """Writes the files that a call's outcome brings.
+        """Writes the output files that came with a call's result.
 
-        If another process may get this result too, a journal keeps it from appending again.
+        If another process may get this result too, a log on disk keeps it from appending again.
         """
         subject = f"{call.name}()" if call.name else "The code"
         if call.saved:
@@ -132,7 +135,7 @@ class Receiver:
             self.session.files.effects.apply(outcome.effects, call.workspace, subject)
 
     def abandon(self, calls: list[CallIdentity] | None = None) -> None:
-        """Lets a retry take the place of calls whose results were lost to Ctrl-C or an error."""
+        """Marks calls as lost to Ctrl-C or an error, so that a retry gets their saved results."""
         if self.saved:
             self.saved.rewind(calls)
 

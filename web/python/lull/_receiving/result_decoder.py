@@ -12,18 +12,18 @@ from lull._values.decoder import ENCODED_VALUE, Decoder
 
 
 class Outcome(NamedTuple):
-    """The value or error of one call or item, with its effects and the job that computed it."""
+    """The value or error of one call or item, with its job's id, printed text and file uses."""
 
     job: str
     line: dict[str, Any]
-    """The line of the result stream that brought the outcome, without its value."""
+    """The job's record of this outcome, with fields such as "index", but without the value."""
     value: Any = None
     error: BaseException | None = None
     effects: Effects = NO_EFFECTS
 
 
 class ResultDecoder(Decoder):
-    """Turns the lines of a job's result stream into outcomes."""
+    """Turns each record of a job's results into an `Outcome`, which has a value or an error."""
 
     def __init__(self, bundle: Bundle | None, trusts_donors: Callable[[], bool] | None) -> None:
         super().__init__(bundle.objects if bundle else {}, trusts_donors)
@@ -35,9 +35,9 @@ class ResultDecoder(Decoder):
         return decoder
 
     def outcome(self, job: str, line: dict[str, Any], name: str, chunk_size: int | None) -> Outcome:
-        """Decodes a line into the outcome of an item of `lull.map`.
+        """Decodes one record of a job's results into the value or error of an item of `lull.map`.
 
-        If the outcome's error is an ImportError, the result may be readable in another form.
+        If the error is an ImportError, the result may still be readable as lists and dicts.
         """
         outcome = Outcome(job, {**line, "value": None})
         if "error" in line:

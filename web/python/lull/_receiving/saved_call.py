@@ -1,8 +1,8 @@
-"""Implements `resume=` for one call: looks it up, then replays it, or observes and saves it.
+"""Implements `resume=` for one call: reuses its saved result, or observes the call and saves it.
 
 A local process writes the user's files itself, so each write is permitted and logged before it
 happens, and is undone if the call does not end. Without `local=True`, a donor's result brings its
-files along. It is saved first, so that a replay can complete whatever a kill has interrupted.
+files along. It is saved first, so that the next run can finish writing them after a kill.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from lull._resume.value_pickles import dump_value, load_value
 
 
 class ResumableCall(Protocol):
-    """The attributes of a call that are needed to save and to replay its result."""
+    """The attributes of a call that `resume=` needs to save and to reuse its result."""
 
     name: str
     decoder: ResultDecoder
@@ -41,7 +41,7 @@ class ResumableCall(Protocol):
 
 
 class SavedCall:
-    """Connects one call with its record in the journal, wherever the call runs.
+    """Looks up, restores and saves one call's result for `resume=`, wherever the call runs.
 
     `workspace` has the files that donors get. With `local=True` it is None.
     """
@@ -62,18 +62,18 @@ class SavedCall:
         self._trace, self._inputs = entry.trace, entry.inputs
         self._author = self._refusal = ""
         self._changes: dict[str, str] | None = None
-        """The `changes` of the record that was loaded."""
+        """The id of the logged write to each file, if a local call's saved result was loaded."""
         self.printed: list[tuple[str, bytes]] = []
         """The output of the call, as pairs of a stream's name and the data written to it."""
         self.drawn: Collection[str] = ()
         self.is_saved = False
         self.position: tuple[str | int, ...] = ()
-        """The record's position in the journal, which sorts saved results by their age."""
+        """Where the result is stored in the `resume=` folder, which sorts saved results by age."""
 
     def look_up(self) -> None:
         """Looks for a valid saved result, and sets `is_saved`.
 
-        Raises if the call can be neither replayed nor run.
+        Raises if resuming must be refused, as when running the call would append to a file twice.
         """
         call, entry, folder, reason = self._call, self._entry, self._folder, ""
         with folder.lock:
@@ -133,9 +133,9 @@ class SavedCall:
                 raise
 
     def receive(self, outcome: Outcome, line: dict[str, Any], is_valid: bool) -> None:
-        """Notes what a donor's call has used, and saves its result if that is valid.
+        """Notes the files and generators that a donor's call used, and saves its result if valid.
 
-        It must get every outcome, since a failed call may have filled a cache too.
+        It must get failures too, since a failed call may have cached a file for later calls.
         """
         assert self._files
         call, entry, effects, files = self._call, self._entry, outcome.effects, self._files
@@ -175,7 +175,7 @@ class SavedCall:
                 self._ledger.end(self._trace)
 
     def replay(self) -> Outcome:
-        """With `local=True`, restores the result, its files and `printed`."""
+        """With `local=True`, returns the saved result, restores its files and sets `printed`."""
         self.write((outcome := self.load()).effects, f"{self._name}()")
         return outcome._replace(effects=NO_EFFECTS)
 
@@ -184,7 +184,10 @@ class SavedCall:
             self._inputs.begin_in(process)
 
     def permit(self, use: tuple[str, str]) -> str:
-        """Records a local call's `FileUse`. Returns the reason if it is refused, or else ""."""
+        """Records something that a local call is about to use, such as `("append", path)`.
+
+        Returns the reason if `resume=` must refuse that, or else "".
+        """
         kind, name = use
         try:
             with self._folder.lock:
@@ -200,7 +203,10 @@ class SavedCall:
         return self._refusal
 
     def note_donated(self, job: str, effects: Effects, workspace: Workspace) -> None:
-        """Notes what a donor has used for a local call, before its files are written."""
+        """Notes what a donor has read, drawn and written for a call with `local=True`.
+
+        It must run before the call's files are written.
+        """
         drawn = RANDOM_SOURCES if workspace.rules.is_checked else effects.drawn
         self.drawn = {*self.drawn, *drawn}
         with self._folder.lock:
@@ -231,9 +237,10 @@ class SavedCall:
         return self._files.workspace if self._files else self._saved.workspace
 
     def _prepare_to_run(self, stale: ResultRecord | None, reason: str) -> str:
-        """Returns the reason why the call must run, if that is known.
+        """Checks that a call without a usable saved result may run. Returns why it must, or "".
 
-        Raises if running it would repeat a change to a file.
+        Raises if running it would repeat a change to a file. `stale` is its outdated result, if
+        any.
         """
         call, entry, folder, changes = self._call, self._entry, self._folder, list[str]()
         if call.obstacle:
@@ -260,7 +267,8 @@ class SavedCall:
     def _why_invalid(self, record: ResultRecord) -> str:
         """Returns the reason why a saved result is invalid, or "" if it is valid.
 
-        A local call must know now whether a donor's result is valid. Other calls learn it later.
+        With `local=True`, a donor's result is decoded and checked now. Otherwise that happens
+        later.
         """
         is_valid = record.line is None or record.numbers in self._folder.journal
         if is_valid and record.line and not self._files:
@@ -270,9 +278,9 @@ class SavedCall:
         return "" if is_valid else "a saved result is no longer valid"
 
     def _for_replay(self, effects: Effects) -> Effects:
-        """Returns a saved call's effects without the observations that outputs have outdated.
+        """Returns a saved call's file uses, without those that calls' outputs have made untrue.
 
-        What the call found missing or listed may hold its own and later outputs by now.
+        A file that the call found missing, or a folder that it listed, may have been written since.
         """
         ledger, former, workspace = self._ledger, self._folder.former, self._workspace
 
@@ -292,7 +300,7 @@ class SavedCall:
         self._ledger.note_write(self._trace, self._ledger.name_of(path), is_append)
 
     def _plan(self, effects: Effects) -> BeginAppend:
-        """Logs the files that a donor's result replaces.
+        """Logs the files that a donor's result will replace, so that the next run knows of them.
 
         Returns the function that logs each append as it begins.
         """

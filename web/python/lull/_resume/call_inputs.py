@@ -1,7 +1,7 @@
 """Observes what a call uses besides its code and arguments, and checks whether that has changed.
 
-An input has a name and a state, which is usually a digest. A file is named as in the `FileLedger`.
-The name of any other input begins with its kind.
+Such an input has a name and a state, which is usually a digest. A file's name is its path, relative
+if it is in the working folder. Any other name begins with a kind, such as "variable".
 """
 
 from __future__ import annotations
@@ -46,10 +46,10 @@ _SESSION_VARIABLE = re.compile(
 
 
 class CallInputs:
-    """Records the inputs of one call, and compares those of a saved result with the present.
+    """Records the files, environment variables and other inputs that one call uses, for `resume=`.
 
-    Callers hold the ledger's lock. `files` is the snapshot that donors get, or None with
-    `local=True`.
+    It also checks whether those of a saved result have changed. Callers hold `folder.lock`. `files`
+    is the snapshot of the shared files that donors get, or None with `local=True`.
 
     A local process has the environment that the script had when the process started. That is either
     when its pool was created or when a call was made, so `environments` has both.
@@ -68,7 +68,10 @@ class CallInputs:
         self.is_donated = False
 
     def begin_in(self, process: str) -> None:
-        """Notes the local process that runs the call, its open databases, and the libraries."""
+        """Notes which local process runs the call, since the call may depend on what that has read.
+
+        The process's open databases, and the libraries in the call's arguments, become inputs too.
+        """
         self._process = process
         self._logs |= {process, process + _TESTS_LOG_SUFFIX}
         for file in self._folder.databases.opened_in[process]:
@@ -77,7 +80,7 @@ class CallInputs:
             self._add("library", module)
 
     def note(self, kind: str, name: str) -> None:
-        """Records an input that a local process reports. Writes go to the ledger instead."""
+        """Records an input that a local call has used, such as a file if `kind` is "read"."""
         if kind in ("read", "import"):
             # The result's key already covers all that calls can reach of a module that the script
             # has imported.
@@ -118,7 +121,7 @@ class CallInputs:
     def note_snapshot(self, job: str, effects: Effects, files: FileState) -> None:
         """Records what a donor has used in the output folders, for a call without `local=True`.
 
-        The result's key already covers the other shared files.
+        The other shared files need no record: if they change, the saved result is not found.
         """
         reader, self.is_donated = self._folder.read_log_of(job), True
         workspace, name_of = files.workspace, self._ledger.name_of
@@ -141,14 +144,17 @@ class CallInputs:
                 self._log(reader, [(name, self._cached_state(name))])
 
     def read_logs(self) -> list[tuple[str, int]]:
-        """Returns the name and the present length of each read log that the call depends on."""
+        """Returns the logs of what the call's process has read so far, each as a name and a length.
+
+        The call may have used any of that through a cache.
+        """
         lengths = self._folder.logs.lengths
         return [(log, lengths[log]) for log in sorted(self._logs) if lengths[log]]
 
     def note_database_writes(self) -> str:
-        """Records the tables that a local call has changed.
+        """Records the SQLite tables that a local call has changed.
 
-        Returns one of the call's databases that has output tables, or "".
+        Returns one of the call's databases that calls write to, or "".
         """
         databases, reads = self._folder.databases, self._trace.reads
         for kind, file in map(_split_input, reads):
@@ -162,11 +168,11 @@ class CallInputs:
         return next(filter(self._folder.databases.has_outputs, files), "")
 
     def change_since(self, record: ResultRecord, is_exact: bool, of_tests: bool = False) -> str:
-        """Describes an input that has changed since the record was saved, or returns "".
+        """Describes an input that has changed since a result was saved, or returns "".
 
         With `of_tests` it checks only tests of files, such as `os.path.exists`, and otherwise only
-        the other inputs. Unless `is_exact` is set, it ignores the changes of calls that this run
-        has yet to reach.
+        the other inputs. Unless `is_exact` is set, it ignores what was written by an earlier run's
+        calls that this run has yet to reach.
         """
         call = self._trace.call
         snapshot = self._files if record.changes is None else None
@@ -192,9 +198,10 @@ class CallInputs:
     def _holds(
         self, snapshot: FileState | None, is_exact: bool, is_cached: bool, entry: str, state: str
     ) -> bool:
-        """Whether the input `entry` still counts as being in `state`.
+        """Whether an input, such as a file, counts as unchanged since it had the digest `state`.
 
-        `is_cached` means that the call may have used the input through a cache of its process.
+        `entry` is the input's name. `is_cached` means that the call may have used it through a
+        cache of its process.
         """
         (kind, name), ledger, trace = _split_input(entry), self._ledger, self._trace
         if kind == "database":
@@ -238,7 +245,7 @@ class CallInputs:
         return ((file, self._ledger.state_of(file)) for file in map(self._ledger.name_of, paths))
 
     def _cached_state(self, file: str) -> str:
-        """Returns the state that a read log keeps for a file.
+        """Returns the digest to log for a file or a listing that later calls may find cached.
 
         A listing omits the calls' outputs.
         """
@@ -254,7 +261,7 @@ class CallInputs:
     def _note_link(self, path: str) -> None:
         """Records where a path leads, if it passes through a symbolic link.
 
-        The ledger knows a file by its real path, but the link may lead elsewhere in the next run.
+        Files are tracked by their real paths, but the link may lead elsewhere in the next run.
         """
         if os.path.realpath(path) != (path := os.path.normpath(path)):
             self._add("link", self._ledger.unresolved_name_of(path))
@@ -270,7 +277,7 @@ class CallInputs:
             self._log(self._process + _TESTS_LOG_SUFFIX * (kind in _FILE_TESTS), [(entry, state)])
 
     def _assume(self, log: str, reads: Iterable[tuple[str, str]]) -> None:
-        """Adds inputs that may have been read unobserved to a log, unless that was done before."""
+        """Adds inputs that a process may have read unobserved to its log of reads, only once."""
         self._log(log, () if log in self._folder.assumed else reads)
         self._folder.assumed.add(log)
 

@@ -1,4 +1,4 @@
-"""Tells runs apart by their command lines, since a script may compute one replicate in each."""
+"""Tells runs apart by their command lines, so `sim.py 1` and `sim.py 2` draw different numbers."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ _LIMIT_UNITS = (1, 1000, 60_000, 3_600_000, 2**20, 2**30)
 
 
 def command_label(journal: Journal, limits: Mapping[str, object]) -> str:
-    """Returns the label of this run's command line, and saves it in the journal.
+    """Returns a label for this run's command line, and saves it in the `resume=` folder.
 
-    Runs with the same label share their unseeded draws. An argument that only sets one of the
-    `limits` does not change the label.
+    Results that drew unseeded random numbers are reused only by runs with the same label. An
+    argument that only sets one of the job's `limits`, such as a timeout, does not change it.
     """
     # A notebook's arguments are those of its kernel, and differ after each restart.
     is_script = hasattr(sys.modules["__main__"], "__file__")
@@ -38,7 +38,11 @@ def command_label(journal: Journal, limits: Mapping[str, object]) -> str:
 
 
 def _without_limits(words: list[str], limits: Mapping[str, object]) -> list[str]:
-    """Drops the last argument that states each limit, with its flag."""
+    """Returns the command-line arguments without those that set the job's `limits`.
+
+    So `--timeout 600` can resume a run that had `--timeout 60`. For each limit, it drops the last
+    argument with that value, and the flag before it.
+    """
     words = [part for word in words for part in word.split("=")]
     for limit in (one for one in limits.values() if isinstance(one, (int, float))):
         spellings = {f"{limit / unit:.15g}" for unit in _LIMIT_UNITS}

@@ -31,10 +31,10 @@ _LOCK_SECONDS_MAX = 30
 
 
 class Databases:
-    """Tracks the SQLite databases that local calls open.
+    """Tracks the SQLite databases that local calls open, so that `resume=` notices changed inputs.
 
     A table that changes while a call runs counts as output, and any other as input. Callers hold
-    the ledger's lock.
+    `ledger.lock`.
     """
 
     def __init__(self, journal: Journal, ledger: FileLedger) -> None:
@@ -72,9 +72,9 @@ class Databases:
             self._journal.put(_filled_key(file), filled)
 
     def _outputs(self, file: str) -> tuple[int, list[str]]:
-        """Returns the generation of a database, and the names of its output tables.
+        """Returns how often a database was reset, and the names of the tables that calls write.
 
-        Deleting the file begins a new generation, so that the calls write their rows again.
+        Deleting the file counts as a reset, so that the calls run and write their rows again.
         """
         generation, tables = self._journal.get(_outputs_key(file)) or (0, [])
         if tables and not os.path.exists(self._ledger.path_of(file)):
@@ -83,7 +83,10 @@ class Databases:
         return generation, tables
 
     def _tables(self, file: str) -> dict[str, str]:
-        """Returns the state of each table by name, and the generation under an empty name."""
+        """Returns a digest of each table by name, and under "" how often the database was reset.
+
+        For a table that calls write to, it says only whether there are rows.
+        """
         path, (generation, outputs) = self._ledger.path_of(file), self._outputs(file)
         version = _file_version(path), _file_version(f"{path}-wal")
         known = self._digests.get(file)
@@ -95,10 +98,10 @@ class Databases:
         return {_GENERATION: str(generation), **known[1]}
 
     def _reset_if_emptied(self, file: str, found: dict[str, str]) -> bool:
-        """Begins a new generation if an output table was emptied, and returns whether it did.
+        """Counts a database as reset if an output table was emptied, and returns whether it was.
 
-        Emptying all output tables is like deleting the file. If some keep their rows, the calls are
-        refused.
+        A reset makes the calls run again, as deleting the file does. But if other such tables keep
+        their rows, the calls are refused.
         """
         filled = self._journal.get(_filled_key(file)) or []
         left = [table for table in filled if found.get(table) == _HAS_ROWS]
@@ -110,7 +113,7 @@ class Databases:
 
 
 def _filled_key(file: str) -> str:
-    """Returns the journal's key for the output tables that had rows when a call last ended."""
+    """Returns the key under which `resume=` lists a database's output tables that last had rows."""
     return f"filled:{digest_of(file)}"
 
 

@@ -1,4 +1,4 @@
-"""Defines the entries of the `FileLedger`, and what it knows of the call that makes them."""
+"""Defines the records with which `resume=` tracks the files that calls read and write."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ from lull._resume.identity import CallIdentity
 
 
 class FileChange(NamedTuple):
-    """The ledger's record of one call's write to one file. The journal stores it as a list."""
+    """One call's write to one file, which `resume=` logs to undo, redo or refuse to repeat it.
+
+    It is saved on disk as a list of its fields.
+    """
 
     id: str
     file: str
@@ -29,19 +32,19 @@ class FileChange(NamedTuple):
     """
     end: int = 0
     after: str | None = None
-    """The file's new state, or the digest of the appended range. It is None until the call ends."""
+    """The digest of the file's new content, or of the appended bytes. None until the call ends."""
     commit: str = ""
-    """The key of the record that commits this change, so that a call's changes count together."""
+    """The key of the call's saved result. Saving that makes all its writes final at once."""
     turn: str | None = None
-    """The `CallIdentity.turn` of the call.
+    """The script's loop iteration that the writing call belongs to, such as "replicate=2".
 
-    It is None in records of 0.5.0, which did not note it.
+    It is None in records of Lull 0.5.0, which did not note it.
     """
     code: str = ""
     is_planned: bool = False
-    """Whether Lull makes this change from a donor's result.
+    """Whether Lull makes this write from a donor's result, as opposed to a local call making it.
 
-    Such a change is committed at once, since a replay can complete it.
+    Such a write is final at once, since the next run can complete it from the saved result.
     """
 
 
@@ -51,13 +54,16 @@ class CallTrace:
 
     call: CallIdentity
     contexts: tuple[str, ...]
-    """The contexts under which the call's result may be saved. See `Setting.contexts`."""
+    """Digests of the call's code, variables, packages and options, under which results are saved.
+
+    Donors and local processes each have one. New results go under the first.
+    """
     place: str
-    """A digest that tells the call from the others of its context, whatever the seeds are."""
+    """A digest of the call's arguments and its number among equal calls, but not of its seeds."""
     is_cancelled: Callable[[], bool]
     is_local: bool
     keys: Collection[str] = ()
-    """The journal's keys under which the call's result may be saved."""
+    """The keys under which the call's result may be saved in the `resume=` folder."""
     reads: dict[str, str] = dataclasses.field(default_factory=dict)
     changes: dict[str, FileChange] = dataclasses.field(default_factory=dict)
     contended: set[str] = dataclasses.field(default_factory=set)

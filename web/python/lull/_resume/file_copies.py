@@ -18,7 +18,7 @@ _BLOCK_READ_BYTES = 2**20
 
 
 def path_state(path: str) -> str:
-    """Returns the digest of a file's content, or `FOLDER_ENTRY`, or `ABSENT`.
+    """Returns the digest of a file's content, `FOLDER_ENTRY` for a folder, or else `ABSENT`.
 
     If the path ends with a slash, it returns the digest of the names in that folder.
     """
@@ -44,7 +44,10 @@ def read_range(path: str, start: int, end: int) -> bytes:
 
 
 def prefix_states(path: str, sizes: Iterable[int]) -> Iterator[str]:
-    """Yields the state that a file had at each size, if it has only been appended to since."""
+    """Yields the digest of a file's first bytes for each of `sizes`, from the smallest up.
+
+    These are the file's earlier digests, if it has only been appended to since.
+    """
     digest = hashlib.sha256()
     with contextlib.suppress(OSError), open(path, "rb") as file:
         for size in sorted(sizes):
@@ -60,7 +63,7 @@ class FileCopies:
         self.folder = folder
 
     def keep(self, path: str) -> str:
-        """Backs up a file and returns its state, even if there is no room for the copy."""
+        """Backs up a file and returns its digest, even if there is no room for the copy."""
         state = path_state(path)
         if state not in (ABSENT, FOLDER_ENTRY) and not (self.folder / state).exists():
             with contextlib.suppress(OSError):
@@ -71,7 +74,7 @@ class FileCopies:
         return state in (ABSENT, path_state(path)) or path_state(str(self.folder / state)) == state
 
     def restore(self, path: str, state: str) -> None:
-        """Puts a file back into an earlier state, after backing up its present content."""
+        """Gives a file its earlier content with the digest `state`, after backing the file up."""
         if (present := self.keep(path)) == state:
             return
         if state != ABSENT:

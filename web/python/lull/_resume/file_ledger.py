@@ -1,9 +1,11 @@
-"""A write-ahead log of the changes that calls make to the user's files.
+"""Logs each change that a call makes to the user's files before it happens, for `resume=`.
 
 A change is "lasting" if it is an append or an update in place, which must not happen twice. It is
-"ahead" if an earlier attempt made it, and this run has not reached its call yet. A call that runs
-would see or repeat such a change, and is refused. A saved result may ignore it, unless it was made
-by a run that had not begun the result's stage, such as a run of another script.
+"ahead" if an earlier attempt made it, and this run has not reached its call yet. A call that would
+see or repeat a lasting change that is ahead is refused.
+
+A saved result stays valid despite a change that is ahead. The exception is a change by a run that
+had not yet begun the calls of the result's code, such as a run of another script.
 """
 
 from __future__ import annotations
@@ -39,10 +41,10 @@ _CHANGE_PREFIX = "change:"
 
 
 class FileLedger:
-    """Logs the writes of calls, undoes and redoes them, and refuses to repeat the lasting ones.
+    """Logs the files that calls write, so that `resume=` can undo and redo those writes.
 
-    Callers hold its `lock`. Files are named relative to the working folder, so that the project can
-    move.
+    It refuses to repeat an append or an update in place. Callers hold its `lock`. Files are named
+    relative to the working folder, so that the project can move.
     """
 
     def __init__(self, journal: Journal, command: str) -> None:
@@ -51,14 +53,14 @@ class FileLedger:
         self.lock, self.running = InterruptSafeCondition(), set[CallTrace]()
         self._by_file: dict[str, dict[str, FileChange]] = collections.defaultdict(dict)
         self._lasting: dict[tuple[str, str], dict[str, list[FileChange]]] = {}
-        """The lasting changes by function and context, then by `CallTrace.place`.
+        """The appends and updates in place, by function name and code version, then by call.
 
         This index keeps the changes that `_forget` has removed from `_by_file`.
         """
         contexts = filter(CONTEXT_KEY.fullmatch, journal.keys(""))
         self._last_runs = {context: journal.position(context)[0] for context in contexts}
         self._cleared_contexts: set[str] = set()
-        """The contexts that are known not to be edited versions of those of an unfinished run."""
+        """The digests of the code versions known not to be edits of an unfinished run's code."""
         self._uncommitted: list[FileChange] = []
         self._edited_after_append: set[str] = set()
         self._remove_partial_files = functools.cache(
@@ -75,11 +77,14 @@ class FileLedger:
         return bool(self._lasting)
 
     def name_of(self, path: str) -> str:
-        """Returns the ledger's name for a path, after resolving its symbolic links."""
+        """Returns the name under which a file is logged, after resolving symbolic links.
+
+        That is its path, which is relative if the file is in the working folder.
+        """
         return self.unresolved_name_of(os.path.realpath(path)) + "/" * path.endswith("/")
 
     def unresolved_name_of(self, path: str) -> str:
-        """Returns the ledger's name for an absolute path, without resolving its symbolic links."""
+        """Makes an absolute path relative if it is in the working folder, and resolves no link."""
         return relative_path(path, self._root) if is_within(path, self._root) else path
 
     def path_of(self, file: str) -> str:
@@ -104,7 +109,7 @@ class FileLedger:
             self.lock.wait_for(lambda: not any(trace.is_cancelled() for trace in self.running))
 
     def recover(self) -> None:
-        """Undoes the uncommitted writes of a killed run, or raises if that is not safe.
+        """Undoes the writes of calls that were killed while running, or raises if that is unsafe.
 
         Anyone may have written to those files since.
         """
@@ -124,26 +129,30 @@ class FileLedger:
         return bool(self._by_file.get(file))
 
     def note_stage(self, trace: CallTrace) -> None:
-        """Marks that the calls of this context precede the changes that this run makes later."""
+        """Records that this run has begun the calls of this code, with these variables and options.
+
+        Files that the run writes afterwards then do not invalidate those calls' saved results.
+        """
         if (key := _begun_key(self._journal.writer, trace.context)) not in self._journal:
             self._journal.put(key, True)
 
     def is_appended_to(self, file: str, trace: CallTrace) -> bool:
-        """Whether calls append to the file, in changes that this call's saved result may ignore."""
+        """Whether calls append to the file, in a way that leaves this call's saved result valid."""
         changes = self._ignorable_changes(file, trace, includes_own=True)
         return any(change.start is not None for change in changes)
 
     def is_output(self, file: str, trace: CallTrace) -> bool:
-        """Whether calls write to the file, in changes that this call's saved result may ignore."""
+        """Whether calls write to the file, in a way that leaves this call's saved result valid."""
         return any(self._ignorable_changes(file, trace, includes_own=True))
 
     def has_lasting_change(self, trace: CallTrace) -> bool:
         return any(one.id in self._by_file[one.file] for one in self._lasting_changes_of(trace))
 
     def could_read(self, file: str, state: str, trace: CallTrace, includes_own: bool) -> bool:
-        """Whether the file would be in `state` without the changes that are ahead.
+        """Whether the file would have the digest `state` without an earlier attempt's writes.
 
-        With `includes_own`, all changes by calls of the same context are ignored too.
+        That means the writes of calls that this run has yet to reach. With `includes_own`, all
+        writes by calls with this call's code, variables and options are ignored too.
         """
         if (present := self.state_of(file)) == state:
             return True
@@ -164,9 +173,10 @@ class FileLedger:
         return bool(due)
 
     def listing_without_outputs(self, folder: str, trace: CallTrace, includes_own: bool) -> str:
-        """Returns a folder's state without the files that were created by changes that are ahead.
+        """Digests a folder's listing, without files made by calls that this run has yet to reach.
 
-        With `includes_own`, it also omits all files that calls of the same context have created.
+        With `includes_own`, it also omits all files that were created by calls with this call's
+        code, variables and options.
         """
 
         def is_input(name: str) -> bool:
@@ -189,7 +199,10 @@ class FileLedger:
         return digest_of(read_range(self.path_of(file), change.start, change.end)) == change.after
 
     def redo(self, file: str, id: str, call: CallIdentity) -> None:
-        """Marks a saved change as reached, and restores the file unless the change is an append."""
+        """Restores a file that a reused call wrote, and notes that this run has reached that write.
+
+        An append is not made again.
+        """
         self._reached[id] = call
         if (change := self._by_file[file][id]).start is None:
             self._copies.restore(self.path_of(file), str(change.after))
@@ -197,9 +210,10 @@ class FileLedger:
     def refuse_repetition(
         self, trace: CallTrace, reason: str = "", is_redrawn: bool = False
     ) -> None:
-        """Raises if a call that is about to run would repeat a lasting change.
+        """Raises if a call that is about to run would repeat an append or an update in place.
 
-        `is_redrawn` means that the call has drawn unseeded numbers for another command line.
+        `is_redrawn` means that the call drew unseeded random numbers in a run with another command
+        line.
         """
         for change in (*self._lasting_changes_of(trace), *self._changes_under_other_keys(trace)):
             if self._would_repeat(trace, change, is_redrawn):
@@ -219,9 +233,10 @@ class FileLedger:
         )
 
     def note_read(self, trace: CallTrace, file: str) -> None:
-        """Records the state of a file that a call reads.
+        """Records the digest of a file that a call reads.
 
-        Raises if the file still has a lasting change of an unfinished run that is ahead.
+        Raises if the file shows an unfinished run's append or update in place, whose call this run
+        has yet to reach.
         """
         if file not in trace.reads and file not in trace.changes:
             state = self.state_of(file)
@@ -254,14 +269,17 @@ class FileLedger:
     def plan(
         self, trace: CallTrace, key: str, author: str, path: str, position: int | None = None
     ) -> FileChange:
-        """Returns the change for a write in a donor's result. It has the same id in each replay."""
+        """Returns the record to log for a write that a donor's result asks for.
+
+        Its id is the same whenever the result is reused, so that a second write is recognised.
+        """
         self._forget_lost_appends(file := self.name_of(path))
         change = self._new_change(trace, digest_of(author, file, position), file)
         self._reached[change.id] = trace.call
         return change._replace(commit=key, is_planned=True)
 
     def log_replacement(self, change: FileChange, data: bytes | None, is_update: bool) -> None:
-        """Logs a planned write before it is made. If `data` is None, the write creates a folder."""
+        """Logs that a donor's result will replace a file, or create a folder if `data` is None."""
         self._remove_partial_files(os.path.dirname(self.path_of(change.file)))
         after = FOLDER_ENTRY if data is None else content_digest(data)
         known = self._by_file[change.file].get(change.id)
@@ -271,7 +289,7 @@ class FileLedger:
             self._log(change._replace(is_lasting=is_update, before=before, after=after))
 
     def log_append(self, change: FileChange, data: bytes, former_start: int | None) -> bytes:
-        """Logs a planned append before it is made. Returns the part that the file still lacks."""
+        """Logs that a donor's result will append `data`. Returns the part that the file lacks."""
         path, known = self.path_of(change.file), self._by_file[change.file].get(change.id)
         start = known.start if known else None if change.id in self._journal else former_start
         present = b"" if start is None else read_range(path, start, start + len(data))
@@ -291,9 +309,9 @@ class FileLedger:
         return data[len(present) :]
 
     def commit(self, trace: CallTrace, key: str) -> list[FileChange]:
-        """Logs the final states of a local call's files, and returns the changes that left a mark.
+        """Logs what a local call has left in the files that it wrote, and returns the real changes.
 
-        The changes count as committed once the record `key` is written.
+        They become final once the call's result is saved under `key`.
         """
         done = []
         for file, change in trace.changes.items():
@@ -314,7 +332,7 @@ class FileLedger:
         return done
 
     def end(self, trace: CallTrace) -> None:
-        """Unregisters a local call, and undoes its uncommitted writes.
+        """Unregisters a local call, and undoes its writes unless `commit` has logged them.
 
         The call's process must have stopped running it.
         """
@@ -348,9 +366,9 @@ class FileLedger:
                 yield change
 
     def _follows(self, change: FileChange, trace: CallTrace) -> bool:
-        """Whether the run that made the change had begun the call's stage by then.
+        """Whether the run that made a change had already begun calls with this call's code by then.
 
-        0.5.0 noted neither that nor a turn, so a change without a turn passes.
+        Lull 0.5.0 did not note that, so its changes pass.
         """
         journal, keys = self._journal, [_begun_key(change.run, one) for one in trace.contexts]
         return change.turn is None or any(
@@ -364,7 +382,7 @@ class FileLedger:
         return [change for one in places for change in one.get(trace.place, ())]
 
     def _changes_under_other_keys(self, trace: CallTrace) -> Iterator[FileChange]:
-        """Yields lasting changes that the same call may have made before an edit or an upgrade."""
+        """Yields appends and updates that this call may have made before an edit or upgrade."""
         call, is_cleared = trace.call, trace.context in self._cleared_contexts
         if is_cleared and not call.was_ambiguous:
             return
@@ -440,7 +458,7 @@ class FileLedger:
         return self.state_of(change.file) == change.before
 
     def _is_ahead(self, change: FileChange) -> bool:
-        """Whether this run has yet to reach the call that made the change, or has rewound it."""
+        """Whether this run has yet to reach the call that made the change, or is to retry it."""
         # Rewinding a call uses up its `undo`.
         return not (change.id in self._reached and self._reached[change.id].undo)
 
@@ -449,7 +467,7 @@ class FileLedger:
         return finished not in journal or journal.position(finished)[0] < change.run
 
     def _refuse_if_in_effect(self, change: FileChange, name: str, reason: str) -> None:
-        """Raises if a change is ahead, and the file still shows it."""
+        """Raises if a file still shows a change by a call that this run has yet to reach."""
         self._forget_lost_appends(file := change.file)
         if not self._is_ahead(change) or change.id not in self._by_file[file]:
             return

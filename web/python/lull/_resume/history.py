@@ -24,7 +24,10 @@ _LOOP_VARIABLE = re.compile(r"\w+=")
 
 
 class StageRecord(NamedTuple):
-    """What the journal keeps of a function's calls in one context, for the next run to compare."""
+    """Describes a function's calls with one version of its code, variables, packages and options.
+
+    It is saved, so that the next run can tell the user what has changed.
+    """
 
     run: str
     argv: str
@@ -32,7 +35,7 @@ class StageRecord(NamedTuple):
     code: str
     context: str
     causes: list[dict[str, str]]
-    """Groups of digests, each by a name for the user.
+    """Groups of digests of what may change, each under a name for notices, such as "a variable".
 
     A difference in one group also changes the later ones, so only the first is reported.
     """
@@ -48,21 +51,21 @@ class StageRecord(NamedTuple):
 class RunHistory:
     """Explains to the user why saved results are reused or not, and notes when a run finishes.
 
-    A stage is a function's calls in one context. The nth stage of a function is compared with its
-    nth stage in the last run.
+    A "stage" is a function's calls with one version of its code, variables, packages and options.
+    The nth stage of a function is compared with its nth stage in the last run.
     """
 
     def __init__(self, journal: Journal, command: str) -> None:
         self._journal, self._command = journal, command
         self._contexts: dict[str, dict[str, CallIdentity]] = collections.defaultdict(dict)
-        """The contexts of each function, each with its first call."""
+        """By function name, the first call with each version of its code, variables and options."""
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
         self._drawing_turns: dict[str, set[object]] = {}
         self._is_first_stage = any(
             map(RESULT_KEY.match, journal.keys("") + journal.untrusted.keys(""))
         )
-        """Whether the folder has results of an earlier run, and this run has begun no stage yet."""
+        """Whether the folder has an earlier run's results, and this run has looked up no call."""
         atexit.register(self.finish)
 
     def changes(
@@ -72,9 +75,11 @@ class RunHistory:
         ingredients: dict[str, str],
         drawn: set[str],
     ) -> list[str]:
-        """Names the changes since the last run that may explain why a call has no saved result.
+        """Names what has changed since the last run, to explain why a call has no saved result.
 
-        `drawn` are the random sources whose seeds have mattered to any saved call.
+        `contexts` are the call's overall digests of code, variables, packages and options.
+        `ingredients` has the parts of the first, by names such as "an option". A new seed is named
+        only for the kinds of random generator in `drawn`, which saved calls have used.
         """
         commands = {self._journal.get(_command_key(call, context)) for context in contexts}
         if commands - {None, self._command}:
@@ -98,9 +103,10 @@ class RunHistory:
         is_saved: bool,
         reason: str,
     ) -> None:
-        """Records the stage of a call that was not refused, and tells the user why it runs.
+        """Tells the user why a call has to run, and saves its digests for the next run to compare.
 
-        `reason` is why its saved result is not used, or "" if none is known.
+        `context` digests the call's code, variables, packages and options, and `ingredients` has
+        its parts by name. `reason` is why the saved result is not used, or "" if none is known.
         """
         self._is_interrupted, name = False, call.name
         if call.obstacle:
@@ -123,7 +129,8 @@ class RunHistory:
     def announce_replay(self, call: CallIdentity, context: str, record: ResultRecord) -> None:
         """Tells the user that saved results are reused.
 
-        Raises if the result would repeat the random numbers of another replicate.
+        Raises if the result would repeat the random numbers of another iteration of the script's
+        loop.
         """
         self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
         if record.is_unseeded and record.drawn_in is not None:
@@ -181,9 +188,9 @@ class RunHistory:
         return StageRecord(*run, call.code.digest, context, causes, seeds)
 
     def _may_be_replicate(self, call: CallIdentity, context: str, record: ResultRecord) -> bool:
-        """Whether the call may be a new replicate, which must not reuse the record's draws.
+        """Whether the call may be a new iteration of a loop, which must not reuse the saved draws.
 
-        A retry is no replicate, nor is a call in an edited loop or in another call's turn.
+        A retry is not, nor is a call in an edited loop, or in an iteration that has saved draws.
         """
         journal, turn, former = self._journal, call.turn, str(record.drawn_in)
         if round_key(call, former) in journal:
@@ -204,7 +211,7 @@ def stage_key(function: str, number: int) -> str:
 
 
 def _command_key(call: CallIdentity, context: str) -> str:
-    """Returns the journal's key for the last command under which the call drew unseeded numbers."""
+    """Returns the key that stores the last command line in which the call drew without a seed."""
     return f"unseeded:{digest_of(context, call.arguments, call.turn)}"
 
 

@@ -32,50 +32,53 @@ class CodeVersion(NamedTuple):
     """Identifies the code and the variables that a call can reach."""
 
     ingredients: dict[str, str]
-    """The digest of each function, class and variable, by a name for the user."""
+    """The digest of each function, class and variable, by a name such as "the variable x"."""
     digest: str
     libraries: tuple[str, ...]
     objects: list[object]
     """The functions and classes that a result may refer to, in the same order in every run."""
     numbers: list[int | None]
-    """The number that this run's job has given to each of `objects`."""
+    """The number by which this run's job and its results refer to each of `objects`."""
     generators: frozenset[str]
-    """The modules whose default random generators the code names."""
+    """Those of "random" and "numpy.random" whose global generators the code names."""
     variables: frozenset[str]
     """The environment variables that are set, and that the script mentions."""
     own_variables: frozenset[str]
-    """The subset of `variables` that this code mentions."""
+    """The environment variables that are set, and that this code itself mentions."""
     obstacle: str
-    """A description of a variable whose value has no fingerprint, or "" if there is none."""
+    """A description of a variable that cannot be compared between runs, or "" if there is none."""
 
 
 @dataclasses.dataclass(eq=False)
 class CallIdentity:
-    """Identifies a call across runs, by its code, arguments, seeds and place among equal calls."""
+    """Identifies a call across runs, by its code, arguments, seeds and number among equal calls."""
 
     name: str
     code: CodeVersion
     arguments: str
     seeds: Mapping[str, object]
-    """The seed of each random source that has one."""
+    """The seed of each kind of random generator that has one, by a name such as "numpy.random"."""
     loops: str
-    """The variables of the script's loops around the call, as `enclosing_loops` returns them."""
+    """The variables of the script's loops around the call, such as "replicate=2"."""
     seed_undo: Undo
     former: FormerIdentity | None
     obstacle: str = ""
-    """A description of a value without a fingerprint, or "". With one, no result may be reused."""
+    """Describes a value that cannot be compared between runs and so prevents reuse, or is ""."""
     libraries: Collection[str] = ()
     """The top-level modules whose functions and classes are in the call's arguments."""
     was_ambiguous: bool = False
-    """Whether 0.5.0 gave the call another key, which it shared with calls that differ."""
+    """Whether Lull 0.5.0 saved the call under another key, which it shared with different calls."""
     occurrences: dict[str, object] = dataclasses.field(default_factory=dict)
-    """The seed and the number that tell the call from equal ones, for each random source.
+    """For each kind of random generator, its seed and how many equal calls with it came before.
 
-    The entry under "" applies if the call draws nothing.
+    That tells equal calls apart. The entry under "" applies if the call draws nothing.
     """
     undo: Undo = dataclasses.field(default_factory=list)
     turn: str = ""
-    """The loop iteration that the call belongs to: its `loops`, or those of the call it retries."""
+    """The loop iteration that the call belongs to, such as "replicate=2".
+
+    A retry takes that of the call which it repeats.
+    """
 
     @property
     def text(self) -> str:
@@ -84,7 +87,7 @@ class CallIdentity:
 
 
 class Arguments(NamedTuple):
-    """The digest of a call's arguments, and what they contribute to its `CallIdentity`."""
+    """The digest of a call's arguments, with what else `resume=` must know to identify the call."""
 
     digest: str
     obstacle: str
@@ -95,7 +98,10 @@ class Arguments(NamedTuple):
 def code_version(
     bundle: Bundle, capture: Capture, extras: dict[str, str], is_local: bool = False
 ) -> CodeVersion:
-    """Digests the code and the variables in `capture`, with `extras` as further ingredients."""
+    """Digests the code and the variables that a call can reach, so that `resume=` notices edits.
+
+    `capture` lists them. `extras` has further digests to include, by names for notices.
+    """
     job, positions = bundle.job, dict(capture.positions)
     ingredients = {"a setting of Python or a library": bundle.settings_digest(), **extras}
     outlines = (
@@ -162,7 +168,7 @@ def _is_package(module: str) -> bool:
 def enclosing_loops() -> str:
     """Returns the variables of the script's loops around this call, as in "replicate=2".
 
-    Nothing else tells unseeded replicates apart in a script that skips the finished ones.
+    If a script skips finished iterations, nothing else tells their unseeded calls apart.
     """
     found = []
     for frame, line in traceback.walk_stack(sys._getframe()):

@@ -1,6 +1,6 @@
-"""Describes the state that a forked local process inherits from the script, but no bundle has.
+"""Digests the caches and library changes that a forked process inherits, but donors do not get.
 
-The script has read the inputs of that state before any call was observed.
+`resume=` must compare them, as the script has read their inputs before any call was observed.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from lull._traces.walk import ValueWalk
 
 
 def inherited_state(bundle: Bundle, capture: Capture) -> Iterator[tuple[str, str | None]]:
-    """Yields a name for the user and a digest for each filled cache, and for changes to libraries.
+    """Yields a name and a digest for each filled `functools` cache, and for changes to libraries.
 
-    The digest is None if the value cannot be read.
+    The name is for notices. The digest is None if the value cannot be read.
     """
     for cached in capture.definitions:
         if type(cached) is CACHE_WRAPPER and cached.cache_info().currsize:

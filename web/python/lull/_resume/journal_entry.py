@@ -21,10 +21,10 @@ from lull._values.decoder import ENCODED_VALUE
 
 
 class JournalEntry:
-    """One call's access to its record in the journal.
+    """Finds, validates and writes the result that `resume=` saves for one call.
 
-    Callers hold the folder's lock. `files` is the snapshot that donors get, or None with
-    `local=True`.
+    Callers hold the folder's lock. `files` is the snapshot of the shared files that donors get, or
+    None with `local=True`.
     """
 
     def __init__(
@@ -48,7 +48,7 @@ class JournalEntry:
         return next(filter(self.key.startswith, self.trace.contexts))
 
     def find(self) -> tuple[str, int] | None:
-        """Sets `key` to that of the call's latest record, and returns that record's position."""
+        """Sets `key` to the call's latest saved result, and returns where it is stored, or None."""
         call, journal, sets = self.call, self._journal, self.folder.drawn_sets
         keys = {call_key(call, one, drawn) for one in self.trace.contexts for drawn in sets}
         found = [(journal.position(key), key) for key in keys if key in journal]
@@ -73,12 +73,15 @@ class JournalEntry:
         return self.inputs.has_new_content(record, self._has_skipped_ahead(record))
 
     def choose_key(self, drawn: Collection[str]) -> None:
-        """Sets `key` for `save`. `drawn` are the random sources that the call has used."""
+        """Sets the key under which `save` stores the result.
+
+        It includes the seeds of the kinds of random generator in `drawn`, which the call has used.
+        """
         self._drawn = self.folder.note_drawn(drawn)
         self.key = call_key(self.call, self.trace.context, self._drawn)
 
     def save(self, record: ResultRecord, has_drawn: bool) -> bool:
-        """Completes the record with what the call has used. Returns whether it was written."""
+        """Saves a result with the inputs that the call has used. Returns whether it was written."""
         call, folder = self.call, os.getcwd()
         if call.obstacle:
             return False
@@ -105,7 +108,7 @@ class JournalEntry:
         self._journal.put(self.key, None)
 
     def _has_skipped_ahead(self, record: ResultRecord) -> bool:
-        """Whether the record is from an earlier turn of a loop, whose changes precede this call."""
+        """Whether the result is from an earlier loop iteration, whose writes precede this call."""
         if record.turn in (None, self.call.turn):
             return False
         return record.changes is None or round_key(self.call, str(record.turn)) in self._journal
@@ -121,11 +124,14 @@ class JournalEntry:
         return self.inputs.change_since(record, self._has_skipped_ahead(record)) or next(lost, "")
 
     def _nonfatal_change_since(self, record: ResultRecord) -> str:
-        """Finds a change that is reason enough to run the call again, but not to end the run.
+        """Describes a change for which the call should run again if that is safe, or returns "".
 
-        That is a change to a tested file, which is often a signal to stop, or one since another
-        turn of the loop, which may be a retry's. If running the call would change files twice, this
-        warns and returns "".
+        There are two such changes. A file that the call only tested, as with `os.path.exists`, may
+        be a mere signal to stop. An input that differs from that of another loop iteration may only
+        show that this iteration is a retry.
+
+        If running the call would change files twice, this warns and returns "", so the saved result
+        is reused.
         """
         is_other_turn = record.turn not in (None, self.call.turn)
         change = self.inputs.change_since(record, is_other_turn, of_tests=True) or (

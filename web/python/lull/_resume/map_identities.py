@@ -23,7 +23,7 @@ from lull._values.nans import is_nan
 
 
 class MapIdentities:
-    """Builds the `CallIdentity` of each item of one `lull.map`."""
+    """Identifies each item of one `lull.map`, so that the next run finds its saved result."""
 
     def __init__(
         self, session: Session, saved: SavedResults, bundle: Bundle, inputs: Inputs

@@ -19,10 +19,13 @@ class CallNumbers:
         self._journal, self._occurrences = journal, Occurrences()
         self._first_turns: dict[str, str] = {}
         self._retried: dict[str, list[str]] = collections.defaultdict(list)
-        """The turns of rewound calls, which their retries take over."""
+        """The loop iterations of interrupted or failed calls, which their retries take over."""
 
     def take(self, call: CallIdentity) -> None:
-        """Sets the `turn` and the `occurrences` of a call, and adds the steps that `undo` that."""
+        """Gives a call its loop iteration (`turn`) and numbers among equal calls (`occurrences`).
+
+        It adds to `call.undo` the steps that give them back for a retry.
+        """
         text, take = call.text, self._occurrences.take
         call.turn = self._retried[text].pop() if self._retried.get(text) else call.loops
         call.undo.append(lambda: self._retried[text].append(call.turn))
@@ -33,7 +36,7 @@ class CallNumbers:
             call.former = former._replace(call=f"{former.call}-{take(former.call, call.undo)}")
 
     def release(self, call: CallIdentity) -> None:
-        """Frees the numbers of a call that has failed and left no trace.
+        """Frees a failed call's numbers among equal calls. It must have changed no file.
 
         Its retry takes them, since the next run looks for the retry's result under those numbers.
         """
@@ -43,9 +46,9 @@ class CallNumbers:
             del self._first_turns[call.text]
 
     def _round_of(self, call: CallIdentity) -> object:
-        """Returns the call's turn if an equal call came in an earlier turn, and otherwise None.
+        """Returns the call's loop iteration if an equal call came in an earlier one, or else None.
 
-        A call without such a predecessor may move to another turn and keep its result.
+        A call without such a predecessor may move to another iteration and keep its saved result.
         """
         first = self._first_turns.setdefault(call.text, call.turn)
         for turn, label in ((first, None), (call.turn, call.turn)):

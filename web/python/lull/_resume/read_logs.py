@@ -13,8 +13,8 @@ from lull._resume.journal import Journal
 class ReadLogs:
     """The append-only logs of the inputs that each local process, or a job's donors, have read.
 
-    A log's record is a flat list in which names and states alternate. Callers hold the ledger's
-    lock.
+    A later call may have used any of them through a cache. Each record is a flat list in which
+    names and digests alternate. Callers hold the `resume=` folder's lock.
     """
 
     def __init__(self, journal: Journal) -> None:
@@ -22,7 +22,7 @@ class ReadLogs:
         self._entries: dict[str, set[tuple[str, str]]] = collections.defaultdict(set)
         self.lengths: collections.Counter[str] = collections.Counter()
         self._confirmed: dict[str, list[CallIdentity]] = collections.defaultdict(list)
-        """The call of this run that has confirmed each of the first records of each log."""
+        """For each log, the call of this run that wrote or checked each of its first records."""
 
     def extend(self, log: str, reads: Iterable[tuple[str, str]], call: CallIdentity) -> None:
         entries, length = self._entries[log], self.lengths[log]

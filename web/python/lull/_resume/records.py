@@ -1,4 +1,4 @@
-"""Defines what the journal keeps of a result, and under which key."""
+"""Defines what `resume=` saves of a result, and under which key."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from lull._resume.identity import CallIdentity
 
 LOCAL_CONTEXT_PREFIX = "local:"
 CONTEXT_KEY = re.compile(rf"({LOCAL_CONTEXT_PREFIX})?[0-9a-f]{{32}}")
-"""Matches the key of the record that a run writes for each context in which it has calls."""
+"""Matches the key that a run saves for each version of code, variables, packages and options."""
 RESULT_KEY = re.compile(rf"({LOCAL_CONTEXT_PREFIX})?[0-9a-f]{{64}}")
 """Matches the start of a result's key, in every release."""
 
@@ -22,9 +22,10 @@ def is_local_context(context: str) -> bool:
 
 
 def call_key(call: CallIdentity, context: str, drawn: Collection[str]) -> str:
-    """Returns the key of a call's result, given the random sources that it has `drawn` from.
+    """Returns the key under which a call's result is saved.
 
-    Only a result shows which sources a call draws from, and so which seeds count.
+    `context` digests the call's code, variables, packages and options. `drawn` names the kinds of
+    random generator that the call has used, and so which seeds count. Only a result shows that.
     """
     numbers = call.occurrences
     sources = [name for name in numbers if name in drawn or name == CAPTURED] or [""]
@@ -34,37 +35,40 @@ def call_key(call: CallIdentity, context: str, drawn: Collection[str]) -> str:
 class ResultRecord(NamedTuple):
     """The saved result of one call, with the inputs that it depends on.
 
-    The value is either in `pickled` or in a donor's `line`. A donor's bytes never get into
-    `pickled`.
+    A local process's value is in `pickled`, and a donor's in `line`. A donor's bytes never get into
+    `pickled`, since unpickling can run code.
     """
 
     reads: Mapping[str, str] = {}
-    """The states of the call's inputs, by the names that `CallInputs` gives them."""
+    """The digest of each file or other input that the call has used, by its name."""
     read_logs: Sequence[tuple[str, int]] = ()
     """The logs of what the call's process may have cached, each with its length at that time."""
     changes: dict[str, str] | None = None
-    """The ledger's id of the change to each file. It is None if `line` has the files to write."""
+    """The id of the logged write to each file, or None if a donor's result holds the files."""
     pickled: bytes | None = None
     printed: Sequence[tuple[str, bytes]] = ()
     job: str = ""
     line: dict[str, Any] | None = None
-    """The call's line in the results of `job`. It is decoded and validated again at each use."""
+    """The result as a donor has sent it. It is decoded and validated again at each use."""
     numbers: str = ""
-    """The journal's key for the `CodeVersion.numbers` that `job` had."""
+    """The key of the saved list of numbers by which `line` refers to functions and classes."""
     author: str = ""
-    """The id of the writes in `line`.
+    """An id for the writes in a donor's result, by which a repeated append is recognised.
 
     A call with new input gets a new one, so it appends anew, even the same text.
     """
     turn: str | None = None
     drawn_in: str | None = None
-    """The loops around the call, if it has drawn random numbers."""
+    """The call's loop iteration, such as "replicate=2", if the call has drawn random numbers."""
     is_unseeded: bool = False
     folder: str | None = None
     """The working folder, if the result's value contains its path."""
     position: tuple[str, int] | None = None
-    """The record's position in the journal of an earlier release, if it was copied from there."""
+    """Where an earlier release stored the result, if it was copied from there. It sorts by age."""
     objection: str = ""
     """The reason why a record of an earlier release cannot be used, or ""."""
     variables: list[str] | None = None
-    """The `CodeVersion.own_variables` if a donor took part, since none is set on a donor."""
+    """The set environment variables that the code mentions, if the call ran on a donor.
+
+    A donor has none of them, so the result is outdated once another one is set.
+    """

@@ -26,7 +26,7 @@ _DRAWN_PREFIX = "drawn:"
 
 
 class ResumeFolder:
-    """An open `resume=` folder, with its journal and all that is kept in it.
+    """An open `resume=` folder, with its saved results and its logs of what calls read and wrote.
 
     All pools and maps of a process share one, because their equal calls must stay distinct too.
     """
@@ -40,24 +40,24 @@ class ResumeFolder:
         """The lock that guards all of this folder's state."""
         self.logs, self.databases = ReadLogs(journal), Databases(journal, self.ledger)
         self.assumed: set[str] = set()
-        """The read logs that already list the files which their reader may have read unobserved."""
+        """The names of the logs that already list what a process may have read unobserved."""
         self.links: dict[str, set[str]] = collections.defaultdict(set)
-        """The digests of the `UseChain` links that have arrived, by the read log of their job."""
+        """For each job, the digests of donors' reports of used files, to detect a lost report."""
         self.history = RunHistory(journal, self.command)
         self.numbers = CallNumbers(journal, self.command)
         saved = (journal.get(key) or () for key in journal.keys(_DRAWN_PREFIX))
         self.drawn_sets: set[tuple[str, ...]] = {(), *map(tuple, saved)}
-        """The sets of random sources that saved calls have drawn from."""
+        """Each combination of generators that a saved call has drawn from, such as ("random",)."""
         self.library_version = functools.cache(_library_version)
         self.last_failed: SavedResults | None = None
-        """The `SavedResults` in which a call has failed last."""
+        """The saved results of the pool or map in which a call has failed last."""
 
     def read_log_of(self, job: str) -> str:
-        """Returns the name of the read log for the donors of a job."""
+        """Returns the name of the log that lists the files which a job's donors have read."""
         return digest_of(self.journal.writer, job)
 
     def note_drawn(self, reported: Collection[str]) -> list[str]:
-        """Records a set of random sources that a call has drawn from, and returns it in order."""
+        """Records which kinds of random generator a call has used, and returns them in order."""
         drawn = [source for source in RANDOM_SOURCES if source in reported]
         self.journal.intern(_DRAWN_PREFIX, drawn)
         self.drawn_sets.add(tuple(drawn))

@@ -1,6 +1,6 @@
-"""Pickles the values that local processes return.
+"""Pickles the values that local processes return, for `resume=` to save.
 
-A pickle refers to the user's code by position.
+A pickle refers to the user's functions and classes by their positions in a list, not by name.
 """
 
 from __future__ import annotations

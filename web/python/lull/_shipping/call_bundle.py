@@ -49,7 +49,7 @@ class Invocation(NamedTuple):
 
 
 class Moment:
-    """Caches the script's variables as one map or single call finds them, to read each once."""
+    """Caches the script's variables as one map or single call finds them, so each is read once."""
 
     def __init__(self, expected_calls: int, is_map: bool) -> None:
         self.expected_calls = expected_calls
@@ -57,7 +57,7 @@ class Moment:
         self.captures: dict[object, Capture] = {}
         self.changed_settings: dict[CallBundle, list[str]] = {}
         self.pinned: tuple[CallBundle, Capture] | None = None
-        """The function's bundle and variables, kept for calls whose arguments come later."""
+        """The code and variables of a map's function, for calls whose arguments come later."""
         self.mapped_generators: dict[int, object] | None = None if is_map else {}
         """The random generator in a mapped method or partial, by id, or None until it is known.
 
@@ -98,7 +98,7 @@ class _CallEncoder(ItemEncoder):
 
 
 class CodeSnapshot(NamedTuple):
-    """The parts from which a bundle's code was built, as they were at that time."""
+    """The parts from which a job's code was built, as they were at that time."""
 
     pickles: bytes
     sources: list[str]
@@ -119,10 +119,11 @@ class CodeSnapshot(NamedTuple):
 
 
 class CallBundle(Bundle):
-    """A bundle that grows. Each function and global is pickled once, when a call first needs it.
+    """The code and variables that a pool sends to donors, which grow as calls need more.
 
-    With `is_passive`, the bundle leaves its process as it found it: it imports no module, and runs
-    no method of the user's classes. Their instances travel with their attributes, as in a fork.
+    Each function and global is pickled once, when a call first needs it. With `is_passive`, this
+    leaves the process as it found it: it imports no module, and runs no method of the user's
+    classes. Their instances travel with their attributes, as in a fork.
     """
 
     def __init__(
@@ -135,7 +136,7 @@ class CallBundle(Bundle):
         self._first, self._session, self._initializer = first, session, initializer
         self.name = first.name
         self.warnings: list[str] = []
-        """The warnings that are held back until the bundle is sent."""
+        """The warnings that are held back until this code is sent to donors."""
         self._is_damaged = False
         self._inherited_states = {} if session.options.has_streams else inherited_states()
         is_stable = session.options.resume is not None
@@ -159,9 +160,9 @@ class CallBundle(Bundle):
     def add(
         self, call: Invocation, moment: Moment, inheritance: Inheritance | None
     ) -> tuple[bytes, Capture] | None:
-        """Adds what a call needs, and returns the encoded call and what it can reach.
+        """Adds the code and variables that a call needs, and returns the encoded call with them.
 
-        Returns None if the call needs a new bundle. If the call is faulty, that bundle raises.
+        Returns None if the call needs a new `CallBundle`. If the call is faulty, that one raises.
         """
         if self._is_damaged:
             return None
@@ -196,7 +197,7 @@ class CallBundle(Bundle):
         return len(self.job.namespaces.reached.get(None, ()))
 
     def _roll_back(self, size: int, sources: int) -> None:
-        """Removes what a failed call has added, and closes the bundle to further calls.
+        """Removes the code and pickles that a failed `add` has left, and accepts no further calls.
 
         Earlier calls may not have been sent yet, and need the pickle stream as it was.
         """
@@ -206,7 +207,7 @@ class CallBundle(Bundle):
         self._is_damaged = True
 
     def prelude(self, calls_max: int | None) -> str:
-        """Returns the code that precedes `code` in the job of a pool without `local=True`."""
+        """Returns the source that sets up a donor before the user's code, without `local=True`."""
         code = self._session.prelude(calls_max)
         if not self._session.options.has_streams:
             code += revision_check(12) + worker_call("keep_generators", self._inherited_states)
@@ -218,7 +219,7 @@ class CallBundle(Bundle):
             self.libraries = self.job.requirements.libraries
 
     def extent(self) -> tuple[int, str]:
-        """Returns a value that changes whenever the bundle's pickles or requirements grow."""
+        """Returns a value that changes whenever the pickles or the required packages grow."""
         return self.job.output.tell(), self.job.requirements.declaration()
 
     def _capture(

@@ -1,4 +1,4 @@
-"""Derives a call's random streams from the script's seeds, and from the call itself.
+"""Derives each call's random seeds from the script's seeds, and from the call itself.
 
 The script's generators are only read. A process pool does not advance them either, so drawing from
 them would change the script's own numbers.
@@ -39,16 +39,19 @@ _LABELLED_ELEMENTS_MAX = 32
 
 
 class Seed:
-    """Derives from one seed a stream key for each call, independently of the other calls."""
+    """Derives from one seed of the script a separate seed (a key) for each call.
+
+    A key depends only on the call and on how many equal calls came before it.
+    """
 
     def __init__(self, state: str, *_origin: object) -> None:
         self._salt, self._calls = state, Occurrences()
         self._owners: dict[str, bytes] = {}
 
     def note_draws(self, key: bytes, drawn: Sequence[str]) -> None:
-        """Warns if several calls have drawn from the same state of a generator in a collection.
+        """Warns if several calls have drawn the same numbers from a generator in a collection.
 
-        `drawn` is what the call with this key has reported.
+        `key` identifies a call, and `drawn` has the digests of the states that it has drawn from.
         """
         generators = set(drawn[:_LABELLED_ELEMENTS_MAX]).difference(RANDOM_SOURCES)
         if [state for state in generators if self._owners.setdefault(state, key) != key]:
@@ -74,7 +77,7 @@ _seedings = collections.deque([object()], maxlen=1)
 
 
 def script_seeds() -> dict[str, Seed]:
-    """Returns the seeds of `random` and `numpy.random`, for those that the script has touched."""
+    """Returns the seeds of `random` and `numpy.random`, if the script has seeded or used them."""
     seeds = {}
     for module, generator in default_generators().items():
         state = _state_digest(generator)
@@ -84,9 +87,9 @@ def script_seeds() -> dict[str, Seed]:
 
 
 def inherited_states() -> dict[str, bytes]:
-    """Returns the packed states of the seeded default generators that a fork would inherit.
+    """Returns the state of a seeded `numpy.random`, for donors to inherit as a fork does.
 
-    That can only be the one of `numpy.random`, because a fork seeds `random` anew.
+    `random` is left out, because a fork seeds it anew.
     """
     generator = default_generators().get("numpy.random")
     if generator is None or not seeded_test(generator)():

@@ -48,7 +48,7 @@ _RESET_BYTES_MAX = 4096
 
 
 class CapturedVariable(NamedTuple):
-    """A variable that a call can reach, with the fingerprints of its present and its sent value."""
+    """A variable that a call can reach, with digests of its present value and of the sent one."""
 
     slot: Slot
     now: Fingerprint
@@ -58,7 +58,7 @@ class CapturedVariable(NamedTuple):
 
     @property
     def seen(self) -> Fingerprint:
-        """The fingerprint of the value that the call sees."""
+        """The digest of the value that the call sees: the sent one or the present one."""
         return self.sent if self.is_kept and self.sent else self.now
 
     @property
@@ -81,7 +81,7 @@ class CapturedVariable(NamedTuple):
         )
 
     def is_cheap_to_reset(self, spared: Set[int]) -> bool:
-        """Whether this is a small container, which is sent again even if no write to it was found.
+        """Whether this is a small container, which is sent again in case donors cache in it.
 
         It must contain none of the objects whose ids are in `spared`.
         """
@@ -91,7 +91,10 @@ class CapturedVariable(NamedTuple):
         return is_small and spared.isdisjoint(now.parts)
 
     def written_parts(self, names: frozenset[str]) -> list[Any]:
-        """Returns the value, its attributes and its entries, if they have one of these names."""
+        """Returns those of the value, its attributes and its entries that have one of these names.
+
+        `names` are those that code may write to, so donors may have changed these parts.
+        """
         value, parts = self.now.value, self.now.parts.values()
         if not names or issubclass(type(value), DEFINITION_TYPES):
             return []
@@ -107,24 +110,24 @@ class CapturedVariable(NamedTuple):
 
 @dataclasses.dataclass(eq=False)
 class Capture:
-    """The code and the variables that some calls can reach.
+    """The functions, classes and variables that some calls can reach.
 
-    Their order depends on nothing else, such as the calls that came before.
+    They are listed in an order that does not depend on earlier calls.
     """
 
     definitions: list[Any] = dataclasses.field(default_factory=list)
     variables: list[CapturedVariable] = dataclasses.field(default_factory=list)
     changes: list[bytes] = dataclasses.field(default_factory=list)
-    """The pickles of the changed variables, in the format of `CallContext.changes`."""
+    """Pickles of the variables that differ from the job's copies, to send with each call."""
     visited: set[object] = dataclasses.field(default_factory=set)
-    """The ids of the definitions, and the places of the variables."""
+    """The ids of the functions and classes found, and (owner's id, name) for each variable."""
     is_outdated: bool = False
-    """Whether the calls need a new bundle.
+    """Whether the job's code must be built anew for these calls.
 
-    They do if code or a setting was replaced, or if a variable was deleted.
+    It must if code or a library's setting was replaced, or if a variable was deleted.
     """
     links: list[tuple[object, object]] = dataclasses.field(default_factory=list)
-    """The edges between the members of `visited`. The first of each pair refers to the second."""
+    """Pairs (a, b) of keys from `visited`, in which function, class or variable a refers to b."""
     source_of: Callable[[types.FunctionType], str] = dataclasses.field(default=lambda _: "")
     initialized: frozenset[str] = frozenset()
     """The names that the initializer writes to."""
@@ -139,7 +142,7 @@ class Capture:
 
     @functools.cached_property
     def affected(self) -> set[object]:
-        """The members of `visited` that are changed variables, or lead to one."""
+        """The keys of the changed variables, and of all code and variables that lead to one."""
         affected: set[object] = {one.slot.key() for one in self.variables if one.differs}
         while readers := {source for source, target in self.links if target in affected} - affected:
             affected |= readers
@@ -147,7 +150,7 @@ class Capture:
 
     @functools.cached_property
     def memo_names(self) -> frozenset[str]:
-        """The names under which code may store a changed value that it has read or been passed."""
+        """The names of variables and attributes in which code may have cached an outdated value."""
         names = self.written_by(lambda f: id(f) in self.affected or f.__code__.co_argcount > 0)
         return names - self.initialized
 
@@ -157,7 +160,7 @@ class Capture:
         return written_names(*((f.__code__, self.source_of(f), counts(f)) for f in functions))
 
     def changed(self, sent: SentVariables) -> tuple[list[CapturedVariable], Sequence[object]]:
-        """Returns the variables to send, and the cached functions that depend on them."""
+        """Returns the variables to send with a call, and the cached functions they outdate."""
         changed = [variable for variable in self.variables if variable.differs]
         if not changed:
             return [], []
@@ -184,13 +187,13 @@ class Capture:
 
 
 class SentVariables:
-    """Remembers the fingerprints of the variables that a job has, to detect later changes."""
+    """Remembers digests of the variables that were sent with a job, to detect later changes."""
 
     def __init__(self, job: JobPickler) -> None:
         self._job, self.scratch = job, JobPickler((), is_passive=job.is_passive)
         self._kind = StableFingerprint if job.is_stable else Fingerprint
         self._sent: dict[_Place, Fingerprint | None] = {}
-        """The fingerprint of each variable as it was sent.
+        """The digest of each variable as it was sent.
 
         It is None if donors may have an older state of one of the value's parts.
         """
@@ -206,7 +209,7 @@ class SentVariables:
         """The digests that the job's generators had when they were sent, by id."""
 
     def record(self, known: dict[int, Fingerprint]) -> None:
-        """Notes the values that the job has just pickled."""
+        """Notes the digests of the variables just pickled, and adds them to `known` by id."""
         job = self._job
         new = [job.objects[number] for number in range(self._recorded, len(job.objects))]
         self._recorded = len(job.objects)
@@ -250,10 +253,10 @@ class SentVariables:
         keeps_values: bool = False,
         skipped: Iterable[object] = (),
     ) -> Capture:
-        """Returns the code and the variables that can be reached from `roots`.
+        """Returns the code and variables that the functions and classes in `roots` can reach.
 
-        `known` caches the fingerprints of the present values by their ids. With `keeps_values`,
-        calls see the values that were sent, as in a forked pool.
+        `known` caches the digests of the present values by their ids. With `keeps_values`, calls
+        see the values that were sent, as in a forked pool.
         """
         job = self._job
         capture = Capture(
@@ -312,7 +315,7 @@ class SentVariables:
         return self._kind(value, self.scratch)
 
     def outline(self, definition: object) -> Fingerprint:
-        """Returns the fingerprint of a function or a class, without its variables.
+        """Returns the digest of a function or a class, without its variables.
 
         If it belongs to a library, only its name counts.
         """
@@ -350,7 +353,7 @@ class SentVariables:
         return all(self.fingerprint(holder.value).equals(holder) for holder in holders)
 
     def _slots_of(self, definition: Any) -> Iterator[tuple[_Place, Slot, object]]:
-        """Yields the place, the slot and the value of each variable of a function or a class.
+        """Yields a key, a picklable address and the value of each variable of a function or class.
 
         For None, it yields the globals that code may look up by a computed name.
         """
@@ -377,7 +380,7 @@ class SentVariables:
             yield (id(owner), name), slot, read_place(owner, name)
 
     def _attribute_slots(self, holder: object, names: Iterable[str]) -> list[Slot]:
-        """Returns the slots of these attributes, and of those deleted since they were sent."""
+        """Returns picklable addresses of these attributes, and of sent ones since deleted."""
         names = dict.fromkeys([*names, *self._attributes.setdefault(id(holder), [*names])])
         return [Slot(holder, "attribute", name) for name in names if name != "__firstlineno__"]
 

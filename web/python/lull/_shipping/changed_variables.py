@@ -1,4 +1,4 @@
-"""Gives a loaded job's variables the values that a call has brought (captures.py)."""
+"""Updates a job's variables on a donor to the values that they had when a call was made."""
 
 from __future__ import annotations
 
@@ -40,11 +40,14 @@ class ChangedVariables:
                 self._initialized[path] = value
 
     def is_applied(self, changes: list[bytes]) -> bool:
-        """Whether exactly these changes are in effect."""
+        """Whether exactly these pickles of changed variables are in effect."""
         return changes == self._changes
 
     def apply(self, changes: list[bytes]) -> bool:
-        """Replaces the last call's changes with these, and returns whether the two differ."""
+        """Sets the variables that a call has brought as pickles, after undoing the last call's.
+
+        Returns whether the two calls' pickles differ.
+        """
         if self.is_applied(changes):
             return False
         self._changes = []
@@ -74,8 +77,8 @@ class ChangedVariables:
     def _entries(self) -> dict[_EntryPath, tuple[object, int]]:
         """Returns the job's variables and the entries nested in them, each with a size.
 
-        The key is the place of the variable, followed by the keys below it. The size shows whether
-        a container has grown whose entries are not listed.
+        The key is the owner's id and the variable's name, followed by the keys below it. The size
+        shows whether a container has grown whose entries are not listed.
         """
         scopes = {id(vars(module)): vars(module) for module in self._loader.modules.values()}
         for holder in self._loader.objects.values():

@@ -97,7 +97,7 @@ class Fingerprint(pickle.Pickler):
 
     @functools.cached_property
     def parts(self) -> dict[int, object]:
-        """The objects in the value that a copy cannot stand for, by id.
+        """The objects in the value whose identity matters, such as lists and instances, by id.
 
         Reading this property frees everything else in the pickler's memo.
         """
@@ -160,7 +160,7 @@ class Fingerprint(pickle.Pickler):
 
 
 class StableFingerprint(Fingerprint):
-    """A fingerprint that is the same in every process, and after the project has moved."""
+    """A digest of a value that is the same in every process, and after the project has moved."""
 
     def __init__(
         self,
@@ -170,10 +170,10 @@ class StableFingerprint(Fingerprint):
         sends_file: Callable[[pathlib.Path], bool] = lambda _: False,
         reads_iterators: bool = False,
     ) -> None:
-        """With `reads_iterators`, an iterator counts by its remaining items, as in a pickle."""
+        """Digests `value`. With `reads_iterators`, an iterator counts by its remaining items."""
         self._reads_iterators, self.has_iterators = reads_iterators, False
         self.constructors: set[int] = set()
-        """The ids of those `references` that only serve to rebuild some data."""
+        """The ids of the functions and classes that pickle names only to rebuild some data."""
         self.modules: set[str] = set()
         """The modules that define the value's functions, classes and objects."""
         self._sets, self._folder, self._sends_file = SortedSets(), os.getcwd(), sends_file

@@ -39,7 +39,7 @@ class Inheritance:
         return not self._has_ended and all(self._has_name(root) for root in roots if callable(root))
 
     def note_redefinitions(self) -> None:
-        """Ends the inheritance if the script has redefined a top-level function or class.
+        """Stops keeping the old globals if the script has redefined a top-level function or class.
 
         Unlike `capture`, this reads no other variables.
         """
@@ -50,9 +50,11 @@ class Inheritance:
     def capture(
         self, key: object, roots: list[object], take: Callable[[], Capture]
     ) -> Capture | None:
-        """Returns what a call can reach with the inherited globals, from `take` or from a cache.
+        """Returns the code and the old globals that a call would see in a forked pool.
 
-        Returns None if a process pool would refuse the call, since it sends code only by name.
+        `take` collects them, unless a recent result is cached under `key`. Returns None if a
+        process pool would refuse the call, since it sends the functions and classes in `roots` only
+        by name.
         """
         if not self.has_code(roots):
             return None
@@ -76,9 +78,9 @@ class Inheritance:
                 )
 
     def _survives(self, capture: Capture) -> bool:
-        """Warns of the changes that donors miss, and returns whether the inheritance continues.
+        """Warns of changes that donors miss, and returns whether calls keep the old globals.
 
-        It ends if code was redefined, as happens in a notebook.
+        They no longer do once code was redefined, as happens in a notebook.
         """
         compared = [(slot, now, sent) for slot, now, sent, _ in capture.variables if sent]
         stale = [(slot, now, sent) for slot, now, sent in compared if _is_stale(now, sent)]

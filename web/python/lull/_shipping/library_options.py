@@ -11,9 +11,10 @@ from lull._shipping.steps import Step
 
 
 def options_step(setter: str) -> Step | None:
-    """Returns the step that repeats on donors the options that the function `setter` has set.
+    """Returns an object that, when a donor unpickles it, repeats the options set by `setter`.
 
-    Returns None unless all of them are plain data.
+    `setter` is a name such as "numpy.set_printoptions". Returns None unless all of the options are
+    plain data.
     """
     # Another version of the library may have other internals.
     with contextlib.suppress(AttributeError, KeyError):

@@ -42,7 +42,10 @@ def patched_names(libraries: set[str]) -> Iterator[str]:
 
 
 def changes_its_library(name: str) -> bool:
-    """Whether the function with this dotted name is a setter, whatever it is called."""
+    """Whether the library function with this dotted name changes the library's state.
+
+    This goes by the function's source, so it also finds setters that are not named as such.
+    """
     library, *attributes = name.split(".")
     owner = value = sys.modules.get(library)
     for attribute in attributes:

@@ -1,4 +1,4 @@
-"""Finds the values that could be pickled, but keep a function with `local=True` from donors."""
+"""Finds values that could be pickled, but for which `local=True` runs a function only locally."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _TOO_LARGE_TO_SEND = "brings its variables above 100 MB. Read such data from a f
 class LocalLimits:
     """Rejects shared memory, and variables that are too large to send to donors.
 
-    Without forks there is no limit on size, since local processes may need the bundle themselves.
+    Without forks there is no limit on size, since local processes may need the pickles themselves.
     """
 
     def __init__(self, can_fork: bool) -> None:

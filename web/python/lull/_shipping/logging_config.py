@@ -12,8 +12,8 @@ from lull._base.errors import warn
 def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[str, object]:
     """Returns the configuration of `logging` in the schema of `logging.config.dictConfig`.
 
-    A passive export changes no handler, and a call fails if it logs to one that donors lack.
-    `has_folders` says that donors have this machine's paths.
+    With `is_passive`, it changes no handler here, and a call fails if it logs to one that donors
+    lack. `has_folders` says that donors have this machine's paths.
     """
     config: dict[str, Any] = {"formatters": {}, "handlers": {}, "loggers": {}}
     for name, logger in {"": logging.root, **logging.root.manager.loggerDict}.items():

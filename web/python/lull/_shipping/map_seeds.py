@@ -1,4 +1,4 @@
-"""Chooses the seeds of a `lull.map`, from which donors derive a stream for each index."""
+"""Chooses the seeds of a `lull.map`, from which donors derive the random numbers of each item."""
 
 from __future__ import annotations
 
@@ -38,7 +38,10 @@ class MapSeeds:
         self.undo: Undo = []
 
     def draw(self, has_own_seed: bool) -> Step:
-        """Seeds the generators that the code names, and returns the step that tells donors."""
+        """Chooses the job's seeds for the random generators that the code names.
+
+        Returns an object for the job's pickle, which applies them when a donor unpickles it.
+        """
         job = self._job
         for module, generator in default_generators().items():
             # Donors seed an untouched generator from the job's entropy, so that another run can
@@ -61,7 +64,7 @@ class MapSeeds:
         return Step("randomness", self.drawn, None if has_own_seed else self._reuse)
 
     def add_unnamed(self, function: object) -> None:
-        """Adds seeds for the default generators that the code does not name.
+        """Adds seeds for `random` and `numpy.random` where the code does not name them.
 
         A library that the code calls may draw from them.
         """

@@ -50,8 +50,8 @@ def lasting_updates(
 ) -> Iterator[str]:
     """Yields the names of the objects that a function adds to, and that outlive its call.
 
-    Such an object belongs to an `outer` variable, a default, a class, or the mapped method's
-    object.
+    Such an object belongs to a global or closure variable (`outer`), a default argument or a class.
+    With `is_entry_method`, the function is the mapped method, and its `self` counts too.
     """
     accumulated = _accumulated_objects(tree)
     if not accumulated or function.__name__ == "__init_subclass__":

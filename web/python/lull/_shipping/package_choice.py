@@ -55,9 +55,10 @@ _announced: set[tuple[str, str]] = set()
 
 
 class _Selection:
-    """Chooses a source for each package that `modules` need, directly or indirectly.
+    """Decides whether each package that `modules` need comes from this environment or the site.
 
-    `overruled` has the packages that must come from the site, each with the reason.
+    That includes indirect requirements. `overruled` has the packages that must come from the site,
+    each with the reason.
     """
 
     def __init__(
@@ -250,7 +251,8 @@ def local_wheels(
 ) -> dict[str, bytes]:
     """Returns the wheels to send from this environment for `modules`, by file name.
 
-    `requested` names the job's other wheels, and `uses` is the result of `compiled_uses`.
+    `requested` names the job's other wheels. `uses` has the names in the code that need compiled
+    modules, such as "CLoader".
     """
     # Donors have their own part of Lull.
     libraries = sorted(one for one in set(modules) - {"lull"} if not is_standard_module(one))

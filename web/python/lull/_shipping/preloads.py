@@ -1,4 +1,4 @@
-"""Tells donors which libraries they may import before the job loads, and keep for the next job."""
+"""Tells donors which libraries they may import before a job loads, and keep for the next job."""
 
 from __future__ import annotations
 
@@ -34,9 +34,9 @@ def leading_imports(function: ast.AST) -> Iterator[str]:
 
 
 def preload_declaration(modules: Iterable[str], sources: Iterable[str]) -> str:
-    """Returns the line of a job's code that tells preloads.ts what to import early, or "".
+    """Returns a line for a job's code that tells donors which libraries to import early, or "".
 
-    The job has these `sources`, and is certain to import `modules`.
+    The job has these `sources`, and is certain to import `modules`. preloads.ts reads the line.
     """
     names = sorted({found[0] for module in modules if (found := _PRELOADED.match(module))})
     if not names or any(_IMPORT_SETTINGS.search(source) for source in sources):

@@ -1,12 +1,11 @@
-"""Tells a call from the earlier ones that may have drawn from the same `generators[n]`.
+"""Keeps calls that may use the same random generator in a list from drawing the same numbers.
 
-The script cannot see which generator a call picks, so it goes by the calls alone. The result then
-depends neither on chunks nor on where they run. Repetition 0 draws what a loop draws, and a call
-gets another one if:
+Each call gets a number, its "repetition". With 0, `generators[n]` draws what it would in a loop,
+and with any other it is reseeded. The script cannot see which generator a call picks, so it goes by
+the calls alone. The result then depends neither on chunks nor on where they run.
 
-- an equal call came before it,
-- another function has had the same first argument, or
-- an earlier request has made a call for each generator of the collection.
+A call's repetition is not 0 if an equal call came before it, if another function has had the same
+first argument, or if an earlier map has made a call for each generator of the collection.
 """
 
 from __future__ import annotations
@@ -24,20 +23,27 @@ from lull._shipping.captures import Capture, SentVariables
 from lull._shipping.fingerprint import Fingerprint
 
 DERIVED_REPETITION_MIN = 2**52
-"""The smallest repetition that is a digest of a call's history. Smaller ones count equal calls."""
+"""The lower bound of the reseeding numbers that are digests of a call's predecessors.
+
+Smaller ones simply count the equal calls that came before.
+"""
 
 
 class _History:
-    """Remembers the calls that have reached one collection of generators."""
+    """Remembers the calls that could use one list or dictionary of random generators."""
 
     def __init__(self, *_identity: object) -> None:
         self.turns = 0
-        """The number of requests, starting with the first that made a call for each generator."""
+        """The count of maps and single calls, from the first with a call for each generator."""
         self._functions: dict[str, list[str]] = {}
         self._places: dict[str, tuple[int, int]] = {}
 
     def place(self, call: str, function: str, item: str, turn: int) -> tuple[int, int]:
-        """Returns the function's rank for this item, and the turn of the first equal call."""
+        """Records a call, and returns two numbers that tell it from other users of the generators.
+
+        They are how many other functions had the first argument `item` before this one, and the
+        `turn` (the count of maps) in which an equal call first came.
+        """
         if len(self._places) >= CALLS_COUNTED_MAX:
             self._functions, self._places = {}, {}
         if function not in (functions := self._functions.setdefault(item, [])):
@@ -49,7 +55,10 @@ _history_of = functools.lru_cache(1024)(_History)
 
 
 class Repetitions:
-    """Gives each call of one request its repetition. `seed` is from the pool's `seed=` option."""
+    """Numbers the calls of one map, so that generators in a list do not repeat earlier draws.
+
+    Donors reseed those generators with any number but 0. `seed` is from the pool's `seed=` option.
+    """
 
     def __init__(self, seed: Seed | None) -> None:
         self._seed = seed
@@ -60,7 +69,10 @@ class Repetitions:
     def take(
         self, chunk: Invocation, capture: Capture, sent: SentVariables, undo: Undo | None
     ) -> list[int]:
-        """Returns the repetition of each call of the chunk, or [] if they reach no collection."""
+        """Returns for each call in `chunk` a number that reseeds the generators in lists.
+
+        0 leaves them as they are. Returns [] if the calls can reach no collection of generators.
+        """
         values = [variable.seen for variable in capture.variables]
         if not (groups := [value.generators for value in values if len(value.generators) > 1]):
             return []
@@ -83,9 +95,10 @@ class Repetitions:
         return repetitions
 
     def _collections_in(self, values: list[Fingerprint]) -> Iterator[tuple[_History, int]]:
-        """Yields the history and the size of each collection of generators among the values.
+        """Yields the record of calls and the size of each collection of generators in `values`.
 
-        The generators in an object's own attributes are no collection, since they get streams.
+        The generators in an object's own attributes are no collection, since each call reseeds
+        them.
         """
         for value in values:
             if len(value.generators) > 1 and find_generators([value.value], ())[1]:
@@ -94,7 +107,10 @@ class Repetitions:
                 yield history, len(value.generators)
 
     def _turn(self, history: _History, size: int) -> int:
-        """Counts a call that reaches a collection of this size, and returns this request's turn."""
+        """Counts a call that can reach a list of `size` generators. Returns this map's number.
+
+        It is 0 until an earlier map has made a call for each generator.
+        """
         if history not in self._turns:
             self._turns[history] = history.turns
             history.turns += bool(history.turns)

@@ -1,4 +1,4 @@
-"""Holds what all calls of one pool or map have in common, and makes a job's spec of their code."""
+"""Holds what all calls of one pool or map have in common, and describes the job to submit."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ PICKLING_CODE = f"{revision_check(5)}{worker_call('pickle_results')}"
 
 
 class JobNeeds(NamedTuple):
-    """The libraries and the files that a bundle needs at one moment."""
+    """The libraries and the files that a job's code needs so far."""
 
     libraries: tuple[str, ...]
     uncertain: set[str]
     """The libraries that the code requires, but may never use."""
     files: dict[str, bytes]
     imported: tuple[str, ...]
-    """The dotted names of the imported modules. Some of them occur only in the bundle's pickle."""
+    """The dotted names of the imported modules. Some occur only in pickles, not in the source."""
 
     @staticmethod
     def of(bundle: Bundle) -> JobNeeds:
@@ -41,14 +41,15 @@ class JobNeeds(NamedTuple):
 
 
 class Session:
-    """The options, the gateway, the files and the packages that one pool or map uses."""
+    """The options, files and packages of one pool or map, and its connection to Lull."""
 
     def __init__(self, options: Options, gateway: Gateway) -> None:
         self.options, self.gateway = options, gateway
         self.trusts_donors = gateway.is_private if options.unpickles else None
         """With `unpickle=True`, the function that checks whether the network is private.
 
-        It is called for each result, since a gateway may be replaced by another.
+        It is called for each result, since the local server that reaches the network may be
+        replaced.
         """
         if not options.is_local:
             self.check_trust()
@@ -117,7 +118,7 @@ class Session:
         return code
 
     def prelude(self, calls_max: int | None = None) -> str:
-        """Returns the code that precedes the bundle's in a job whose items are calls."""
+        """Returns the source that sets up a donor for a pool's job, before the user's code."""
         code = revision_check(10)
         # Donors who view the code should know that there may be more.
         code += "# Items may bring further functions, which run in the same sandbox.\n"
@@ -131,7 +132,7 @@ class Session:
         return code
 
     def spec(self, name: str, needs: JobNeeds, code: str, shared: dict[str, Any]) -> dict[str, Any]:
-        """Returns the job's spec for the gateway, complete except for its input."""
+        """Returns the description of a job to submit: code, packages and files, but no input."""
         wheels = self.wheels_for(needs.libraries, " ".join((code, *needs.imported)))
         uncertain = needs.uncertain
         for library in uncertain - self._is_unavailable.keys():

@@ -14,7 +14,7 @@ _SILENT_SECONDS = 3.0
 
 
 class ListedPackage(TypedDict):
-    """One package in the gateway's answer to GET /python-packages."""
+    """One of the site's Python packages, as GET /python-packages lists it."""
 
     name: str
     version: str
@@ -24,7 +24,7 @@ class ListedPackage(TypedDict):
 
 
 class SiteRelease(NamedTuple):
-    """An entry of the site's lock file."""
+    """A Python package as the site offers it, with its version, modules and dependencies."""
 
     version: str
     """The package's version, or "" if it is unknown."""
@@ -81,7 +81,10 @@ class SiteIndex:
 
 
 class OpaqueSiteIndex(SiteIndex):
-    """The index behind an older gateway, which says only whether the site has a package."""
+    """The site's packages, if they are asked for through an older Lull that cannot list them.
+
+    It says only whether the site has a package, and knows no versions or requirements.
+    """
 
     def __init__(self, has: Callable[[str], bool]) -> None:
         super().__init__([], lambda name: [] if has(name) else None)

@@ -17,7 +17,7 @@ class Requirement(NamedTuple):
     extras: frozenset[str] = frozenset()
     """The extras of the required package that are asked for, as in `dask[array]`."""
     only_for: frozenset[str] = frozenset()
-    """The extras of the requiring package to which this is limited. If empty, it always applies."""
+    """The requiring package's extras that need this requirement. If empty, it always applies."""
 
     @staticmethod
     def parse(text: str) -> Requirement:

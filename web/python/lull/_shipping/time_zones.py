@@ -35,12 +35,15 @@ def zoneinfo_files(folders: Iterable[str]) -> dict[str, bytes]:
 
 
 def system_files(folders: Iterable[str]) -> dict[str, bytes]:
-    """Returns the files that link-system-zones.ts puts into the first of `SYSTEM_FOLDERS`."""
+    """Returns the time zone files in `folders`, for donors to install in /usr/share/zoneinfo.
+
+    link-system-zones.ts puts them there.
+    """
     return {f"tzdata/system/{key}": data for key, data in _read_zones(folders).items()}
 
 
 def as_system_files(package: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Returns a tzdata package's own rules as system files, in a form that dateutil 2 reads."""
+    """Returns a tzdata package's zones for donors' /usr/share/zoneinfo, in dateutil 2's format."""
     # Many zones have several names.
     convert = functools.cache(_as_tzif_version_1)
     return {

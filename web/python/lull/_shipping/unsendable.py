@@ -1,4 +1,4 @@
-"""Recognises values that cannot travel, before any part of them is in the job's pickle."""
+"""Recognises values that cannot be sent to donors, before any part of them is pickled."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ _SHARED_STATE = {
 
 
 class StaysLocal(UnsupportedValue):
-    """Raised for a value that keeps a function from donors.
+    """Raised with `local=True` for a value that makes its function run only on this machine.
 
-    No placeholder stands in for the value, since local processes can run the function.
+    Donors get no placeholder for the value, since local processes can run the function.
     """
 
 
@@ -50,7 +50,7 @@ def refuse_shared_state(value: object) -> None:
 
 
 def default_reduction(value: Any) -> Any:
-    """Reduces a value as pickle would do next, but where a failure can still be handled."""
+    """Returns a value's `__reduce__` result as pickle would, but where a failure can be caught."""
     reducer = copyreg.dispatch_table.get(type(value))
     reduced = reducer(value) if reducer else value.__reduce_ex__(PICKLE_PROTOCOL)
     if isinstance(reduced, str):
@@ -66,10 +66,10 @@ def needs_processes(value: object) -> bool:
 
 
 def placeholder_step(name: str, value: object, error: Exception, is_passive: bool) -> Step:
-    """Returns the step that gives donors a placeholder for a value that cannot be sent.
+    """Returns an object that donors unpickle as a placeholder for a value that cannot be sent.
 
-    Its message omits the text of foreign errors, which may have secrets, or addresses that vary by
-    run.
+    The placeholder raises when it is used. Its message omits the text of errors that are not
+    Lull's, which may have secrets, or addresses that vary by run.
     """
     if isinstance(error, (Warning, RecursionError, MemoryError, StaysLocal)):
         raise error

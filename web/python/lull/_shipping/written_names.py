@@ -1,7 +1,7 @@
-"""Finds the variables, attributes and entries that code may write to, as it does to a memo.
+"""Finds the variables, attributes and entries that code may write to, as when it fills a cache.
 
-The analysis is flow-insensitive, and follows aliases by name. A local variable is "function:name",
-an argument "function:position", and a result "function:return".
+The analysis ignores the order of statements, and follows aliases by name. A local variable is
+"function:name", an argument "function:position", and a result "function:return".
 """
 
 from __future__ import annotations

@@ -1,1 +1,1 @@
-"""Reads the journals of earlier releases, and converts what it finds to today's records."""
+"""Reads the results that `resume=` saved in earlier releases, and converts them to today's form."""

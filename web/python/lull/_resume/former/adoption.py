@@ -14,7 +14,7 @@ _UPGRADE_CHANGES = {PACKAGES, SITE_VERSIONS}
 
 
 def adopt_former_result(former: DonorJournal, entry: JournalEntry, effects_of: EffectsOf) -> str:
-    """Copies the call's result from an earlier release's journal into today's, if there is one.
+    """Converts the call's result, if an earlier release of Lull has saved one, and saves it anew.
 
     If the result is no longer valid, it returns the reason, or raises if running the call again
     would repeat an append or an update in place.
@@ -43,7 +43,10 @@ def adopt_former_result(former: DonorJournal, entry: JournalEntry, effects_of: E
 
 
 def refuse_former_repetition(former: DonorJournal, entry: JournalEntry, changes: list[str]) -> None:
-    """Raises if a call without a record may have changed a file under another key."""
+    """Raises if a call without a saved result may have changed a file under an earlier release.
+
+    Running it could then append to that file, or update it, a second time.
+    """
     call, files, folder = entry.call, entry.files, entry.folder
     is_doubtful = call.was_ambiguous or not {RANDOM_SEED, COMMAND_LINE}.isdisjoint(changes)
     if files and former.has_context_of(entry.trace, files) and not is_doubtful:

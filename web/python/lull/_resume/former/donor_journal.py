@@ -1,7 +1,7 @@
-"""Reads the journals that 0.4.0, and 0.5.0 without `local=True`, have written.
+"""Reads the results that `resume=` saved in Lull 0.4.0, and in 0.5.0 without `local=True`.
 
 They lie where a donor's outputs could have been saved, so nothing in them is trusted more than a
-donor is. They are never changed: a result that is still valid is copied into today's journal.
+donor is. They are never changed: a result that is still valid is saved anew in today's format.
 """
 
 from __future__ import annotations
@@ -33,17 +33,17 @@ from lull._resume.records import ResultRecord, call_key
 _COPIED_PREFIXES = ("command:", "drawn:", "limited:", "round:", "rows:", "stage:", "unseeded:")
 
 EffectsOf = Callable[[ResultRecord, list[Optional[int]]], Effects]
-"""A function that decodes the effects in a record's `line`.
+"""A function that decodes from a donor's saved result what the call printed, read and wrote.
 
-It also takes the numbers that the record's job had for the call's objects.
+It also takes the numbers by which the result refers to the user's functions and classes.
 """
 
 
 class FormerResult(NamedTuple):
-    """A result that was found in the journal of an earlier release."""
+    """A result that `resume=` saved in an earlier release of Lull."""
 
     record: ResultRecord
-    """The result as today's record, without inputs. It gets those that the call has now."""
+    """The result in today's format. The files that it depends on are filled in later."""
     numbers: list[int | None]
     drawn: Collection[str]
     effects: Effects
@@ -66,7 +66,7 @@ class DonorJournal:
             self._written[context].update(uses["written"])
         self._written_paths = {os.path.abspath(one) for k in self._written.values() for one in k}
         self._continued: set[str] = set()
-        """The contexts that calls of this run have."""
+        """The digests of the code, variables and options with which this run has made calls."""
         self._append_starts: dict[tuple[object, int, str], int] = {}
         for path, starts in OutputJournal(journal.folder / "appends").read().items():
             size, path = size_or_zero(path), os.path.abspath(path)
@@ -75,7 +75,10 @@ class DonorJournal:
 
     @staticmethod
     def open(journal: Journal) -> DonorJournal | None:
-        """Returns None if there are no such records. Otherwise it copies those still in use."""
+        """Opens the records that an earlier release left in a `resume=` folder, or returns None.
+
+        Those whose format has not changed are copied into `journal`, where today's records are.
+        """
         if not (records := journal.untrusted).keys(""):
             return None
         for key in records.keys(_COPIED_PREFIXES):
@@ -133,11 +136,12 @@ class DonorJournal:
         is_upgraded: bool,
         files: FileState | None,
     ) -> str:
-        """Names a file that an unsaved call may already have changed under another key, if any.
+        """Names a file that the call may have changed under an earlier release, or returns "".
 
-        A key changes with a release too, as when its client sends other packages. `is_doubtful`
-        means that the call may have had another key even in a context that has not changed.
-        `is_upgraded` means that the user has changed nothing, so even a finished run counts.
+        The call's result may be saved under another key, since a key changes with a release too, as
+        when its client sends other packages. `is_doubtful` means that the key may differ even if
+        the code and the options do not. `is_upgraded` means that the user has changed nothing, so
+        even a finished run counts.
         """
         if f"finished:{command}" in self._journal:
             return ""
@@ -158,7 +162,7 @@ class DonorJournal:
     def _changed_by_stages(
         self, call: CallIdentity, includes_finished: bool
     ) -> dict[str, list[str]]:
-        """Returns, by context, a file that the function appended to or updated under 0.5.0."""
+        """Returns by code version a file that the function appended to or updated under 0.5.0."""
         get = self.records.get
         found = (get(stage_key(call.name, number)) for number in itertools.count())
         stages = (StageRecord(*fields) for fields in itertools.takewhile(bool, found))
@@ -172,7 +176,7 @@ class DonorJournal:
 
     @functools.cached_property
     def _changed_by_pickle_keys(self) -> dict[str, list[str]]:
-        """The files that unfinished runs of 0.4.0 may have appended to or updated, by context.
+        """The files that unfinished runs of 0.4.0 may have appended to or updated, by code version.
 
         That release noted neither functions nor updates, so any file that it both shared and wrote
         may have been updated.
@@ -217,10 +221,10 @@ class DonorJournal:
     def _compare_listing(
         self, stage: str, key: str, files: FileState
     ) -> list[tuple[str, str, bool, bool]]:
-        """Lists the paths in the outputs that differ from the listing saved under `key`.
+        """Lists the paths in the output folders that differ from the listing saved under `key`.
 
         Each entry has the name, the path, whether it was a file then, and whether a call wrote it
-        after the stage had begun.
+        after the group of calls with the id `stage` had begun.
         """
         workspace, now = files.workspace, dict(files.in_outputs)
         shared: dict[str, str] = {}
@@ -238,7 +242,7 @@ class DonorJournal:
         ]
 
     def _follows(self, name: str, stage: str) -> bool:
-        """Whether a call gave the file its content after `stage` had begun."""
+        """Whether a call gave the file its content after the group of calls `stage` began."""
         if os.path.isdir(name):
             return self.wrote(os.path.abspath(name))
         for content in (shared_digest(name), True) if os.path.isfile(name) else ():
@@ -249,7 +253,7 @@ class DonorJournal:
         return False
 
     def _may_have_used(self, fields: dict[str, Any], name: str) -> bool:
-        """Whether a result's interpreter may have looked at a file or at its folder."""
+        """Whether the donor that computed a result may have looked at a file or its folder."""
         uses, has_gap = self._chain_uses
         if not (head := fields.get("chain", "lost")):
             return False
@@ -259,7 +263,7 @@ class DonorJournal:
 
     @functools.cached_property
     def _chain_uses(self) -> tuple[set[tuple[str, str]], bool]:
-        """The uses of files by all interpreters, and whether a link of their use chains is lost."""
+        """The file uses that donors reported, as (kind, path), and whether a report is lost."""
         links = [self.records.get(key) or ["lost"] for key in self.records.keys("link:")]
         uses = (use.partition(":") for link in links for use in link[1:] if "\0" not in use)
         has_gap = any(link[0] and f"link:{link[0]}" not in self.records for link in links)

@@ -1,6 +1,6 @@
-"""Reads the results that 0.5.0 saved with `local=True`.
+"""Reads the results that `resume=` saved in Lull 0.5.0 with `local=True`.
 
-The ledger and the read logs of that release have today's format, and need no conversion.
+That release's logs of written and read files have today's format, and need no conversion.
 """
 
 from __future__ import annotations

@@ -20,7 +20,10 @@ FORMER_KEY = re.compile(r"[0-9a-f]{64}-\d+")
 
 
 class FormerIdentity(NamedTuple):
-    """The two halves of the key that 0.4.0 gave a call. The first depends on the shared files."""
+    """The two halves of the key under which Lull 0.4.0 saved a call's result.
+
+    `context` computes the first half from the shared files.
+    """
 
     context: Callable[[FileState], str]
     call: str
@@ -39,7 +42,7 @@ def _shared_files_digest(files: FileState) -> str:
 
 
 class FormerKeys:
-    """Computes the `FormerIdentity` of a pool's calls, or of a map's items."""
+    """Computes the keys under which Lull 0.4.0 would have saved the results of a pool or a map."""
 
     def __init__(self, session: Session) -> None:
         self._session, self._options = session, digest_of(session.options.semantics)
