@@ -58,10 +58,11 @@ class Payoff:
         return self.computed >= _OBSERVED_SECONDS_MIN * processes
 
     def repays_start(self, processes: int, waiting: float, cost: float) -> bool:
-        """Whether the expected work repays the `cost` of starting to ask donors, in seconds.
+        """Whether the script is long enough to repay the `cost` of starting to ask donors.
 
-        That work is what is `waiting`, plus what is done. Earlier maps count extra, because a
-        script that has long worked in rounds tends to go on.
+        Its length is estimated from the seconds of work that are `waiting` or done, on the pool's
+        `processes`. Work in earlier maps counts one and a half times, because a script that has
+        long worked in rounds tends to go on.
         """
         expected = waiting + self.computed + self.in_earlier_rounds / 2
         return (

@@ -84,7 +84,10 @@ def name_script(file: str | None) -> None:
 
 
 def script_setting() -> tuple[str | None, str]:
-    """Returns the script's file, and a digest of what a new process would take over from it."""
+    """Returns the script's file, and a digest of the process state that new workers inherit.
+
+    That state is the environment, the working directory, `sys.path` and `sys.argv`.
+    """
     setting = os.getpid(), dict(os.environ), os.getcwd(), sys.path, sys.argv
     return getattr(sys.modules["__main__"], "__file__", None), digest_of(ascii(setting))
 

@@ -49,7 +49,7 @@ class Seed:
         self._owners: dict[str, bytes] = {}
 
     def note_draws(self, key: bytes, drawn: Sequence[str]) -> None:
-        """Warns if several calls have drawn the same numbers from a generator in a collection.
+        """Warns if calls drew equal numbers from a random generator in a list or dictionary.
 
         `key` identifies a call, and `drawn` has the digests of the states that it has drawn from.
         """

@@ -263,7 +263,10 @@ class DonorJournal:
 
     @functools.cached_property
     def _chain_uses(self) -> tuple[set[tuple[str, str]], bool]:
-        """The file uses that donors reported, as (kind, path), and whether a report is lost."""
+        """The file accesses that donors reported to an earlier release, and whether some are lost.
+
+        Each is a pair of the kind of access and the file's path.
+        """
         links = [self.records.get(key) or ["lost"] for key in self.records.keys("link:")]
         uses = (use.partition(":") for link in links for use in link[1:] if "\0" not in use)
         has_gap = any(link[0] and f"link:{link[0]}" not in self.records for link in links)
