@@ -52,7 +52,7 @@ class CallStreams:
         The key is a seed that is sent with the call. Otherwise they get the system's entropy.
         """
         self.seeded_tests: dict[str, Callable[[], bool]] = {}
-        """For "random" and "numpy.random", a test of whether it was seeded before any call."""
+        """Tests, by module name, of whether a global generator was seeded before any call."""
         self._shared: list[RandomGenerator] = []
         self._loaded: dict[int, tuple[RandomGenerator, str, Callable[[], bool]]] = {}
         """Each generator by id, with its first state's digest and a test for a chosen seed."""

@@ -30,7 +30,7 @@ class SeedWatch:
         self.on_seeding: Callable[[RandomGenerator], None] = lambda _: None
         self.on_numpy_import: Callable[[], None] = lambda: None
         self.tests = {"random": seeded_test(default_generators()["random"])}
-        """For "random" and "numpy.random", a test of whether the program chose its latest seed."""
+        """Tests, by module name, of whether the program chose a global generator's last seed."""
         self._numpy_mark = object()
         hook_standard_generators(self.entropy, self)
         when_imported("numpy.random", self._watch_numpy)

@@ -40,7 +40,7 @@ class CodeVersion(NamedTuple):
     numbers: list[int | None]
     """The number by which this run's job and its results refer to each of `objects`."""
     generators: frozenset[str]
-    """Those of "random" and "numpy.random" whose global generators the code names."""
+    """The modules, "random" or "numpy.random", whose global generators the code names."""
     variables: frozenset[str]
     """The environment variables that are set, and that the script mentions."""
     own_variables: frozenset[str]
