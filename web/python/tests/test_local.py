@@ -378,6 +378,31 @@ def test_the_pools_of_multiprocess_and_joblib_are_covered(start):
     assert printed == "[-1]\n[-1]\n[-2, -3]\n4\n", notices
 
 
+def test_a_dropped_executor_is_closed_later_and_not_by_the_garbage_collector(start):
+    source = """
+        import gc, threading, lull
+        from lull._local.offers import script_offers
+        def links():
+            return {thread for thread in threading.enumerate() if thread.name == "lull-link"}
+        gc.disable()
+        executor = lull.Executor(1, local=True)
+        executor.cycle = executor
+        print(executor.submit(abs, -1).result())
+        executor.shutdown(wait=False)
+        del executor
+        collector = threading.Thread(target=gc.collect)
+        with script_offers().lock:
+            collector.start()
+            collector.join(10)
+            print("blocked" if collector.is_alive() else "collected")
+        earlier = links()
+        kept = lull.Executor(1, local=True)
+        print(kept.submit(abs, -2).result(), bool(earlier), earlier & links())
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    assert printed == "1\ncollected\n2 True set()\n", notices
+
+
 def test_a_program_without_a_pool_is_told_so(start):
     assert "created no Pool" in start("", "-m", "lull").communicate()[1]
 

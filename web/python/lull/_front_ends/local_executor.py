@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import concurrent.futures
 import functools
 import itertools
@@ -37,6 +38,7 @@ class LocalExecutor(TaskExecutor):
     ) -> None:
         from multiprocessing import get_context, reduction
 
+        _end_open_sides(only_dropped=True)
         options, tasks_max = self._options, None
         if options.is_explicit:
             # Lull's workers count their tasks themselves, with any start method and any Python.
@@ -53,7 +55,7 @@ class LocalExecutor(TaskExecutor):
             self.supervisor = side.open_supervisor(tasks_max)
             super().__init__(max_workers, self.supervisor, initializer, initargs, **limits)
             side.tracker.on_disconnect = self.supervisor.break_if_torn
-        weakref.finalize(self, end_side, side)
+        _open_sides()[side] = weakref.ref(self)
 
     def submit(
         self, fn: Callable[..., object], /, *args: Any, **kwargs: Any
@@ -101,6 +103,7 @@ class LocalExecutor(TaskExecutor):
         with self._side.blocking():
             super().shutdown(wait, cancel_futures=cancel_futures)
         if wait:
+            _open_sides().pop(self._side, None)
             end_side(self._side)
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
@@ -128,6 +131,24 @@ class ExplicitExecutor(LocalExecutor):
         self.shutdown(wait=False, cancel_futures=True)
 
     kill_workers = terminate_workers
+
+
+@functools.cache
+def _open_sides() -> dict[LocalSide, weakref.ref[LocalExecutor]]:
+    """Returns Lull's part of each executor that has not been shut down, with that executor.
+
+    A finalizer must not close them, because the garbage collector runs in any thread, whichever
+    locks it holds. As in `subprocess`, the next constructor does, or else the script's exit.
+    """
+    atexit.register(_end_open_sides)
+    return {}
+
+
+def _end_open_sides(only_dropped: bool = False) -> None:
+    sides = _open_sides()
+    for side, executor in sides.copy().items():
+        if not (only_dropped and executor()) and sides.pop(side, None) is not None:
+            end_side(side)
 
 
 def _submitted_task(task: Task) -> None:

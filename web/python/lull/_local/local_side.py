@@ -243,7 +243,7 @@ class LocalSide(CallEncoder):
 
 def end_side(side: LocalSide) -> None:
     """Prints how donors helped an executor that is shutting down, and cleans up once it is idle."""
-    # A fork may collect its copy of the executor, whose locks another thread held at that moment.
+    # A fork has a copy of the executor, whose locks another thread may have held at that moment.
     if os.getpid() != side.process_id:
         return
     side.tracker.close_when_idle()
