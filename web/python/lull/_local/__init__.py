@@ -1,1 +1,1 @@
-"""This package runs `local=True`: local processes compute, and donors help where that pays."""
+"""This package implements `local=True`: local processes compute, and donors help if worthwhile."""

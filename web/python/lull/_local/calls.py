@@ -1,4 +1,4 @@
-"""Holds the calls of one task of a pool, in the form in which the user's pool has them."""
+"""Defines `Calls`, the function calls that a pool sends to a worker as one task."""
 
 from __future__ import annotations
 
@@ -8,9 +8,11 @@ from typing import Any, Callable, NamedTuple
 from lull._shipping.call_bundle import Invocation
 
 ONE_CALL, CALL_BATCH, STARMAP_CHUNK, MAP_CHUNK, ONE_ITEM = range(5)
-"""The ways in which a task holds its calls: singly, in joblib's batch, or as items of a map.
+"""The kinds of task, which are the values of `Calls.shape`.
 
-`ONE_CALL` and `ONE_ITEM` return a value, and the others a list.
+In order, a task is a single call, a joblib batch, a chunk of a `starmap`, a chunk of a `map`, or
+one item of an `imap`. The result of `ONE_CALL` and `ONE_ITEM` is a single value, and that of the
+others is a list.
 """
 
 
@@ -40,7 +42,10 @@ class Calls(NamedTuple):
         return Calls(self.shape, function, self.rows[start:end])
 
     def invocation(self) -> Invocation:
-        """Returns the calls in the form that donors get. Only a map's chunk may hold several."""
+        """Converts the calls to an `Invocation`, the form in which they are sent to donors.
+
+        There must be exactly one call, unless the calls are a chunk of a map.
+        """
         if not self.is_chunk:
             [(function, args, kwargs)] = self.rows
             return Invocation(function, tuple(args), dict(kwargs))

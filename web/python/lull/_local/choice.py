@@ -1,6 +1,6 @@
-"""Chooses the waiting calls that donors get.
+"""Chooses which of a pool's waiting calls are sent to donors.
 
-Local workers start at the front of the queue, and donors at the back.
+Local workers take calls from the front of the queue, and donors from the back.
 """
 
 from __future__ import annotations
@@ -11,24 +11,25 @@ from collections.abc import Iterator
 from lull._local.task import Span, Task
 from lull._local.task_tracker import TaskTracker
 
-# Donors get the rows that workers will reach after these times first. Checks and failures then
-# show early, instead of when the two sides meet.
+# Donors first get the calls that workers will reach after these times. Problems then show early,
+# instead of when workers and donors meet in the middle of the queue.
 _PROBE_SECONDS = (10, 40, 160)
 
 
 def spans_for_donors(tracker: TaskTracker, current: Task, size: int) -> Iterator[Span]:
-    """Yields ranges of up to `size` waiting calls to offer to donors, best first.
+    """Yields ranges of up to `size` waiting calls to offer to donors, in order of preference.
 
-    They have the same code as `current`, since the worker that runs that task will encode them.
+    All of them use the same code as the task `current`, because the worker that is running
+    `current` will serialize them.
     """
     workload = current.workload
     if not workload.was_offered:
         yield from _probes(tracker, current, size)
-    # Donors are slower, so the rows that are about to begin here stay.
+    # Donors are slower, so the calls that are about to begin locally are not offered.
     left = sum(task.offered_from - task.next_row for task in _offerable(tracker, current))
     left -= tracker.processes * size
     backwards = _offerable(tracker, current, backwards=True)
-    # Each worker runs a task of its own, so that many tasks must get shorter together.
+    # Each worker runs its own task, so donors take calls from one task per worker in turn.
     while tasks := list(itertools.islice(backwards, tracker.processes)):
         while tasks := [task for task in tasks if task.offered_from > task.next_row]:
             for task in tasks:
@@ -49,9 +50,9 @@ def _offerable(tracker: TaskTracker, current: Task, backwards: bool = False) -> 
 
 
 def _probes(tracker: TaskTracker, current: Task, size: int) -> Iterator[Span]:
-    """Yields a few ranges of calls near the queue's front, as a trial for donors.
+    """Yields a few ranges of calls near the front of the queue, to send to donors as a trial.
 
-    Workers reach those soon, so it shows early whether donors can help.
+    Local workers reach these calls soon, so Lull learns early whether donors' results are usable.
     """
     rows_per_second = tracker.processes / current.workload.seconds_per_row
     targets, passed = [int(seconds * rows_per_second) for seconds in _PROBE_SECONDS], 0

@@ -1,6 +1,7 @@
-"""Makes Ctrl-C during a wait for a result cancel its map or call, since the pool may live on.
+"""Cancels a map or call if the user presses Ctrl-C while the script waits for its result.
 
-These classes are mixed into the standard ones, after a pool has created its result.
+Otherwise its calls would keep running in a pool that outlives the interrupt. The classes here are
+mixed into the standard result objects after the pool has created them.
 """
 
 from __future__ import annotations

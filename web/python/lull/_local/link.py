@@ -1,6 +1,6 @@
-"""Lets the workers of a pool call the script while they run a task.
+"""Lets a pool's workers make remote procedure calls to the script's process during a task.
 
-Each worker has a connection of its own, so the death of one blocks no other.
+Each worker has its own connection, so the death of one worker does not block the others.
 """
 
 from __future__ import annotations
@@ -34,9 +34,10 @@ class Endpoint(NamedTuple):
 
 
 class LinkServer:
-    """A server in the script's process, through which a pool's workers call methods of the script.
+    """A server in the script's process that answers remote procedure calls from a pool's workers.
 
-    Each worker gets a thread, and its own object from `open_session()`, whose methods it calls.
+    Each worker is served by its own thread, and calls the methods of its own object, which
+    `open_session()` creates.
     """
 
     def __init__(
@@ -52,9 +53,9 @@ class LinkServer:
         _uninherited.add(self._listener)
 
     def start(self) -> None:
-        """Starts accepting workers.
+        """Starts the thread that accepts connections from workers.
 
-        The constructor does not, because a pool should fork before the script has threads.
+        The constructor does not start it, because a pool should fork before the script has threads.
         """
         try:
             if not self._threads:

@@ -12,38 +12,48 @@ from lull._protocol.call_context import PackedKeys
 
 
 class Packed(NamedTuple):
-    """Calls that Lull has pickled itself, because they need more than a standard pool offers.
+    """The calls of one task, pickled by Lull instead of by the standard pool.
 
-    That is code sent by value, random seeds for each call, or `resume=`.
+    Lull pickles calls itself to send their code by value, to give each call its own random seeds,
+    or to support `resume=`.
     """
 
     route: int
     extent: int
-    """How many bytes of the pool's pickled code a worker must have loaded to run these calls."""
+    """How many bytes of the user's pickled code a worker must have loaded to run these calls.
+
+    That code is sent separately, and grows as the script submits further functions.
+    """
     roots: bytes
-    """A pickle of the calls' functions and classes, which the field `calls` refers to by number."""
+    """A pickle of the functions and classes that the calls use.
+
+    The pickle in the field `calls` contains only an index for each of them.
+    """
     calls: Any
-    """The pickled calls: bytes in a worker, and in the script an object that may use the disk."""
+    """The pickled calls, as `bytes` in a worker and as a `SpooledPickle` in the script."""
     keys: PackedKeys | None
     arrays: list[Any]
     """The calls' large array arguments, which joblib shares with workers through memory maps."""
 
 
 class PackedResult(NamedTuple):
-    """A task's result or exception, as pickled by Lull. `data` is empty if the script has it."""
+    """A task's result or exception, pickled by Lull in a worker.
+
+    `data` is empty if the script already has the result, as it does with `resume=`.
+    """
 
     data: bytes = b""
     traceback: str = ""
-    """The traceback of a failure. If it is not empty, `data` is the exception."""
+    """The formatted traceback if the task failed, in which case `data` is the pickled exception."""
 
 
 class Scope(NamedTuple):
-    """The settings that a worker applies to tasks that share their code and variables."""
+    """The settings that a worker needs to run a group of tasks with the same code and variables."""
 
     streams: StreamScope
     changes: list[bytes]
     catches_errors: bool
-    """Whether a chunk goes on after a call raises, with a `RowFailure` as that call's value."""
+    """Whether a chunk continues after a call raises, with a `RowFailure` as that call's result."""
     resumes: bool
     needs_fork: bool = False
 
@@ -57,9 +67,9 @@ class CodeUpdate(NamedTuple):
     pickles: bytes
     first_lines: list[int]
     paths: dict[str, str]
-    """The real path of each source file, by the name that the sent code has for it."""
+    """Maps each source file's name in the sent code to the file's real path on this machine."""
     importable: set[str]
-    """The user's modules that have finished loading."""
+    """The modules that the script has finished importing, which a worker may import too."""
     initializer: int | None
     warning_filters: list[tuple[Any, ...]]
     logging: dict[str, Any]
@@ -73,10 +83,13 @@ class Printed(NamedTuple):
 
 
 class EncodingOrder(NamedTuple):
-    """A request that a worker encode waiting calls for donors, with its own state."""
+    """A request from the script that a worker serialize some waiting calls for donors.
+
+    A worker does this so that donors get the variables as they are in the worker.
+    """
 
     calls: bytes
-    """Consecutive pickles of `(calls, start, end)`, one for each range of calls to encode."""
+    """A pickled tuple `(calls, start, end)` for each range of calls to serialize, concatenated."""
     options: Options
     wheel_names: list[str]
     folder: str
@@ -87,19 +100,22 @@ class EncodingOrder(NamedTuple):
 
 
 class Precondition(NamedTuple):
-    """The variables, arguments and seeds from which a donor computes some calls.
+    """A record of the variables, arguments and random seeds that a donor got for some calls.
 
-    A local worker uses the donor's result only if its own state matches. This also names the
-    functions, classes and files that the result may refer to.
+    A local worker uses the donor's result only if its own variables and arguments match the digests
+    here. The record also identifies the functions, classes and files that the result may refer to.
     """
 
     variables: dict[str, bytes]
     arguments: bytes
     numbers: list[int | None]
-    """The number by which donors know each function, class or sentinel that the calls reach."""
+    """The number that identifies each function, class or sentinel to donors, or None if unsent.
+
+    The order is that of `State.definitions`, the list of such objects that the calls use.
+    """
     file_aliases: dict[str, str]
     context: bytes
-    """The packed seeds from which the donor draws its random numbers."""
+    """The encoded seeds for the donor's random generators."""
 
 
 class EncodedCalls(NamedTuple):
@@ -107,15 +123,18 @@ class EncodedCalls(NamedTuple):
 
     code: BundleCode
     items: list[tuple[SplitItem, Precondition]]
-    """Each encoded range of calls, with the state that it starts from.
+    """A pair for each range of calls: its encoded form, and a record of the state it depends on.
 
-    The worker may have stopped before it had encoded all that it was asked for.
+    There may be fewer ranges than the script asked for, because the worker can stop early.
     """
     seconds: float
 
 
 class Answer(NamedTuple):
-    """A donor's result for a task's calls, from the worker's next one up to index `end`."""
+    """A donor's result for a range of a task's calls, as the script passes it to a worker.
+
+    The range begins at the call that the worker is about to run, and ends before index `end`.
+    """
 
     end: int
     line: dict[str, Any]
@@ -125,12 +144,15 @@ class Answer(NamedTuple):
 
 
 class PollReply(NamedTuple):
-    """The script's reply to a worker that asks for news before it runs a call."""
+    """The script's reply when a worker checks in before running a call.
+
+    It may cancel the task, deliver a donor's result, or ask the worker to encode calls for donors.
+    """
 
     is_cancelled: bool = False
     next_stop: int | None = None
-    """The index of a later call of this task, before which the worker must ask the script again."""
+    """The index of the task's next call that donors have, where the worker must poll again."""
     wants_next_task: bool = False
-    """Whether the worker must ask the script for news before its next task, however soon."""
+    """Whether the worker must poll the script before its next task, even if it has just polled."""
     answer: Answer | None = None
     order: EncodingOrder | None = None

@@ -1,4 +1,7 @@
-"""Decides when donors repay what asking them costs. All amounts are seconds of one local core."""
+"""Estimates whether asking donors for help saves more time than it costs.
+
+Costs and savings are measured in seconds of one local core.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +12,7 @@ SECONDS_PER_CALL = 0.002
 SECONDS_PER_ROW = 20e-6
 SECONDS_PER_PART = 0.04
 OPEN_JOB_SHARE = 0.02
-"""The cost of keeping a job open, as a share of the time for which it is open."""
+"""The local processor time that it costs to keep a job open on the network, per second."""
 SECONDS_PER_BYTE = 0.25e-6
 
 # A part is about a second of a donor's time, or one longer call.
@@ -34,7 +37,7 @@ def rows_per_item(seconds_per_row: float) -> int:
 
 
 def receiving_cost(seconds: float) -> float:
-    """Returns the processor seconds needed to receive the result of a call of `seconds` length."""
+    """Returns the processor seconds needed to receive the result of a call that runs `seconds`."""
     return SECONDS_PER_PART * min(1, seconds / _PART_SECONDS)
 
 
@@ -43,26 +46,26 @@ def is_worth_sending(seconds: float, cost: float) -> bool:
 
 
 class Payoff:
-    """Weighs the work that donors could take over against the time that asking them costs.
+    """Weighs the work that donors could take over against the local time spent on asking them.
 
-    It covers a whole script, so that short pools add up.
+    One instance covers the whole script, so that the work of many short-lived pools adds up.
     """
 
     def __init__(self) -> None:
         self.computed = self.donated = self.spent = 0.0
         self.in_earlier_rounds = 0.0
-        """The seconds of local work that were done before a pool last ran out of calls."""
+        """The seconds of local work completed by the last time a pool finished all its tasks."""
 
     def knows_pace(self, processes: int) -> bool:
         """Whether the workers have computed for long enough to tell how long calls take."""
         return self.computed >= _OBSERVED_SECONDS_MIN * processes
 
     def repays_start(self, processes: int, waiting: float, cost: float) -> bool:
-        """Whether the script is long enough to repay the `cost` of starting to ask donors.
+        """Whether the script has enough work to justify the one-time `cost` of involving donors.
 
-        Its length is estimated from the seconds of work that are `waiting` or done, on the pool's
-        `processes`. Work in earlier maps counts one and a half times, because a script that has
-        long worked in rounds tends to go on.
+        The work is the seconds already computed plus the seconds `waiting` in the queue, and is
+        shared by `processes` workers. Work in earlier maps counts one and a half times, because a
+        script that has run many maps tends to run more.
         """
         expected = waiting + self.computed + self.in_earlier_rounds / 2
         return (
@@ -72,8 +75,9 @@ class Payoff:
         )
 
     def allowance(self, waiting: float) -> float:
-        """Returns the seconds that may still be spent on sending calls to donors.
+        """Returns how many more seconds of local time may be spent on sending calls to donors.
 
-        That grows with the work that donors return. `waiting` is the seconds of work in the queue.
+        This budget grows with the work that donors complete, and with the local work that is done
+        or `waiting` in the queue.
         """
         return _RISKED_SHARE * (waiting + self.computed) + self.donated / 2 - self.spent

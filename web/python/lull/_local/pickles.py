@@ -1,4 +1,7 @@
-"""Pickles values for the script and its workers, with numbers for objects that both have."""
+"""Pickles the values that pass between the script and its local workers.
+
+An object that both processes already have, such as a function, is written as just a number.
+"""
 
 from __future__ import annotations
 
@@ -39,7 +42,10 @@ def _default_generator(module: str) -> object:
 
 
 def reduce_exception(error: BaseException) -> Any:
-    """Tells pickle how to restore an exception without its constructor, which may refuse `args`."""
+    """Tells pickle to restore an exception without calling its `__init__`.
+
+    Pickle normally calls the class with `error.args`, which a custom `__init__` may not accept.
+    """
     return new_instance, (type(error), error.args), vars(error)
 
 
@@ -78,10 +84,10 @@ def _handle_reducer(kind: type) -> Any:
 
 
 class CallPickler(LocalPickler):
-    """Pickles calls with numbers in place of the user's functions and classes.
+    """Pickles calls, writing a number in place of each of the user's functions and classes.
 
-    It collects those in its attribute `roots`, to be sent separately. The argument `roots` has
-    further objects to treat that way.
+    The replaced objects are collected in the attribute `roots`, to be sent separately. The argument
+    `roots` lists further objects to replace in the same way.
     """
 
     def __init__(
@@ -93,7 +99,10 @@ class CallPickler(LocalPickler):
         self.generators: list[object] = []
         self.has_handles = False
         self.large_arrays: list[object] | None = None
-        """A list that collects large arrays for the pool's own pickler, or None to pickle them."""
+        """The large NumPy arrays left out of the pickle, so that joblib can memory-map them.
+
+        If this is None, large arrays are pickled like any other value.
+        """
 
     def reducer_override(self, value: Any) -> Any:
         kind = type(value)
@@ -130,7 +139,10 @@ def _is_of_library(definition: Any) -> bool:
 
 
 def _reduce_to_mapping(view: Any) -> Any:
-    """Reduces a memory map to its file, as joblib does, so that a call's writes reach the file."""
+    """Tells pickle to save a memory-mapped array as a reference to its file, as joblib does.
+
+    A call's writes to the array then reach the file.
+    """
     whole = view
     while hasattr(whole.base, "base"):
         whole = whole.base
@@ -153,7 +165,10 @@ class _LocalUnpickler(pickle.Unpickler):
 
 
 def load_local(data: bytes, objects: Mapping[Any, object]) -> Any:
-    """Unpickles data from the script or its workers. It must never get what a donor has sent."""
+    """Unpickles data from the script or a local worker, looking numbered objects up in `objects`.
+
+    Never pass it data from a donor, because unpickling can run arbitrary code.
+    """
     unpickler = _LocalUnpickler(io.BytesIO(data))
     unpickler.objects = objects
     return unpickler.load()
@@ -175,9 +190,10 @@ def dump_local(
 
 
 def offer_pickler(kind: type[pickle.Pickler], output: io.BytesIO) -> pickle.Pickler:
-    """Returns a pickler of the class `kind` for calls that are meant for donors.
+    """Returns a pickler of the class `kind` for calls that will be sent to donors.
 
-    It refuses what works only on this machine, such as pipes, shared memory and memory maps.
+    The pickler raises for objects that work only on this machine, such as pipes, shared memory and
+    memory maps.
     """
 
     def refuse_handles(value: object) -> object:
@@ -201,10 +217,10 @@ def _with_override(kind: Any, override: Callable[[object], object]) -> type[pick
 
 
 def find_cloudpickle() -> types.ModuleType | None:
-    """Returns cloudpickle or dill, if one is installed.
+    """Returns the module cloudpickle or dill, or None if neither is installed.
 
-    joblib, Dask and multiprocess each bring one, and their own processes accept all that it can
-    pickle.
+    joblib, Dask and multiprocess each come with one of them, so their users expect Lull to accept
+    whatever it can pickle.
     """
     for name in ("cloudpickle", "joblib.externals.cloudpickle", "dill"):
         with contextlib.suppress(ImportError):

@@ -80,9 +80,9 @@ class PoolPipes:
         return message
 
     def report_deaths(self) -> None:
-        """Fails the tasks of dead workers, for which a standard pool would wait for ever.
+        """Fails the tasks of workers that have died. A standard pool would wait for them for ever.
 
-        It runs in the pool's thread that replaces them.
+        This runs in the pool's thread that replaces dead workers.
         """
         for death in self._supervisor.deaths():
             if death.has_torn_pipe:
@@ -120,9 +120,9 @@ class PoolPipes:
             self._changed.notify_all()
 
     def drain(self) -> None:
-        """Discards tasks from the pipe until the thread that writes buffered ones has ended.
+        """Empties the task pipe until the thread that writes buffered tasks to it has ended.
 
-        The workers must have stopped reading.
+        The workers must have stopped reading from the pipe.
         """
         while self._feeder and self._feeder.is_alive():
             if self._tasks._reader.poll(0.01):

@@ -41,7 +41,10 @@ class Reporter:
         self._is_launched, self.seed_remedy = is_launched, ""
         self.display = Display(None, progress=False)
         self.submitted = self.finished = self.donated = 0
-        """How many calls were submitted, have finished, and came from donors, even in chunks."""
+        """How many calls were submitted, have finished, and were computed by donors.
+
+        Each call of a chunk counts separately.
+        """
         self.saved_seconds = 0.0
         """The wall time that donors have saved, less what asking them has cost."""
         self.reason = "The work was too short to repay sending it."
@@ -75,9 +78,9 @@ class Reporter:
         self.say(f"{name}() runs on this machine only. {self._for_user(reason)}")
 
     def say(self, line: str) -> None:
-        """Shows a line unless it was shown before, perhaps with other numbers in it.
+        """Prints a line, unless one that differs from it at most in its digits was printed before.
 
-        A script may open thousands of pools, which would each repeat it.
+        A script may open thousands of pools, which would otherwise each repeat the same notice.
         """
         if (pattern := re.sub(r"\d+", "", line)) not in _said_lines:
             _said_lines.add(pattern)
@@ -115,7 +118,11 @@ class Reporter:
 
 
 def first_line_of(text: str) -> str:
-    """Returns a text's first line, without a last sentence that only leads to the next lines."""
+    """Returns the first line of a message, shortened and made safe to print.
+
+    If the line has several sentences and ends in a colon, the last sentence is dropped, because it
+    introduces the omitted lines.
+    """
     line = text.strip().partition("\n")[0]
     if line.endswith(":") and ". " in line:
         line = f"{line.rpartition('. ')[0]}."

@@ -1,6 +1,7 @@
-"""Pickles the calls of one map or submission, if they need more than a standard pool offers.
+"""Pickles the calls of one map or single submission, in place of the standard pool.
 
-That is code sent by value, random seeds for each call, or `resume=`.
+Lull pickles calls itself to send their code by value, to give each call its own random seeds, or to
+support `resume=`.
 """
 
 from __future__ import annotations
@@ -33,7 +34,10 @@ from lull._shipping.call_seeds import Seed, captured_seed
 
 
 class _Routing(NamedTuple):
-    """How workers get the code of calls with the same functions and classes, and their seeds."""
+    """The cached choice of how workers get a set of functions and classes, and random seeds.
+
+    All calls of a map that use the same functions and classes share it.
+    """
 
     route: Route
     roots: list[object]
@@ -47,9 +51,9 @@ class _Routing(NamedTuple):
 
 
 class LocalRequest(Request):
-    """One map or submission of a local pool, which pickles its calls for the workers.
+    """Pickles the calls of one map or single submission for a local pool's workers.
 
-    It adds their code and seeds, and looks up the results that `resume=` has saved.
+    It attaches the calls' code and random seeds, and looks up results that `resume=` has saved.
     """
 
     def __init__(self, encoder: CallEncoder, router: Router, *inputs: Iterable[object]) -> None:
@@ -57,14 +61,14 @@ class LocalRequest(Request):
         self._router, self._options = router, encoder.options
         self._routings: dict[tuple[int, ...], _Routing] = {}
         self._refusals: dict[tuple[object, ...], str] = {}
-        """Maps code that cannot be sent by value to the reason, since trying again is slow."""
+        """Maps code that could not be sent by value to the reason, to avoid a slow retry."""
         self.refusal: LullError | None = None
         """The error with which `resume=` has refused one of this request's calls, if any."""
 
     def declare(self, function: Callable[..., object], is_only: bool = False) -> None:
-        """Records a function's code and the variables it uses now, for calls that come later.
+        """Takes a snapshot of a function's code and variables, for calls that are submitted later.
 
-        `is_only` promises that these calls use no other function.
+        `is_only=True` promises that those calls use no other function.
         """
         # The function's calls will report any error.
         with contextlib.suppress(Exception), self._encoder.encoding:
@@ -75,9 +79,10 @@ class LocalRequest(Request):
                 self._seeds = routing.seeds
 
     def pack(self, task: Task, spool: Spool | None, position: int = 0) -> Task:
-        """Pickles a task's calls with their code and seeds, or sets the task's `failure`.
+        """Pickles a task's calls with their code and random seeds, and returns the task.
 
-        `spool` stores large arguments while they wait, and `position` tells equal calls apart.
+        Any error is stored in `task.failure`. `spool` holds large arguments until they are sent,
+        and `position` distinguishes calls that have the same function and arguments.
         """
         task.group = self.calls
         task.failure = cancellation() if self.calls.is_interrupted else self.refusal
@@ -121,7 +126,8 @@ class LocalRequest(Request):
     ) -> SavedCall:
         """Looks for the task's result among those that `resume=` has saved.
 
-        Raises if `resume=` refuses the task, as when it cannot tell what the calls depend on.
+        Raises `LullError` if `resume=` cannot handle the task, for example because it cannot tell
+        what the calls depend on.
         """
         results, prepared = self._receiver.saved, routing.prepared
         assert results
@@ -191,9 +197,9 @@ class LocalRequest(Request):
         return self._routings[key]
 
     def _capture(self, calls: Calls, roots: list[object]) -> tuple[Prepared | None, str]:
-        """Copies the calls' code and its variables now, since the script may change them later.
+        """Takes a snapshot of the calls' code and variables, which the script may change later.
 
-        Returns the copy and "", or None and the reason why that has failed.
+        Returns `(snapshot, "")`, or `(None, reason)` if they cannot be copied.
         """
         code = tuple([getattr(root, "__code__", root) for root in roots if callable(root)])
         if code in self._refusals:

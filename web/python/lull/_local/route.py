@@ -18,17 +18,18 @@ _route_ids = itertools.count(1)
 
 @dataclasses.dataclass(eq=False)
 class Route:
-    """The way in which local workers get the code of some calls.
+    """Describes how local workers get the code for a group of calls.
 
-    They load it by value from `bundle`, or were forked with it (`forks`). With neither, they need
-    only a pickle of the calls' functions and classes.
+    If `bundle` is set, they load a copy of the code from it. If `forks` is set, the calls run in
+    processes that inherited the code by forking. Otherwise workers just unpickle the calls'
+    functions and classes.
     """
 
     scope: Scope
     objects: Mapping[int, object] = dataclasses.field(default_factory=dict)
-    """Objects that the script and the workers both have, by the numbers that pickles use for them.
+    """The objects that the script and the workers both have, by the number that pickles use.
 
-    The calls' own functions and classes are numbered separately.
+    The functions and classes that appear directly in the calls have separate, negative numbers.
     """
     bundle: CallBundle | None = None
     forks: TaskExecutor | None = None

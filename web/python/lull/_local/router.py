@@ -1,9 +1,9 @@
-"""Chooses how local workers get the code of a call, in the first of four ways that works.
+"""Chooses how local workers get a call's code, using the first of these four ways that works.
 
-1. By name, as in a standard pool, if the workers have that code and the script's values for it.
-2. By value, as donors do, if all that the code needs can be copied.
-3. In new forks, which have everything.
-4. Without forks, by name or by cloudpickle.
+1. By name, as in a standard pool, if the workers already have the code and its variables.
+2. By value, as a copy like the one that donors get, if all that the code needs can be copied.
+3. By forking new workers, which inherit everything.
+4. Where forking is not possible, with pickle or cloudpickle.
 """
 
 from __future__ import annotations
@@ -34,14 +34,17 @@ from lull._traces.variables import short_name
 _INITIAL_STATE_POLL_SECONDS = 0.1
 
 FORKED, SPAWNED, SCRIPTLESS = range(3)
-"""The ways in which workers start: as forks, by importing the script, or without it."""
+"""The ways in which a pool's workers can start.
+
+They are forked from the script, spawned and import the script, or spawned without importing it.
+"""
 
 
 class Router:
-    """Chooses how one pool's workers get each call's code: by name, by value, or in new forks.
+    """Chooses how one pool's workers get each call's code: by name, by value, or by forking.
 
-    `open_forks` returns an executor of new forks that know the given objects. It is None if the
-    pool may not fork.
+    `open_forks` forks new workers that inherit the given objects, and returns their executor. It is
+    None if the pool may not fork.
     """
 
     def __init__(
@@ -52,16 +55,17 @@ class Router:
     ) -> None:
         self._encoder, self._kind, self._open_forks = encoder, kind, open_forks
         self._initial_state: dict[str, bytes] = {}
-        """Digests of the variables that the workers started with. They are read only if needed."""
+        """Digests of the variables that the workers started with, collected only if needed."""
         self._has_initial_state = threading.Event()
         self.has_failed_start: Callable[[], bool] = bool
         self._script_names: set[str] | None = None
         self._check_results: dict[Hashable, tuple[object, bool]] = {}
         self._routes: weakref.WeakValueDictionary[Hashable, Route] = weakref.WeakValueDictionary()
         self._last_route: Route | None = None
-        """The way of sending code to workers that was chosen last.
+        """The `Route` that was chosen last, which describes how workers get some calls' code.
 
-        The cache of these is weak, so this keeps it alive for calls that are made one at a time.
+        `_routes` has only weak references, so this one keeps the route cached between calls that
+        are submitted one at a time.
         """
 
     @property
@@ -95,9 +99,10 @@ class Router:
         return not is_own_module(str(definition.__module__)) or is_importable(definition)
 
     def is_named(self, roots: list[Any]) -> bool:
-        """Whether the functions and classes in `roots` can be sent to the workers by name.
+        """Whether the functions and classes in `roots` can be sent to the workers by name alone.
 
-        The workers must have that code, and the same values as the script for its variables.
+        The workers must already have their code. Spawned workers must also have the script's values
+        of the variables that the code uses, except for an unchanged program under `python -m lull`.
         """
         inheritance = self._encoder.inherit()
         if not inheritance or self._kind == SCRIPTLESS:
@@ -105,7 +110,7 @@ class Router:
         inheritance.note_redefinitions()
         if any(type(root) is types.ModuleType for root in roots) or not inheritance.has_code(roots):
             return False
-        # The workers of a launched program report no state, and keep the standard pool's values.
+        # Under `python -m lull`, workers report no state, and keep the standard pool's values.
         is_standard = self._kind == FORKED or not self._encoder.options.is_explicit
         return is_standard or self._check_once(self._fits_initial_state, roots)
 
@@ -113,10 +118,10 @@ class Router:
         return self._check_once(self._reaches_generators, roots)
 
     def require_unchanged(self, roots: list[Any]) -> None:
-        """Raises if the functions in `roots` use a variable that has changed since the fork.
+        """Raises if the functions in `roots` use a variable that has changed since workers forked.
 
-        `resume=` would save a result under the new value, although the workers still have the old
-        one.
+        The workers would compute with the old value, but `resume=` would save their result under
+        the new one.
         """
         if self._kind == FORKED:
             self._check_once(self._is_as_forked, roots)
@@ -124,10 +129,11 @@ class Router:
     def route(
         self, roots: list[Any], scope: Scope, prepared: Prepared | None, is_named: bool, calls: int
     ) -> tuple[Route, bytes]:
-        """Chooses how workers get `roots`, the functions and classes of some calls.
+        """Chooses how workers get `roots`, the functions and classes that some calls use.
 
-        Returns that choice, and the pickle from which a worker loads them. `is_named` says whether
-        names will do. `prepared` is the code's copy by value, or None if there is none.
+        Returns the chosen `Route` and a pickle of `roots`. `is_named` says whether workers can find
+        them by name. `prepared` is a snapshot of their code and variables for sending by value, or
+        None.
         """
         if is_named:
             return self._shared(scope, None), dump_local(roots, {})
@@ -152,9 +158,10 @@ class Router:
     def code_update(
         self, bundle: CallBundle, loaded: tuple[object, int, int]
     ) -> tuple[CodeUpdate, tuple[object, int, int]]:
-        """Returns the code in `bundle` that a worker has yet to load, and the new `loaded`.
+        """Returns the part of the code in `bundle` that a worker lacks, and an updated `loaded`.
 
-        `loaded` is the worker's bundle, and how many of its bytes and source files the worker has.
+        `loaded` describes what the worker has, as `(bundle, number of bytes, number of source
+        files)`.
         """
         job, is_new = bundle.job, loaded[0] is not bundle
         size, count = (0, 0) if is_new else loaded[1:]
@@ -176,9 +183,10 @@ class Router:
         return self._shared(scope, prepared.bundle), dump_local(roots, prepared.bundle.job.numbers)
 
     def _shared(self, scope: Scope, bundle: CallBundle | None) -> Route:
-        """Returns the `Route` for this code and these settings, reusing an equal one if it exists.
+        """Returns the cached `Route` for this code and these settings, or creates one.
 
-        Workers keep their variables from call to call only while that object stays the same.
+        Reuse matters because workers keep their global variables between calls only while the calls
+        have the same `Route`.
         """
         key = bundle, repr(scope.streams), *scope.changes
         objects = bundle.job.objects if bundle else {}
@@ -196,7 +204,10 @@ class Router:
         return bytes((cloudpickle or pickle).dumps(roots))
 
     def _check_once(self, check: Callable[[list[Any]], bool], roots: list[Any]) -> bool:
-        """Caches `check(roots)`, because code that is sent by name keeps its first values."""
+        """Returns `check(roots)`, which is cached if all of `roots` are functions or classes.
+
+        Caching is safe because code sent by name keeps the variables that the workers started with.
+        """
         if not all(callable(root) for root in roots):
             return check(roots)
         if (key := (check, *(id(root) for root in roots))) not in self._check_results:
@@ -238,9 +249,10 @@ class Router:
 
 
 def _loaded_modules() -> set[str]:
-    """Returns the names of the modules that have finished loading.
+    """Returns the names of the modules that the script has finished importing.
 
-    A module that is still loading has made this call, and importing it would make the call again.
+    A module that is still being imported is the one using the pool, so a worker that imported it
+    would submit the same calls again.
     """
     modules = {name: one for name, one in sys.modules.copy().items() if type(one) is type(sys)}
     specs = {name: vars(module).get("__spec__") for name, module in modules.items()}

@@ -1,6 +1,7 @@
-"""Sends encoded calls to donors, keeps their answers, and withdraws what no longer waits.
+"""Sends calls to donors, stores their results, and withdraws calls that are no longer needed.
 
-All of it happens in a thread that nothing depends on, so a slow or absent site delays no call.
+All of this happens in a background thread that the pool does not wait for, so a slow or unreachable
+Lull server delays no call.
 """
 
 from __future__ import annotations
@@ -47,7 +48,7 @@ _FailureCallback = Callable[[TaskTracker, Workload, str], None]
 class Sender:
     """Sends calls to donors and receives their results, for all pools with `local=True`.
 
-    `lock` is the one that all those pools share.
+    `lock` is the lock that guards the tasks of all these pools.
     """
 
     def __init__(
@@ -63,13 +64,16 @@ class Sender:
             collections.deque()
         )
         self._out: dict[Span, TaskTracker] = {}
-        """The ranges of calls that donors got, until their job is told they are used or dropped."""
+        """The ranges of calls that were sent to donors, each with its pool's `TaskTracker`.
+
+        A range is removed when its job is told that the result was used or is no longer needed.
+        """
         self._jobs: list[OpenJob] = []
         self._current: OpenJob | None = None
         self._local_items, self._reported_at = 0.0, 0.0
         self.has_asked = self._is_due = self._retires_job = False
         self.pending = self.answer_bytes = 0
-        """How many ranges of calls await a donor's result, and the bytes of the unused results."""
+        """The number of call ranges that await a donor's result, and the size of unused results."""
         self._is_idle = threading.Event()
         self._is_idle.set()
 
@@ -79,16 +83,19 @@ class Sender:
         self.wake()
 
     def note_work(self, workload: Workload, rows: int) -> None:
-        """Counts `rows` calls that ran here, so that the job's web page can show them as progress.
+        """Counts `rows` calls that ran locally, so that the job's web page shows them as progress.
 
-        They are converted to items of the size that donors get.
+        The page counts the job's items, and one item may hold several quick calls.
         """
         self._local_items += rows / rows_per_item(workload.seconds_per_row)
         if time.monotonic() - self._reported_at > _REPORT_EVERY_SECONDS:
             self.wake()
 
     def retire_job(self) -> None:
-        """Gives later calls a new job, since this one's donors may have kept what went wrong."""
+        """Closes the current job, so that later calls go to donors in a new one.
+
+        This follows a failure, whose cause may persist in the interpreters that run the old job.
+        """
         self._retires_job = True
         self.wake()
 
@@ -104,7 +111,7 @@ class Sender:
                     self._is_idle.clear()
 
     def flush(self) -> None:
-        """Waits briefly at exit, so that the job's page can get the last counts."""
+        """Waits briefly at exit, so that the final progress counts can reach the job's web page."""
         if self._jobs:
             self._is_idle.wait(_FLUSH_SECONDS_MAX)
 
@@ -147,7 +154,7 @@ class Sender:
         workspace = session.files.current_workspace()
         prelude = donor_prelude(options.has_streams, options.seed is not None)
         prelude = worker_call("refuse_differences").join([prelude, session.prelude()])
-        # A call that needs what is missing fails on its donor, which tells more than these do.
+        # Warnings are dropped. If a call needs something missing, its donor's error says more.
         with held_warnings([]):
             key = job_key(session, prelude + worker_call("refuse_traces"), code, None)
         for batch in _batches([span for span in spans if span.is_awaited]):
@@ -186,7 +193,7 @@ class Sender:
             self._payoff.donated += seconds - receiving_cost(seconds)
 
     def _lose(self, tracker: TaskTracker, span: Span, future: CallFuture) -> None:
-        """Counts a range of calls as failed on donors, because its job ended without a result."""
+        """Records a failure for a range of calls whose job ended before a donor computed them."""
         with self._lock:
             if span.is_awaited and not span.task.is_cancelled:
                 self._fail(tracker, span, str(future.exception()))
@@ -198,7 +205,10 @@ class Sender:
         self._on_failure(tracker, span.task.workload, reason)
 
     def _withdraw(self) -> None:
-        """Tells the jobs which results were used or are no longer needed, and how much ran here."""
+        """Tells each job which donor results were used, and which calls are no longer needed.
+
+        It also reports how many calls ran locally, for the job's progress.
+        """
         now, is_used = time.monotonic(), dict[JobCall, bool]()
         with self._lock:
             trackers = set(self._out.values())

@@ -1,4 +1,7 @@
-"""Holds the arguments of waiting calls: equal data once, and beyond a limit in temporary files."""
+"""Stores the pickled arguments of waiting calls, in temporary files if memory use gets high.
+
+Identical large pieces of data are stored only once.
+"""
 
 from __future__ import annotations
 
@@ -65,9 +68,9 @@ class Spool:
 
 
 class SpooledPickle:
-    """A pickle whose large parts wait in `spool`, which moves them to disk if memory is short.
+    """A pickle whose large parts are stored in `spool`, on disk if necessary, until it is sent.
 
-    One that is about to be sent needs no `spool`.
+    `spool` may be None for a pickle that will be sent at once.
     """
 
     def __init__(self, spool: Spool | None) -> None:

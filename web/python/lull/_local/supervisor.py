@@ -1,4 +1,4 @@
-"""Creates the processes of a standard pool, and finds out what those that have died were doing."""
+"""Creates a standard pool's worker processes, and finds out what a dead worker was doing."""
 
 from __future__ import annotations
 
@@ -40,28 +40,31 @@ class WorkerDeath(NamedTuple):
 
 
 class WorkerSupervisor:
-    """A multiprocessing context that records what each worker does, to explain its death."""
+    """A multiprocessing context that tracks what each of its worker processes is doing.
+
+    If a worker dies, that shows which task must fail and which lock the worker held.
+    """
 
     def __init__(self, context: Any, start: WorkerStart, imports_script: bool = True) -> None:
         self._context, self._start, self._imports_script = context, start, imports_script
         self._heap = importlib.import_module(f"{type(context).__module__.partition('.')[0]}.heap")
-        # It has the error for a dead worker, and cannot be imported once the script is exiting.
+        # This module defines `BrokenProcessPool`, and cannot be imported once the script exits.
         importlib.import_module("concurrent.futures.process")
         self._statuses: dict[BaseProcess, WorkerStatus] = {}
         self._lock = threading.RLock()
         self.before_new_process: Callable[[], None] = lambda: None
         """The function that is called before each process is created."""
         self.last_answered: int | None = None
-        """The id of the task whose result was read last, and so was written completely."""
+        """The id of the last task whose result the script has read in full."""
         self._has_failed_start = False
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._context, name)
 
     def Process(self, target: Callable[..., object], args: tuple[Any, ...]) -> BaseProcess:
-        """Creates a worker for a `Pool` or an executor.
+        """Creates a worker process for a `Pool` or a `ProcessPoolExecutor`, which call this method.
 
-        The `args` of both are their two queues, the initializer, its arguments and more.
+        Both pass `args` that begin with their task queue, result queue, initializer and `initargs`.
         """
         self.before_new_process()
         self._queues, self._last = args[:2], (target, args)
@@ -110,9 +113,10 @@ class WorkerSupervisor:
                         process.kill()
 
     def break_if_torn(self) -> None:
-        """Breaks the executor if a worker has died while writing a result.
+        """Kills all workers and closes the result pipe, if a worker died while writing a result.
 
-        An executor that reads half of a result notices no death until that pipe is closed.
+        Otherwise a `ProcessPoolExecutor` would wait for ever for the rest of that result, instead
+        of raising `BrokenProcessPool`.
         """
         from multiprocessing.connection import wait
 
@@ -129,7 +133,10 @@ class WorkerSupervisor:
 
     @contextlib.contextmanager
     def _quiet_results(self, tasks: Container[int] | None) -> Iterator[None]:
-        """Holds the result pipe's lock, so that a pool that lives on gets no half of a result."""
+        """Holds the result pipe's write lock, so that no worker is killed halfway through a result.
+
+        If `tasks` is None, all workers are being killed, and so the lock is not taken.
+        """
         lock = None if tasks is None else self._queues[1]._wlock
         is_held = lock is not None and lock.acquire(timeout=_EXIT_SECONDS_MAX)
         try:
@@ -156,7 +163,10 @@ class WorkerSupervisor:
 
 
 def _start_without_script(process: Any) -> None:
-    """Starts a process without running the script's top level, which may have no guard."""
+    """Starts a spawned process without letting it import the user's script.
+
+    The script may lack an `if __name__ == "__main__"` guard.
+    """
     import multiprocessing
 
     _omit_script_on_request()

@@ -41,10 +41,10 @@ class Span(JobCall):
 
 
 class Task:
-    """One call or chunk of calls, which the pool gets in place of the user's function.
+    """One call or a chunk of calls, which a standard pool gets in place of the user's function.
 
-    The script tracks its progress here. In a worker, it unpickles as a function that runs the
-    calls, with the elements of `body` as its arguments.
+    In the script, this object tracks the calls' progress. In a worker, it unpickles as a function
+    that runs the calls when it is called with `*body`.
     """
 
     route: Route | None = None
@@ -53,7 +53,7 @@ class Task:
     saved: SavedCall | None = None
     group: CallGroup | None = None
     outcome: tuple[object, BaseException | None] | None = None
-    """The task's value and error, if `resume=` has got them before the pool has."""
+    """The task's `(value, error)`, if `resume=` delivered it directly and not through the pool."""
     failure: Exception | None = None
     """The error that keeps the task from being sent to a worker."""
     local_reason = ""
@@ -63,12 +63,12 @@ class Task:
     is_announced = False
     """Whether the length of the task's map was known in advance."""
     probes: tuple[Span, ...] = ()
-    """The ranges of calls that donors got out of turn, as an early trial of whether they can help.
+    """The ranges of calls that were sent to donors early, as a trial of whether donors can help.
 
-    They lie before `offered_from`.
+    Other ranges are taken from the task's end, so these lie before the index `offered_from`.
     """
     next_row = 0
-    """The index of the first call that has neither begun here nor been settled by a donor."""
+    """The index of the first call that has neither begun locally nor taken a donor's result."""
     endpoint: Endpoint
 
     def __init__(self, workload: Workload, calls: Calls) -> None:
@@ -76,12 +76,18 @@ class Task:
         self.body: tuple[Any, ...] = calls
         """The arguments that a worker gets: the task's `Calls`, or a tuple with their pickle."""
         self._is_one_item = calls.shape == ONE_ITEM
-        """Whether the task is one item of an `imap`. `resume=` packs and saves that as a chunk."""
+        """Whether the task is a single item of an `imap`.
+
+        Lull pickles and saves such an item as a chunk of one, so its result must be unwrapped.
+        """
         self.is_divisible = calls.is_chunk
         self.spans: dict[int, Span] = {}
         """The ranges of this task's calls that donors have, by the index of their first call."""
         self.offered_from = self.rows
-        """The index of the first call chosen for donors, who get a task's calls from the end."""
+        """The index from which this task's calls have been chosen for donors.
+
+        It starts at the number of calls and decreases, because donors take calls from the end.
+        """
 
     def __reduce__(self) -> Any:
         if type(self.failure) is LullError:
@@ -92,9 +98,9 @@ class Task:
         return open_task, (self.id, *self.endpoint)
 
     def has_code_of(self, running: Task) -> bool:
-        """Whether the worker that runs `running` can unpickle this task without loading other code.
+        """Whether the worker that runs `running` already has the code needed to unpickle this task.
 
-        Loading that would change its state.
+        Loading further code would change that worker's variables.
         """
         if self.route is None or running.route is None:
             return self.route is running.route
@@ -103,7 +109,7 @@ class Task:
         return self.route is running.route and own.extent <= other.extent and has_roots
 
     def unpack(self, result: PackedResult) -> tuple[object, BaseException | None]:
-        """Returns the value and the error that the pool delivers for a worker's pickled result."""
+        """Unpickles a worker's result, and returns the `(value, error)` for the pool to deliver."""
         value: Any
         value, error = self.outcome or self.load(result)
         return value[0] if self._is_one_item and error is None else value, error

@@ -25,7 +25,7 @@ _StandardClass: Any = object
 class TaskExecutor(_StandardClass):  # type: ignore[misc]
     """A mixin for `ProcessPoolExecutor` that runs Lull's `Task`s and decodes their results.
 
-    It is no subclass, because the standard class is slow to import.
+    It does not inherit from `ProcessPoolExecutor` directly, because that class is slow to import.
     """
 
     supervisor: WorkerSupervisor | None = None
@@ -39,9 +39,9 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
         return super().submit(task, *task.body)  # type: ignore[no-any-return]
 
     def __setattr__(self, name: str, value: Any) -> None:
-        """Sets an attribute, and hooks into the executor's manager thread if that is the value.
+        """Sets an attribute, and installs a `_ResultWaiter` if the value is the manager thread.
 
-        Every version of Python stores that thread just before starting it.
+        Every Python version assigns `_executor_manager_thread` just before starting the thread.
         """
         if name == "_executor_manager_thread" and value is not None:
             value.wait_result_broken_or_wakeup = _ResultWaiter(
@@ -117,10 +117,10 @@ def _has_ended(process: BaseProcess) -> bool:
 def open_task_executor(
     supervisor: WorkerSupervisor, processes: int, is_for_route: bool = False
 ) -> TaskExecutor:
-    """Returns a process pool for Lull's own use, which the user never sees.
+    """Returns a `ProcessPoolExecutor` for Lull's internal use.
 
-    With `is_for_route`, its workers are forks that run tasks for another pool, whose own workers
-    lack the code. It then leaves the results pickled, for that pool to decode.
+    `is_for_route=True` is for workers that are forked to run another pool's tasks, because that
+    pool's own workers lack the code. The results then stay pickled, for that pool to decode.
     """
     executor: TaskExecutor = _task_executor_class()(processes, supervisor)
     executor.supervisor, executor.unpacks_results = supervisor, not is_for_route

@@ -23,10 +23,10 @@ _FORK_WAIT_SECONDS_MAX = 1
 
 
 class TaskTracker:
-    """The unfinished tasks of one pool, and the server at which its workers ask about them.
+    """Tracks the unfinished tasks of one pool, and owns the server that the pool's workers poll.
 
-    `lock` is the one that all local pools share, and `pickler` is the class that the pool pickles
-    with.
+    `lock` is shared by all pools with `local=True`. `pickler` is the pickler class that the pool
+    uses for its tasks.
     """
 
     open_session: Callable[[], contextlib.AbstractContextManager[object]]
@@ -46,19 +46,19 @@ class TaskTracker:
         self.tasks: dict[int, Task] = {}
         """The unfinished tasks by their ids, in the order of their submission."""
         self.waiting_rows: collections.Counter[Workload] = collections.Counter()
-        """How many calls of each function have not begun, including a map's unread input."""
+        """The number of calls that have not begun, by function, including a map's unread input."""
         self.span_count = self.cancelled_count = 0
         self.wants_more = False
-        """Whether the pool should read further ahead in its input than it otherwise would."""
+        """Whether the pool should read further ahead in its input, to find calls for donors."""
         self.kill: Callable[[Container[int]], None] = lambda _: None
         """The function that kills the workers which run the tasks with the given ids."""
         self.on_idle: Callable[[], None] = lambda: None
         self.on_disconnect: Callable[[], None] = lambda: None
         self.has_failure = False
         self.forks: weakref.WeakSet[TaskExecutor] = weakref.WeakSet()
-        """The extra executors that were forked for code that the pool's own workers cannot get.
+        """The extra executors that were forked because some code could not be sent to the workers.
 
-        Each ends when no call needs it any more, or with the pool.
+        Each is shut down when no call needs it any more, or when the pool ends.
         """
         self._finished = threading.Condition(lock)
         self._server: LinkServer | None = None
@@ -89,7 +89,10 @@ class TaskTracker:
         return task
 
     def add_all(self, workload: Workload, tasks: Iterable[Task], rows: int) -> Iterator[Task]:
-        """Adds a map's tasks as the pool reads them, but counts its `rows` calls in advance."""
+        """Adds and yields a map's tasks one by one, as the pool reads them.
+
+        `rows`, the map's total number of calls, is counted as waiting from the start.
+        """
         self._announce(workload, rows)
         try:
             for task in tasks:
@@ -102,9 +105,9 @@ class TaskTracker:
             self._announce(workload, -rows)
 
     def advance(self, task: Task, row: int, outcome: str = "") -> None:
-        """Notes that a task's calls before index `row` have begun, and so need no donor any more.
+        """Records that a task's calls before index `row` have begun, and so need no donor.
 
-        If they will not run at all, `outcome` tells the log why.
+        If those calls will not run at all, `outcome` gives the reason for the debug log.
         """
         with self.lock:
             if row > task.next_row:
@@ -120,10 +123,10 @@ class TaskTracker:
             self.span_count -= 1
 
     def note_error(self, error: BaseException | None) -> None:
-        """Notes a task's error.
+        """Records that a task has failed with `error`, unless `error` is None.
 
-        If `resume=` has refused the task, that is kept for the final report, because a script that
-        does not read its results would never learn of it.
+        If `resume=` refused to run the task, the reason is kept for the final report, because a
+        script that does not read its results would never see it.
         """
         self.has_failure |= error is not None
         if isinstance(error, LullError) and error.code == "refused":
@@ -147,7 +150,10 @@ class TaskTracker:
                 self.close()
 
     def cancel(self, group: object = None) -> None:
-        """Cancels the tasks of one map or submission, or all, and kills their workers."""
+        """Cancels the tasks in `group`, or all tasks, and kills the workers that are running them.
+
+        A group has the tasks of one map or single submission.
+        """
         with self.lock:
             tasks = [task for task in self.tasks.values() if group in (None, task.group)]
             self._mark_cancelled(tasks)
@@ -208,7 +214,10 @@ class TaskTracker:
             self.reporter.submitted += rows
 
     def _begin_stage(self) -> None:
-        """Begins a batch of work, whose calls see the shared files as they are now."""
+        """Prepares for new tasks after the pool was idle, and starts the progress bar, if any.
+
+        The new calls see the files of `shared=` as they are now, and may replace earlier outputs.
+        """
         if "files" in vars(self.session):
             self.session.files.begin_stage()
         if self.session.options.has_bar:
@@ -216,7 +225,7 @@ class TaskTracker:
 
 
 def _outcome_without_running(task: Task) -> str:
-    """Returns what the log says of a finished task whose calls did not run, and otherwise ""."""
+    """Returns why a finished task's calls did not run, for the debug log, or "" if they ran."""
     if task.is_cancelled:
         return "cancelled"
     if task.failure:

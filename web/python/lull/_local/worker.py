@@ -1,6 +1,6 @@
-"""Runs tasks inside a worker of the user's pool, and polls the script between their calls.
+"""Runs tasks inside a pool's worker process, and polls the script for donors' results.
 
-The pool has started the worker, and brings it tasks and takes its results in the standard way.
+The standard pool still starts the worker, sends it tasks and collects its results.
 """
 
 from __future__ import annotations
@@ -36,19 +36,19 @@ if TYPE_CHECKING:
 
 # A poll takes about a hundredth of this interval.
 _WORKER_POLL_SECONDS = 0.05
-# Quick calls run in slices, because reading the clock for each would show.
+# Quick calls run in slices, because reading the clock for each would slow them down.
 _SLICE_SECONDS_MAX = 0.001
 _SLICE_ROWS_MAX = 64
 
 _workers: dict[int, PoolWorker] = {}
-"""The worker's state, by process id, so that a fork of a worker does not use its parent's."""
+"""The `PoolWorker` of each process id, so that a worker's fork does not use its parent's."""
 
 
 class PoolWorker:
-    """Runs tasks in one worker process, and uses donors' results in place of calls where it can.
+    """Runs tasks in one worker process, and skips the calls for which a donor's result is usable.
 
-    If the process was forked to run particular code, `inherited` has that code's objects, by
-    number.
+    If the process was forked so that it would inherit some code, `inherited` maps the numbers used
+    in pickles to that code's functions and classes.
     """
 
     _script: WorkerSession
@@ -81,10 +81,10 @@ class PoolWorker:
         return self._script
 
     def prepare(self, has_streams: bool, is_explicit: bool, resumes: bool) -> LocalStreams:
-        """Sets up what the pool needs in this worker, and returns what seeds its generators.
+        """Sets up this worker's optional features, and returns the seeder of its random generators.
 
-        `has_streams` gives each call its own random numbers, `is_explicit` forwards printed text to
-        the script, and `resumes` reports the files that calls use.
+        `has_streams` gives each call its own random seeds, `is_explicit` forwards printed text to
+        the script, and `resumes` reports the files that calls use, for `resume=`.
         """
         if self._streams is None or has_streams != self._streams.has_streams:
             self._streams = LocalStreams(has_streams, lambda line: self._script.say(line))
@@ -186,9 +186,10 @@ class PoolWorker:
     def _poll_for_answer(
         self, calls: Calls, row: int, run: Callable[[int, int], list[object]]
     ) -> list[object] | None:
-        """Asks the script for a donor's result for the calls from index `row` on.
+        """Asks the script whether a donor has computed the task's calls from index `row` on.
 
-        Returns their values, or None if they have yet to run.
+        Returns the results of the calls that the donor covered, or None if the worker must run
+        them.
         """
         self._poll(row)
         if not (answer := self._reply.answer):
@@ -215,7 +216,10 @@ class PoolWorker:
         return values
 
     def _state_reader(self) -> StateReader:
-        """Returns the object that hashes this worker's variables. It caches until a call runs."""
+        """Returns the object that hashes this worker's variables.
+
+        The object caches its hashes, so it is replaced after any call has run.
+        """
         assert self._streams
         self._reader = self._reader or StateReader(self._streams.managed_ids())
         return self._reader
@@ -267,8 +271,8 @@ class PoolWorker:
 def open_task(task: int, address: str, key: bytes) -> Callable[..., object]:
     """Returns the function that runs a task in a worker. Unpickling a `Task` calls this.
 
-    It also records the task's id for the script. That comes before the calls are unpickled, which
-    may end the process.
+    It also writes the task's id to shared memory. The script then knows which task to fail, even if
+    the worker crashes while unpickling the arguments.
     """
     if (worker := _workers.get(os.getpid())) and worker.status:
         worker.status.claim(task)
@@ -284,15 +288,16 @@ def _run_task(task: int, endpoint: Endpoint, *body: Any) -> object:
 def _if_named(function: Callable[..., object]) -> object:
     """Returns the function if it can be imported by name, and otherwise None.
 
-    Any other function is a copy that came with its task, and must not outlive that.
+    The worker may keep a reference only to an importable function. Any other is a copy that came
+    with a task, and must be freed with that task.
     """
     return function if type(function) is types.FunctionType and is_importable(function) else None
 
 
 def _make_loadable(error: Exception) -> None:
-    """Lets an exception be unpickled even if its constructor refuses its `args`.
+    """Makes an exception survive pickling even if its `__init__` does not accept its `args`.
 
-    A standard pool hangs or breaks on such an exception.
+    A standard pool hangs or breaks when it fails to unpickle such an exception.
     """
     kind = type(error)
     if kind.__reduce__ is BaseException.__reduce__ and inspect.isfunction(kind.__init__):

@@ -1,8 +1,9 @@
-"""Decides whether a worker may use a donor's result in place of running the calls.
+"""Decides whether a local worker may use a donor's result instead of running the calls itself.
 
-The donor must have begun with the state that this worker has now. Its calls must have left nothing
-behind but their results, printed text and declared output files, which the donor has checked. For a
-sample, the worker runs the calls after all, observes them too, and compares.
+The donor must have started from the variables and arguments that the worker has now. The calls must
+have no side effects except printed text and declared output files, which the donor checks. As a
+spot check, the worker also runs some of the calls, watches for side effects, and compares the
+results.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ _UNPICKLING_HOOKS = ("__reduce__", "__reduce_ex__", "__setstate__", "__getnewarg
 def state_digests(state: State) -> tuple[dict[str, bytes], bytes]:
     """Returns the digests of a call's variables and settings, and of its function and arguments.
 
-    A donor's result counts only if these match the ones that it was computed from.
+    A worker uses a donor's result only if its own digests equal those of what the donor was sent.
     """
     return {**state.variables, **state.settings}, state.function + state.arguments
 
@@ -55,10 +56,11 @@ class AnswerJudge:
     def settle(
         self, answer: Answer, start: int, reader: StateReader, run: Callable[[], list[object]]
     ) -> list[object] | None:
-        """Returns the values of the calls that a donor has answered, from index `start` on.
+        """Judges a donor's `answer` for the calls from index `start` on, and returns their results.
 
-        They are the donor's, or for a sample those of `run()`. Returns None if the answer is
-        rejected, so that the calls have yet to run.
+        These are normally the donor's results. For a spot check, they come from `run()`, which runs
+        the calls locally. Returns None if the answer is rejected, and the caller must then run the
+        calls.
         """
         part, began_at = self._calls.part(start, answer.end), time.perf_counter()
         try:
@@ -123,7 +125,10 @@ class AnswerJudge:
         reader: StateReader,
         run: Callable[[], list[object]],
     ) -> list[object]:
-        """Runs a donor's calls here too, reports any difference, and returns the local values."""
+        """Reruns a donor's calls locally as a spot check, and returns the local results.
+
+        Any side effect, or difference from the donor's results, is reported to the script.
+        """
         try:
             with (
                 self._streams.checking(answer.precondition.context),
@@ -149,7 +154,7 @@ class AnswerJudge:
         return values
 
     def _print(self, outcome: Outcome) -> None:
-        """Prints what the donor's calls printed, wherever this worker's own text would go."""
+        """Prints the output of a donor's calls, as if this worker had printed it."""
         for text in outcome.line.get("logs", ()):
             if text.startswith("Lull: "):
                 self._script.say(f"a donor reports: {printable(text.removeprefix('Lull: '))}")
@@ -159,7 +164,10 @@ class AnswerJudge:
 
 
 class _PicklingHookFinder(pickle.Pickler):
-    """Raises if the pool's pickling of a result would run the user's code on a donor's data."""
+    """A pickler that raises if an object in a donor's result has user-defined pickling hooks.
+
+    The pool pickles each result, which would run hooks such as `__setstate__` on untrusted data.
+    """
 
     def __init__(self) -> None:
         super().__init__(types.SimpleNamespace(write=len))

@@ -1,4 +1,4 @@
-"""Loads, in a worker, the calls that Lull has pickled and their code, and pickles the results."""
+"""Unpickles calls and their code in a local worker, and pickles the calls' results."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ from lull._shipping.changed_variables import ChangedVariables
 class WorkerCode:
     """Loads the user's code and calls in a local worker, and pickles their results.
 
-    If the process was forked to run particular code, `inherited` has that code's objects, by
-    number.
+    If the process was forked so that it would inherit some code, `inherited` maps the numbers used
+    in pickles to that code's functions and classes.
     """
 
     scope: Scope
@@ -52,14 +52,18 @@ class WorkerCode:
         return packed.route != self._route or packed.extent > self._extent
 
     def leave(self) -> None:
-        """Sets aside code that came by value, so that calls by name find the worker's modules."""
+        """Restores the worker's own modules in `sys.modules`, in place of copies sent by value.
+
+        Functions that are pickled by name are then looked up in the real modules again.
+        """
         self._route, self._roots_pickle = 0, None
         self._loader.unload()
 
     def follow(self, route: int, scope: Scope, code: CodeUpdate | None) -> None:
         """Switches the worker to the code and settings of another group of calls.
 
-        `route` is that group's id, and `code` is the part of its code that the worker lacks.
+        `route` is the id of the group's `Route`, `scope` has its settings, and `code` is whatever
+        part of its code the worker lacks.
         """
         self.leave()
         self.scope, self._known = scope, self._inherited
@@ -70,7 +74,10 @@ class WorkerCode:
         self._route = route
 
     def enter(self, packed: Packed) -> bool:
-        """Loads the functions and classes of pickled calls, and returns whether they are new."""
+        """Unpickles and keeps the functions and classes that the calls in `packed` use.
+
+        Returns False if they are the same as for the previous task.
+        """
         if packed.roots == self._roots_pickle:
             return False
         self.roots = numbered_roots(load_local(packed.roots, self._known))
@@ -79,7 +86,10 @@ class WorkerCode:
         return True
 
     def unpack(self, packed: Packed) -> Calls:
-        """Unpickles calls whose code the worker has loaded, but keeps its current functions."""
+        """Unpickles the calls in `packed`, without changing which functions the worker is running.
+
+        The worker must already have loaded the calls' code.
+        """
         objects = self._objects
         if packed.roots != self._roots_pickle:
             objects = {**self._known, **numbered_roots(load_local(packed.roots, self._known))}

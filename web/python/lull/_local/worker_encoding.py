@@ -1,4 +1,4 @@
-"""Encodes waiting calls for donors, in a worker, so that donors get the state that it has now."""
+"""Serializes waiting calls for donors inside a worker, so donors get that worker's variables."""
 
 from __future__ import annotations
 

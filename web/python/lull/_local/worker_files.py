@@ -1,7 +1,8 @@
 """For `resume=`, reports what a call uses besides its arguments: files, code and the environment.
 
-Files are reported before they are used. Environment variables and tests such as `os.path.exists`
-may be in a tight loop and change nothing, so they are collected until the call ends.
+Each file is reported before it is used. Reads of environment variables and tests such as
+`os.path.exists` are reported together when the call ends, because they change nothing and may occur
+in a tight loop.
 """
 
 from __future__ import annotations
@@ -38,17 +39,23 @@ _DETAILED_TESTS = ("getmtime", "getsize", "lstat", "stat")
 
 
 class FileUse(NamedTuple):
-    """One use of a file or another input by a call, which the script records or may refuse."""
+    """A record that a call used a file or another input, such as an environment variable.
+
+    With `resume=`, the worker sends it to the script, which records the use or forbids it.
+    """
 
     kind: str
-    """The kind of use.
+    """The kind of use, which also determines what the field `path` holds.
 
-    With a path, it is "read", "write", "append", "import", "database", "presence" or "status". With
-    a name, it is "variable", "library" or "unseen". Without either, it is "environment" for the set
-    of all variables, or "arguments" for `sys.argv`.
+    `path` is a file's path for "read", "write", "append", "import", "database", "presence" and
+    "status", and a name for "variable", "library" and "unseen". It is empty for "environment"
+    (listing all environment variables) and "arguments" (reading `sys.argv`).
     """
     path: str
-    """The path or the name. For "unseen", it names what opens files without Python's knowledge."""
+    """The path of the file, or the name of the environment variable or library, that was used.
+
+    If `kind` is "unseen", it names something whose file access Python cannot observe, such as h5py.
+    """
 
 
 _collected_uses: set[FileUse] = set()
@@ -71,9 +78,10 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
 
 
 def take_collected_uses() -> list[FileUse]:
-    """Returns and forgets the inputs that the last call used, such as environment variables.
+    """Returns and clears the inputs recorded during the last call, such as environment variables.
 
-    Compiled libraries raise no audit events, so having loaded one counts as using it.
+    Compiled libraries such as h5py open files without raising audit events, so each known one that
+    has been imported is reported as used.
     """
     collected = [_collected_uses.pop() for _ in range(len(_collected_uses))]
     return collected + [FileUse("unseen", name) for name in _UNSEEN_READERS if name in sys.modules]
@@ -81,9 +89,9 @@ def take_collected_uses() -> list[FileUse]:
 
 @contextlib.contextmanager
 def observing_uses(is_on: bool) -> Iterator[None]:
-    """Turns the recording of used files on or off for a block, in this thread.
+    """Turns the recording of file accesses on or off in this thread, within a `with` block.
 
-    What Lull itself reads is no part of a call.
+    Lull turns it off for its own work, so that the files it reads are not attributed to a call.
     """
     was_busy, _observing.is_busy = getattr(_observing, "is_busy", False), not is_on
     try:
@@ -124,7 +132,7 @@ def _audited_uses(
 
 
 def _imports(frame: types.FrameType | None) -> bool:
-    """Whether Python is loading code at `frame` for an import, and not from an explicit path."""
+    """Whether importlib, at `frame`, is importing a module by name and not by an explicit path."""
     while frame and _module_of_frame(frame).startswith(_CODE_LOADERS):
         if frame.f_code.co_name == "_find_and_load":
             return True
@@ -174,7 +182,7 @@ def _file_uses(event: str, path: Any, *details: Any) -> Iterator[tuple[str, Any]
 def _collect_use(use: FileUse) -> None:
     """Records that the running call has used an input, such as an environment variable.
 
-    Lull's own uses do not count, as when it copies variables for donors.
+    Uses by Lull's own code are ignored, for example when it copies variables for donors.
     """
     frame = sys._getframe(1).f_back
     # Lull never calls `os.getenv`, except as the function of a map.
@@ -229,9 +237,10 @@ class _WatchedArguments(list[str]):
 
 
 class _WatchedStat:
-    """Wraps `os.stat` or `lstat` to record the paths that calls test, as no audit event does.
+    """Wraps `os.stat` or `os.lstat`, to record the paths that the user's calls test.
 
-    It is a class because, like them, it must not bind as a method.
+    These built-ins raise no audit event. The wrapper is a class because a Python function, unlike a
+    built-in, would become a bound method when stored as a class attribute.
     """
 
     __module__ = "os"

@@ -1,4 +1,4 @@
-"""Loads code that was sent by value, as for donors, in a worker on the user's own machine."""
+"""Loads code that was sent by value to a local worker, in the format that donors also get."""
 
 from __future__ import annotations
 
@@ -33,7 +33,8 @@ class _Unsent:
 class NativeLoader(Loader):
     """Loads the user's functions and variables in a local worker that got them by value.
 
-    It also imports the user's modules, as a process pool does, since that may configure libraries.
+    It also imports the user's real modules, as a standard pool's worker would, because their
+    top-level code may configure libraries.
     """
 
     has_source_files = True
@@ -85,9 +86,10 @@ class NativeLoader(Loader):
 
 
 class _Fallback:
-    """A module's `__getattr__` that looks a name up in the module that it has replaced.
+    """The `__getattr__` of a module sent by value, which looks missing names up in the real module.
 
-    Unlike a partial, it hides that module from searches for the code's variables.
+    It is a class because Lull would look inside a `functools.partial` when it searches for the
+    variables that code uses, and would find the whole real module.
     """
 
     def __init__(self, original: types.ModuleType) -> None:

@@ -1,4 +1,7 @@
-"""Passes what a local process prints to the script, which may be a notebook, or show a bar."""
+"""Forwards what a local worker prints to the script's process.
+
+The script can then show the text in a notebook, or without garbling its progress bar.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,10 @@ from lull._local.messages import Printed
 
 
 class _ForwardedStream(io.RawIOBase):
-    """A raw stream that sends its data to the script, or else to the process's own descriptor."""
+    """A raw stream that forwards a worker's stdout or stderr to the script.
+
+    While the script is not listening, it writes to the worker's own file descriptor instead.
+    """
 
     def __init__(self, name: str, send: Callable[[Printed], bool]) -> None:
         self.name, self._send, self._stream = f"<{name}>", send, name

@@ -45,7 +45,10 @@ class WorkerSession:
         """The functions that the worker has run, so that their imports and caches are ready."""
         self._ordered: list[Span] = []
         self._loaded: tuple[object, int, int] = (None, 0, 0)
-        """The code that the worker loads from, and how many of its bytes and files it has."""
+        """What the worker has loaded of the code sent by value: `(bundle, bytes, source files)`.
+
+        The last two are counts, since a bundle only grows.
+        """
         self._id = os.urandom(16).hex()
         self._saving: Task | None = None
         self._unsaved = contextlib.ExitStack()
@@ -56,7 +59,8 @@ class WorkerSession:
     def __exit__(self, *_: object) -> None:
         """Cleans up after a worker that has disconnected, and may have died.
 
-        The calls that it was to encode may be chosen again, and `resume=` undoes its unsaved task.
+        Calls that it was asked to encode for donors become available again. With `resume=`, the
+        file writes of its unfinished task are undone.
         """
         self.offer(None)
         self._tracker.on_disconnect()
@@ -65,9 +69,10 @@ class WorkerSession:
             self._unsaved.__exit__(type(error), error, None)
 
     def poll(self, id: int, row: int) -> PollReply:
-        """Notes that the worker has reached call number `row` of task `id`, and replies with news.
+        """Records that the worker has reached call number `row` of task `id`, and replies to it.
 
-        That may be a donor's result for the call, or a request to encode waiting calls for donors.
+        The reply may cancel the task, deliver a donor's result for the call, or ask the worker to
+        encode waiting calls for donors.
         """
         tracker, answer = self._tracker, None
         with tracker.lock:
@@ -109,10 +114,11 @@ class WorkerSession:
         self._offers.note_failure(self._tracker, task.workload, reason)
 
     def accept(self, id: int, start: int, effects: Effects, seconds: float) -> int:
-        """Decides whether the worker is to use, check or drop a donor's result that it found valid.
+        """Decides what a worker does with a donor's result that it has found valid.
 
-        If the answer is to be used, this writes its outputs. `seconds` is the time that the worker
-        took to judge it.
+        Returns `USE_ANSWER` after writing the result's output files, `CHECK_ANSWER` if the worker
+        must rerun the calls to compare, or `DROP_ANSWER`. `seconds` is how long the validation
+        took.
         """
         task, files = self._task(id), self._tracker.session.files
         with _applying:
@@ -137,7 +143,10 @@ class WorkerSession:
     def report_check(
         self, id: int, difference: str, has_compared: bool = True, omissions: Iterable[str] = ()
     ) -> None:
-        """Notes how a local run has compared with a donor's answer. `difference` is "" if equal."""
+        """Records the outcome of rerunning a donor's calls locally to compare the results.
+
+        `difference` describes the mismatch, and is "" if there was none.
+        """
         workload = self._task(id).workload
         for reason in omissions:
             self.say(f"a part of {workload.name}()'s result is not compared: {reason}.")
@@ -154,7 +163,10 @@ class WorkerSession:
             self._offers.note_failure(self._tracker, workload, reason)
 
     def report_trace(self, id: int, reason: str) -> None:
-        """Keeps the calls of this task's function on this machine, for the given reason."""
+        """Keeps calls of task `id`'s function local for a while, and shows the user `reason`.
+
+        A worker calls this if it finds that a call has a side effect or cannot be encoded.
+        """
         self.offer(None)
         self._offers.keep_local(self._tracker, self._task(id).workload, reason)
 
@@ -179,13 +191,19 @@ class WorkerSession:
         return route.scope, update
 
     def run_in_fork(self, id: int) -> PackedResult:
-        """Runs a task in a process forked to have its code, while the pool's worker waits."""
+        """Runs task `id` in a process that was forked to inherit its code, and returns the result.
+
+        The pool's own worker, which cannot load that code, waits meanwhile.
+        """
         task = self._task(id)
         assert task.route and task.route.forks
         return cast(PackedResult, task.route.forks.start(task).result())
 
     def begin_saved(self, id: int) -> bool:
-        """Delivers a task's result if `resume=` has saved it, or returns True if it must run."""
+        """Begins task `id` under `resume=`, and returns whether the worker must run it.
+
+        If an earlier run saved the task's result, this replays the result and returns False.
+        """
         task = self._task(id)
         assert task.saved
         with contextlib.ExitStack() as running:
@@ -206,9 +224,10 @@ class WorkerSession:
         return False
 
     def permit(self, use: FileUse) -> str | None:
-        """Records for `resume=` that the running task uses a file, and returns why it may not.
+        """Records for `resume=` that the running task is about to use a file.
 
-        Returns "" if it may, and None if no task is being recorded.
+        Returns "" if the use is allowed, the reason if it is forbidden, and None if no task is
+        being recorded.
         """
         return self._saving.saved.permit(use) if self._saving and self._saving.saved else None
 
@@ -217,7 +236,8 @@ class WorkerSession:
     ) -> None:
         """Saves the result of the task that the worker has just run, for `resume=`.
 
-        `drawn` names the sources of random numbers that it used, and `uses` its other inputs.
+        `drawn` names the sources of random numbers that the task used. `uses` lists its other
+        inputs, such as environment variables.
         """
         task, self._saving = self._saving, None
         assert task and task.saved

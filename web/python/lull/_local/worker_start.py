@@ -26,19 +26,23 @@ class WorkerStart(NamedTuple):
     """The settings with which the workers of one pool start."""
 
     is_explicit: bool
-    """Whether the pool has all that `local=True` adds, such as recovery from crashes.
+    """Whether the pool has all features of `local=True`, such as recovery from crashes.
 
-    An unchanged program under `python -m lull` has not.
+    It is False for a program under `python -m lull` without `--seed` or `--resume`.
     """
     has_streams: bool
     resumes: bool
     initializer: Callable[..., object] | bytes | None
-    """The pool's initializer, or its pickle. If that cannot be loaded, it comes later by value."""
+    """The pool's initializer, or a pickle of it.
+
+    If the worker cannot load the pickle, it gets the initializer later, with the code sent by
+    value.
+    """
     initargs: tuple[object, ...]
     endpoint: Endpoint | None = None
-    """The server to which the worker reports the variables that it starts with, if any."""
+    """The script's address, if the worker must report the initial values of its variables there."""
     tasks_max: int | None = None
-    """An executor's `max_tasks_per_child`, which Python enforces only for some start methods."""
+    """The executor's `max_tasks_per_child`, which Python itself supports only without `fork`."""
     variables: Mapping[str, str] = {}
     """The environment variables to set in the worker."""
     script_file: str | None = None
@@ -52,9 +56,9 @@ def start_worker(
     queues: Any,
     *more: object,
 ) -> None:
-    """Sets a worker up, and runs `loop`, the standard pool's main function for workers.
+    """Sets up a new worker process, and then runs `loop`, the standard pool's worker function.
 
-    That function takes the queues, an initializer and further arguments.
+    `loop` is called with the queues, an initializer, the initializer's arguments, and `more`.
     """
     os.environ.update(start.variables)
     name_script(start.script_file)
@@ -93,18 +97,19 @@ def script_setting() -> tuple[str | None, str]:
 
 
 def start_loky_worker(file: str | None, _setting: str) -> None:
-    """Initializes one of joblib's workers, so that it knows the script's file and ends with it.
+    """Initializes a joblib worker: it sets `__main__.__file__`, and exits when the script does.
 
-    `_setting` is unused, but joblib replaces its workers whenever these arguments change.
+    `_setting` is unused. It is passed because joblib replaces its workers whenever the
+    initializer's arguments change.
     """
     name_script(file)
     _follow_script()
 
 
 def _initialize(worker: PoolWorker, start: WorkerStart) -> None:
-    """Runs the pool's initializer, and keeps an error to fail the worker's tasks with.
+    """Runs the pool's initializer. If that raises, the worker's tasks will fail with its error.
 
-    If it raised, a standard `Pool` would start new workers for ever.
+    The error must not propagate, because a standard `Pool` would then start new workers for ever.
     """
     initializer = start.initializer
     if isinstance(initializer, bytes):

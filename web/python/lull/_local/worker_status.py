@@ -30,9 +30,9 @@ class WorkerStatus:
         return phase, task
 
     def attach(self, tasks: Any, results: Any, before_task: Callable[[], None]) -> None:
-        """Makes the worker's copies of the pool's queues update this status.
+        """Patches the pool's queues inside a worker, so that using them updates its status.
 
-        The worker calls it.
+        `before_task` is called each time the worker is about to wait for a task.
         """
         self._fields = fields = self._buffer.create_memoryview().cast("q")
         fields[_PHASE_FIELD] = WORKING
@@ -57,7 +57,7 @@ class WorkerStatus:
 
 
 class _NotingLock:
-    """Wraps a queue's lock, and shows `phase` in the worker's status while the lock is held."""
+    """Wraps a queue's lock, and sets the worker's status to `phase` while the worker holds it."""
 
     def __init__(
         self, lock: Any, fields: memoryview, phase: int, before: Callable[[], object]

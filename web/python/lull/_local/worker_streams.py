@@ -1,8 +1,9 @@
-"""Seeds a local worker's random generators, and decides whether a donor's numbers would do.
+"""Seeds a local worker's random generators, and decides if a donor's random numbers are valid.
 
-By default, each call brings keys that seed the generators, here as on donors. With `streams=False`,
-the worker's generators run on from call to call. A donor then starts from fresh ones, which can
-stand in only for generators that the user has not seeded.
+By default, each call comes with its own seeds, which local workers and donors both use. With
+`streams=False`, a worker's generators keep their state from call to call, as in a standard pool.
+Donors then use freshly seeded generators, so a result is valid only if the call drew from no
+generator that the user had seeded earlier.
 """
 
 from __future__ import annotations
@@ -46,14 +47,18 @@ _WATCHED_ROWS_MAX = 256
 
 
 class StreamScope(NamedTuple):
-    """The script's description of the random generators that a function reaches."""
+    """Describes the random generators that a function can use, so that a worker can seed them."""
 
     generators: list[str]
-    """The digests that identify the generators. Each one's position gives it its own numbers."""
-    digests: dict[int, str]
-    """The digest of each generator, by its id in the script.
+    """A digest of each random generator's state in the script, which identifies the generator.
 
-    A generator that was pickled along with the function has its negative number as its key.
+    A generator's index in this list goes into its seed, so that each gives different numbers.
+    """
+    digests: dict[int, str]
+    """The digest of each random generator's state, by the generator's `id()` in the script.
+
+    For a generator that was pickled along with the function, the key is instead the negative number
+    that stands for it in pickles.
     """
     uses_numpy: bool = False
     has_seed: bool = False
@@ -66,7 +71,10 @@ def donor_prelude(has_streams: bool, has_seed: bool) -> str:
 
 
 class LocalStreams:
-    """Seeds and watches one worker's random generators. `say` shows a line once in the script."""
+    """Seeds one worker's random generators for each call, and tracks which of them calls use.
+
+    `say` prints a notice in the script's process, unless it was printed before.
+    """
 
     def __init__(self, has_streams: bool, say: Callable[[str], None]) -> None:
         self.has_streams, self._say, self._watch = has_streams, say, seed_watch()
@@ -94,9 +102,10 @@ class LocalStreams:
             self._older = {id(one) for one in find_generators([initializer], ())[0]}
 
     def enter(self, scope: StreamScope, roots: dict[int, object], others: Iterable[object]) -> None:
-        """Finds the random generators to seed for each call, among `roots` and `others`.
+        """Finds the random generators to seed for each call, by searching `roots` and `others`.
 
-        It must run whenever the worker's function or its settings change.
+        `roots` has the calls' functions and classes, and `others` the rest of the loaded code. This
+        must be called whenever the worker's function or its settings change.
         """
         if scope.uses_numpy or "numpy" in sys.modules:
             with contextlib.suppress(ImportError):
@@ -110,7 +119,7 @@ class LocalStreams:
             defaults = {id(one) for one in default_generators().values()}
             shared, indexed = find_generators([*roots.values(), *others], defaults)
             self._calls.indexed.load(indexed)
-        # Donors lack those that the code does not name, so these must not shift any positions.
+        # Donors lack generators that the code does not name, so those must not shift any positions.
         shared.sort(key=lambda one: id(one) in (self._older or ()))
         digests = {id(roots[key]) if key < 0 else key: one for key, one in scope.digests.items()}
         self._calls.load(shared, digests)
@@ -118,10 +127,10 @@ class LocalStreams:
         self._managed, self._watched_rows = shared, 0
 
     def begin_call(self, streams: PackedKeys | None, notes_draws: bool) -> None:
-        """Seeds the random generators for a task's first call, from the keys in `streams`.
+        """Seeds the random generators for a task's first call.
 
-        That is None if calls have no seeds of their own. `notes_draws` records which generators
-        they use.
+        `streams` has the seeds of the task's calls, or is None if they have none of their own. If
+        `notes_draws` is true, the generators that the calls use are recorded for `drawn()`.
         """
         calls = self._calls
         if self._is_first_call:
@@ -179,10 +188,10 @@ class LocalStreams:
     def donor_context(
         self, streams: PackedKeys | None, start: int, end: int | None = None
     ) -> bytes:
-        """Encodes the seeds that a donor needs for a task's calls from `start` up to `end`.
+        """Encodes the random seeds that a donor needs for a task's calls from `start` up to `end`.
 
-        The bytes are the last two fields of a `CallContext`. They assume that the donor gets a
-        fresh copy of this worker's variables.
+        The bytes are the fields `generators` and `streams` of a `CallContext`. They are valid only
+        if the donor also gets a fresh copy of this worker's variables.
         """
         end, indexed = end or start + 1, self._calls.indexed
         part = slice(start * STREAM_KEY_BYTES, end * STREAM_KEY_BYTES)
@@ -198,9 +207,10 @@ class LocalStreams:
         return pack(self._calls.current_digests() if streams else []) + pack(packed)
 
     def refusal(self, effects: Effects) -> str:
-        """Returns why the random numbers that a donor drew keep this worker from using its result.
+        """Returns why a donor's use of random numbers makes its result invalid in this worker.
 
-        Returns "" if they do not.
+        For example, the call may have drawn from a generator that the user has seeded here. Returns
+        "" if the result is valid.
         """
         if self.rows:
             digests = set(effects.drawn).difference(RANDOM_SOURCES)
@@ -220,9 +230,9 @@ class LocalStreams:
         return ""
 
     def adopt(self, effects: Effects) -> None:
-        """Leaves the random generators as if a donor's call had run here.
+        """Updates this worker's random generators as if a donor's call had run here.
 
-        `refusal` must have accepted its `effects`.
+        Call it only after `refusal(effects)` has returned "".
         """
         if self.rows:
             if digests := set(effects.drawn).difference(RANDOM_SOURCES):
@@ -239,7 +249,7 @@ class LocalStreams:
 
     @contextlib.contextmanager
     def checking(self, donor_context: bytes) -> Iterator[None]:
-        """Gives the call in the block the seeds that a donor had, so results are comparable."""
+        """Applies a donor's random seeds in a `with` block, to rerun its calls for comparison."""
         _, streams = unpack(b"\x92" + donor_context)
         self._checked_keys = keys = row_keys(streams, 0)
         self._reseed(keys)
@@ -253,10 +263,10 @@ class LocalStreams:
                 self._reseed(keys._replace(entropy=self._entropy.system(STREAM_KEY_BYTES)))
 
     def _reseed(self, keys: RowKeys) -> None:
-        """Seeds the random generators from `keys`.
+        """Seeds the worker's random generators from `keys`, the seeds of one call.
 
-        With `streams=False`, it seeds only `random` and `numpy.random`, unless the user has done
-        so.
+        With `streams=False`, it seeds only `random` and `numpy.random`, and skips either one if the
+        user has seeded it.
         """
         if self.rows:
             return self._calls.seed(keys)
@@ -272,7 +282,10 @@ class LocalStreams:
         self._watch.after_seeding(generator, is_explicit=False)
 
     def _seed_late_numpy(self) -> None:
-        """Seeds `numpy.random` when a call imports it, since a donor has it from the start."""
+        """Seeds `numpy.random` when a running call first imports it.
+
+        On a donor it is seeded from the start, and both must give the same numbers.
+        """
         if (keys := self._checked_keys or self._calls.keys) and (key := keys.of("numpy.random")):
             self._seed_default("numpy.random", key)
         self._calls.add_numpy()

@@ -25,7 +25,7 @@ class Workload:
         self.seconds = 0.0
         """The time that local workers have spent on the function."""
         self.argument_bytes = self.result_bytes = 0.0
-        """The bytes of one call's arguments and result, known once donors have had some calls."""
+        """The sizes of one call's arguments and result, or 0 until donors have had some calls."""
         self.answers = self.checks = self.used_rows = 0
         self.used_since_check = 0
         self.has_differed = self.was_offered = False
@@ -43,9 +43,10 @@ class Workload:
 
     @property
     def needs_check(self) -> bool:
-        """Whether the next result from a donor must be checked by running its calls here too.
+        """Whether the next result from a donor must be checked by also running its calls locally.
 
-        The more results wait for their turn, the more are checked before any is used.
+        The first one to three results are checked, depending on how many donors have returned so
+        far. After that, checks are spread evenly over the results.
         """
         first = min(1 + self.answers // _ANSWERS_PER_CHECK_MIN, _FIRST_CHECKS_MAX)
         gap = max(self.answers // _SPREAD_CHECKS, _ANSWERS_PER_CHECK_MIN)
@@ -63,14 +64,15 @@ class Workload:
         self._credit += 2
 
     def note_failure(self) -> bool:
-        """Counts a donor's useless result, and returns whether there have been too many."""
+        """Counts a donor's failed or rejected result, and returns whether there are too many."""
         self._credit -= 1
         return self._credit <= 0
 
     def pause(self) -> None:
         """Stops sending the function's calls to donors for a while.
 
-        Most causes may pass: a site comes back, a cache fills, or a file is shared.
+        The pause is temporary because most problems are: the server may come back, a cache may fill
+        up, or a missing file may be shared.
         """
         pause = min(_PAUSE_SECONDS_MIN + self.seconds, _PAUSE_SECONDS_MAX)
         self._paused_until, self._credit = self.seconds + pause, _FAILURES_TOLERATED
