@@ -1,1 +1,1 @@
-"""This package has the interfaces that scripts call."""
+"""This package has the interfaces that scripts use, such as `Pool` and the joblib backend."""

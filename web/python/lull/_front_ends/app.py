@@ -1,4 +1,4 @@
-"""Apps: programs that donors keep running."""
+"""Provides the client for apps, which are programs that donors keep running to answer calls."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ from lull._transport.typed_json import dump_fields, load_typed, to_typed
 
 
 class App:
-    """Only the owner may use methods other than `call` and `info`."""
+    """A handle to an app, which is a program that donors keep running to answer calls.
+
+    Only the app's owner may use methods other than `call` and `info`.
+    """
 
     def __init__(self, id: str, credential: str | None = None) -> None:
         self.id = id
@@ -40,7 +43,10 @@ class App:
         return f"<App {self.id}>"
 
     def call(self, value: Any) -> Any:
-        """Returns the app's response. Raises LullError if it throws or cannot be reached."""
+        """Sends `value` to the app, and returns the app's response.
+
+        Raises `LullError` if the app throws an exception or cannot be reached.
+        """
         body = json.dumps(to_typed(value, "The call")).encode()
         with self._gateway.open("POST", self._call_path(), body) as response:
             return load_typed(response.read())
@@ -49,21 +55,25 @@ class App:
         return self._gateway.request("GET", self._path)
 
     def upgrade(self, code: str | os.PathLike[str], **options: Any) -> int:
-        """Replaces the code while the app runs. Returns the new version number."""
+        """Replaces the app's code while it runs, and returns the new version number."""
         return int(self._post("upgrade", app_request(self._gateway, code, options))["version"])
 
     def configure(self, **settings: Any) -> None:
         self._post("configure", dump_fields(settings))
 
     def grant(self, name: str) -> str:
-        """Returns a credential for a caller, if access is "invited"."""
+        """Returns a credential that lets `name` call an app whose `access` setting is "invited"."""
         return str(self._post("grant", json.dumps(name).encode()))
 
     def revoke(self, name: str) -> None:
         self._post("revoke", json.dumps(name).encode())
 
     def restart(self, **options: Any) -> None:
-        """For when most keepers are gone for good. The options are `fromSnapshot` and `history`."""
+        """Restarts an app after half or more of the tabs that hold its state are permanently lost.
+
+        It continues from the best log of calls that is online. `fromSnapshot=True` uses the last
+        known snapshot instead, and `history=n` switches back to the history numbered `n`.
+        """
         self._post("restart", dump_fields(options) if options else None)
 
     def end(self) -> None:

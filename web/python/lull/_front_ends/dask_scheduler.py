@@ -1,6 +1,7 @@
-"""`dask.compute(..., scheduler="lull")`.
+"""Implements `dask.compute(..., scheduler="lull")`.
 
-Dask's local scheduler walks the graph here, and donors run the user's functions without Dask.
+Dask's local scheduler walks the graph on this machine, and donors run the user's functions without
+Dask.
 """
 
 from __future__ import annotations
@@ -56,7 +57,10 @@ def _dask_get(graph: Any, keys: Any, **keywords: Any) -> Any:
 
 
 def _declare_functions(request: DonorRequest | LocalSubmitter, tasks: dict[Any, Any]) -> None:
-    """In a fixed order, so that a similar graph has the same code, and `resume=` the same keys."""
+    """Records the code of a Dask graph's functions before any task runs, in source order.
+
+    The fixed order gives similar graphs the same code, so that `resume=` finds their saved results.
+    """
     functions = {id(task.func): task.func for task in tasks.values() if hasattr(task, "func")}
     own = [f for f in functions.values() if isinstance(f, types.FunctionType) and not _in_dask(f)]
     for function in sorted(own, key=lambda f: (f.__code__.co_filename, f.__code__.co_firstlineno)):
@@ -66,7 +70,10 @@ def _declare_functions(request: DonorRequest | LocalSubmitter, tasks: dict[Any, 
 
 
 def _positions(tasks: dict[Any, Any], keys: Any) -> dict[Any, int]:
-    """Numbers like tasks by their place in the graph, since keys and timing vary between runs."""
+    """Numbers the Dask tasks that look alike 0, 1, 2 and so on, by their place in the graph.
+
+    The numbers tell such tasks apart repeatably, whereas Dask's keys and timing vary between runs.
+    """
     spec, alike, positions = sys.modules["dask._task_spec"], Occurrences(), {}
     pending = [spec.TaskRef(key) for key in sys.modules["dask.core"].flatten([keys])]
     for node in pending:
@@ -88,7 +95,10 @@ def _submit_task(
     _execute: Any,
     chunk: list[Any],
 ) -> concurrent.futures.Future[Any]:
-    """The future has what `dask.local.batch_execute_tasks` would return for the chunk."""
+    """Submits the single Dask task in `chunk`, and returns a future.
+
+    The future's result has the form that `dask.local.batch_execute_tasks` returns.
+    """
     key, (task, dependencies), *_ = chunk[0]
     outer: concurrent.futures.Future[Any] = concurrent.futures.Future()
 
@@ -118,7 +128,10 @@ def _submit_task(
 
 
 def _invocation_of(task: Any, dependencies: dict[Any, Any]) -> Invocation:
-    """With the arguments filled in, and without Dask's wrappers around the function."""
+    """Converts a Dask task to a plain function call, with its dependencies' values filled in.
+
+    Dask's wrappers around the function are removed, so that donors do not need Dask.
+    """
     utils, plain_task = sys.modules["dask.utils"], sys.modules["dask._task_spec"].Task
     if type(task) is not plain_task:
         return Invocation(operator.getitem, ([task(dependencies)], 0), {})

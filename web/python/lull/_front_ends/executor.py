@@ -1,4 +1,4 @@
-"""The interface of concurrent.futures."""
+"""Implements `lull.Executor`, which has the interface of `concurrent.futures`."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ _Value = TypeVar("_Value")
 
 
 class Executor(concurrent.futures.Executor):
-    """Replaces a ProcessPoolExecutor. All idle donors compute, whatever `max_workers` says.
+    """Replaces a `ProcessPoolExecutor`. All idle donors compute, regardless of `max_workers`.
 
-    `initializer(*initargs)` runs once in each interpreter. `progress=True` shows a bar. Other
-    options are those of `Pool`.
+    `initializer(*initargs)` runs once in each interpreter. `progress=True` shows a progress bar.
+    The other options are those of `Pool`.
     """
 
     def __init__(
@@ -51,7 +51,7 @@ class Executor(concurrent.futures.Executor):
         self._max_workers = max_workers or os.cpu_count() or 1
         setup = WorkerSetup(initializer, initargs, max_tasks_per_child)
         self._dispatcher = Dispatcher(parsed, setup)
-        # By thread, because the inherited `map` calls `submit`.
+        # This holds each thread's current map, because the inherited `map` calls `submit`.
         self._maps: dict[int, DonorRequest] = {}
 
     def submit(
@@ -63,7 +63,11 @@ class Executor(concurrent.futures.Executor):
     def map(
         self, fn: Callable[..., _Value], *iterables: Iterable[Any], **options: Any
     ) -> Iterator[_Value]:
-        """`chunksize` counts only with `local=True`, because donors size their parts themselves."""
+        """Calls `fn` on the items of `iterables`, and returns an iterator over the results.
+
+        `chunksize` has an effect only with `local=True`, because donors choose for themselves how
+        many calls to take at once.
+        """
         if options.get("chunksize", 1) < 1:
             raise ValueError("chunksize must be >= 1.")
         request = self._maps[threading.get_ident()] = self._dispatcher.request(*iterables)
@@ -81,7 +85,10 @@ class Executor(concurrent.futures.Executor):
             self._dispatcher.wait()
 
     def terminate_workers(self) -> None:
-        """Cancels all calls without waiting. Donors have no signals, so killing is the same."""
+        """Shuts the executor down, and cancels all calls without waiting for them.
+
+        `kill_workers` does the same, because donors cannot be sent signals.
+        """
         self._dispatcher.close()
         self._dispatcher.cancel_all()
 

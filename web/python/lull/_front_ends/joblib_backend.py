@@ -1,4 +1,4 @@
-"""`joblib.parallel_config(backend="lull")`."""
+"""Implements the backend that `joblib.parallel_config(backend="lull")` selects."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ _PROCESS_OPTIONS = ("initargs", "initializer", "max_nbytes", "mmap_mode", "temp_
 
 
 class _JoblibBackend:
-    """Mixed into joblib's base class, which can be imported only if joblib is installed."""
+    """The joblib backend "lull", which sends the calls of a `Parallel` loop to donors.
+
+    It is a mixin because joblib's base class can be imported only if joblib is installed.
+    """
 
     default_n_jobs = -1
     supports_retrieve_callback = True
@@ -58,7 +61,11 @@ class _JoblibBackend:
         return count
 
     def effective_n_jobs(self, n_jobs: int | None) -> int:
-        """As for local processes, because scripts split their data by it. 1 means no backend."""
+        """Returns the number of local processes that `n_jobs` stands for, such as all cores for -1.
+
+        Donors are not counted, because scripts split their data by this number. A negative `n_jobs`
+        gives at least 2, because joblib bypasses the backend for 1.
+        """
         import joblib
 
         if n_jobs == 0:
@@ -67,7 +74,11 @@ class _JoblibBackend:
         return n_jobs if n_jobs > 0 else max(int(joblib.cpu_count()) + 1 + n_jobs, 2)
 
     def start_call(self) -> None:
-        """Calls overlap if they return generators, and joblib does not say whose a batch is."""
+        """Prepares for a `Parallel` loop. joblib calls this when the loop begins.
+
+        Loops that return generators can overlap. They then share one dispatcher, because joblib
+        does not say which loop a batch belongs to.
+        """
         with self._lock:
             if self._active_calls:
                 self._calls.renew()
@@ -76,13 +87,16 @@ class _JoblibBackend:
                 start = options.pop("initializer", None), options.pop("initargs", ())
                 parsed, setup = Options(JOBLIB, options), WorkerSetup(*start, processes=self._count)
                 dispatcher = open_dispatcher(parsed, setup, self._open_workers)
-                # Like the maps of a pool, the loops of one configuration have different numbers.
+                # Like the maps of a pool, the loops of one backend get different random numbers.
                 dispatcher.seed = self._seeds.setdefault(parsed.seed, dispatcher.seed)
                 self._calls: LocalFallback = LocalFallback(dispatcher, self._start_processes)
             self._active_calls += 1
 
     def stop_call(self) -> None:
-        """Also follows an error or an abandoned generator."""
+        """Ends a `Parallel` loop, and cleans up if no other loop is running.
+
+        joblib also calls this after an error, or when the loop's generator is abandoned.
+        """
         with self._lock:
             self._active_calls -= 1
             calls = None if self._active_calls else self._calls
@@ -90,7 +104,7 @@ class _JoblibBackend:
             calls.stop()
 
     def submit(self, batch: Any, callback: Callable[[Any], None]) -> Any:
-        """Sends the batch's calls one by one, so that donors need no joblib."""
+        """Submits the calls of a joblib batch one by one, so that donors do not need joblib."""
         futures = [self._calls.submit(Invocation(*call)) for call in batch.items]
         countdown = iter(range(len(futures) - 1, -1, -1))
 
@@ -102,7 +116,7 @@ class _JoblibBackend:
             future.add_done_callback(on_done)
         return futures
 
-    # Its name before joblib 1.5.
+    # Before joblib 1.5, `submit` is named `apply_async`.
     apply_async = submit
 
     def retrieve_result_callback(self, futures: list[concurrent.futures.Future[Any]]) -> list[Any]:

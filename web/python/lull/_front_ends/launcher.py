@@ -82,9 +82,10 @@ def launch() -> None:
 
 
 class _LaunchedPools:
-    """Makes the pools that a program creates under `python -m lull` use donors and its flags.
+    """Patches the standard pools under `python -m lull`, so that they ask donors for help.
 
-    The pools of child processes are left alone.
+    `flags` has the command-line options, which apply to each pool. Pools that child processes
+    create are left alone.
     """
 
     def __init__(self, flags: dict[str, Any]) -> None:
@@ -101,7 +102,7 @@ class _LaunchedPools:
             if cls is not standard or os.getpid() != self._script_id:
                 return object.__new__(cls)
             pool: Any = object.__new__(local)
-            # A program may open a pool for each round, which must not repeat earlier numbers.
+            # A program may open a pool for each round, which must not repeat random numbers.
             name, seed = "Pool" if front_end is POOL else "Executor", self._flags["seed"]
             seed = seed and f"{seed} {name} {self.counts[front_end]}"
             pool._options = self._options(front_end, seed, self._flags["resume"])
@@ -125,13 +126,14 @@ class _LaunchedPools:
 
 
 def _run_as_main(script: str, is_module: bool) -> None:
-    """Runs the program as `__main__`.
+    """Runs the user's script or module as `__main__`.
 
-    `runpy.run_path` would take that module away while a pool's calls may still need it.
+    `runpy.run_path` is not used because it restores the old `__main__` when the script ends, while
+    a pool's unfinished calls may still need the script's definitions.
     """
     import runpy
 
-    # Results from spawned workers name the script's classes by the second name.
+    # Results from spawned workers refer to the script's classes through `__mp_main__`.
     main = sys.modules["__main__"] = sys.modules["__mp_main__"] = types.ModuleType("__main__")
     if is_module:
         vars(runpy)["_run_module_as_main"](script)

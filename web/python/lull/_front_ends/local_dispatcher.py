@@ -1,6 +1,7 @@
 """Runs the calls of `lull.map`, Dask and joblib with `local=True`, in reusable processes.
 
-Those start without the script, so each loop or graph brings its code and values anew.
+These processes do not import the script, so each map, loop or graph sends them its code and
+variables again.
 """
 
 from __future__ import annotations
@@ -37,7 +38,8 @@ _kept_executors: dict[str, TaskExecutor] = {}
 class LocalDispatcher(LocalSide):
     """Runs one `lull.map`, joblib loop or Dask graph in local processes, with donors' help.
 
-    `open_workers(n)` starts `n` of joblib's processes. Without it, a `ProcessPoolExecutor` is used.
+    If `open_workers` is given, `open_workers(n)` starts `n` of joblib's processes to run the calls.
+    Otherwise they run in a `ProcessPoolExecutor`.
     """
 
     def __init__(
@@ -86,9 +88,10 @@ class LocalDispatcher(LocalSide):
 
 
 class LocalSubmitter:
-    """Submits the calls of one map, loop or graph to local processes, and returns futures.
+    """Submits the calls of one `lull.map`, joblib loop or Dask graph to local processes.
 
-    It has the methods of `DonorRequest`, which submits to donors, so callers can use either.
+    It has the same `declare` and `submit` methods as `DonorRequest`, which submits to donors, so
+    callers can use either class.
     """
 
     def __init__(self, dispatcher: LocalDispatcher, request: LocalRequest) -> None:
@@ -112,7 +115,8 @@ def open_dispatcher(
 def _kept_executor(processes: int) -> TaskExecutor:
     """Returns a process pool that successive maps, joblib loops and Dask graphs reuse.
 
-    It is replaced if new processes would start with other variables, folders or arguments.
+    The pool is replaced if it is broken, or if its size, the environment variables, the working
+    directory, `sys.path` or `sys.argv` have changed.
     """
     import multiprocessing.util
 

@@ -1,6 +1,7 @@
-"""Moves a joblib `Parallel` to local processes if its results cannot come from strangers.
+"""Moves a joblib `Parallel` loop to local processes if donors cannot safely return its results.
 
-No call takes effect twice: its output and files arrive only with a result that is accepted.
+A call that is run again locally does not take effect twice, because a donor's printed text and
+output files are applied only if its result is accepted.
 """
 
 from __future__ import annotations
@@ -24,7 +25,11 @@ _FITTING_TASKS = (
 
 
 class LocalFallback:
-    """`start_processes` returns joblib's own backend, configured."""
+    """Sends joblib's calls to donors, and switches to local processes if a result is refused.
+
+    A result is refused if its type cannot safely be accepted from a donor. `start_processes()`
+    returns joblib's own process backend, already configured.
+    """
 
     def __init__(
         self, dispatcher: Dispatcher | LocalDispatcher, start_processes: Callable[[], Any]
@@ -32,14 +37,14 @@ class LocalFallback:
         self.dispatcher, self._start_processes = dispatcher, start_processes
         self._takes_any_result = dispatcher.options.unpickles or dispatcher.options.is_local
         self._is_local = self._is_stopped = False
-        # Guards the processes.
+        # This lock guards the local processes.
         self._lock = threading.Lock()
         self._processes: Any = None
         self._running: set[concurrent.futures.Future[Any]] = set()
         self.renew()
 
     def renew(self) -> None:
-        """For each `Parallel`, which sees the current values of globals."""
+        """Begins a new `Parallel` loop, whose calls see the current values of global variables."""
         self.dispatcher.renew()
         self._request = self.dispatcher.request()
 
@@ -90,7 +95,7 @@ class LocalFallback:
                 if self._is_stopped:
                     return
                 backend = self._processes = self._processes or self._start_processes()
-                # Its name before joblib 1.5.
+                # Before joblib 1.5, `submit` is named `apply_async`.
                 submit = getattr(backend, "submit", None) or backend.apply_async
                 future = submit(BatchedCalls([tuple(call)], backend.get_nested_backend()))
                 self._running.add(future)
@@ -111,14 +116,21 @@ def _copy_outcome(outcome: Any, done: Any, is_batch: bool = False) -> None:
 
 
 def _is_refused_result(error: BaseException | None) -> bool:
-    """By the donor or by the decoder. An exception that the call raised has a cause."""
+    """Whether `error` means that a donor could not encode a result, or the client refused it.
+
+    An exception that the call itself raised differs in having a `__cause__`.
+    """
     if type(error) is LullError:
         return error.__cause__ is None and error.code == "unreadable"
     return type(error) is ItemError and vars(error).get("name") == "ResultError"
 
 
 def _unreturnable_estimator(call: Invocation) -> str | None:
-    """Known before anything is computed. Other results show it only when the first has been."""
+    """Returns the name of an estimator that this scikit-learn call fits but donors cannot return.
+
+    Returns None if there is none. This check needs no computing, whereas other unreturnable results
+    are noticed only after a donor has computed the first one.
+    """
     if not str(getattr(call.function, "__module__", "")).startswith("sklearn."):
         return None
     if call.name == "_fit_classifier_calibrator_pair":

@@ -1,6 +1,7 @@
-"""Runs `lull.map(local=True)` as the calls of a process pool, with donors' help.
+"""Runs `lull.map(local=True)` in a local process pool, with donors' help.
 
-The job of a plain `lull.map` would not do, since it cannot give items back to this machine.
+A plain `lull.map` submits all its items as one job. That would not work here, because local
+processes cannot take items back from such a job.
 """
 
 from __future__ import annotations
@@ -55,7 +56,7 @@ def _values_of(
     dispatcher: LocalDispatcher, function: Callable[..., object], rows: Sequence[object]
 ) -> list[object]:
     request, values = dispatcher.request(rows).request, list[object]()
-    # A saved chunk is found only if the next run makes the same one.
+    # `resume=` finds a saved chunk only if the next run splits the items in the same way.
     is_saved = dispatcher.receiver.saved is not None
     chunks = _chunks(dispatcher, function, rows, 1 if is_saved else len(rows))
     tasks = dispatcher.tasks(request, function, chunks, len(rows), is_lazy=True)

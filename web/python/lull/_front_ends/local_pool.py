@@ -32,8 +32,8 @@ _StandardPool: Any = object
 class _MapSpec(NamedTuple):
     """Describes one call of `map`, `imap` or the like, for the code that splits it into tasks.
 
-    It reaches `_guarded_task_generation` through the standard `Pool`'s methods, which take it for
-    the function to apply.
+    It is passed to the standard `Pool`'s methods in place of a function, so that they hand it on to
+    `LocalPool._guarded_task_generation`.
     """
 
     request: LocalRequest | None
@@ -69,9 +69,10 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         self._supervisor = supervisor = side.open_supervisor()
         self.Process = lambda _context, **arguments: supervisor.Process(**arguments)
         self._iterations: dict[int, _MapSpec] = {}
-        """The latest `imap` of each thread, by the thread's id.
+        """The description of each thread's latest `imap` call, by thread id.
 
-        It is kept here because a chunked `imap` passes its function only inside its chunks.
+        `_guarded_task_generation` looks it up here, because the standard `imap` does not pass on
+        its function argument when `chunksize` is above 1.
         """
         self._latest_iteration: tuple[Hashable, CallGroup] | None = None
         side.router.note_start()
@@ -184,7 +185,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         first = items[:1] if type(items) in (list, tuple) else ()
         request = self._side.request(function, first, items)
         if self._side.receiver.saved:
-            # A saved chunk is found only if the next run makes the same one.
+            # `resume=` finds a saved chunk only if the next run splits the items in the same way.
             limit = size if self._maxtasksperchild else None
             size = min(math.ceil(len(items) / CALLS_PER_MAP_MAX) or 1, limit or sys.maxsize)
         mapping = _MapSpec(request, function, shape, len(items), is_waited_for)
@@ -243,9 +244,9 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
 
 
 def _calls_of(mapping: _MapSpec, task: Any) -> Calls:
-    """Converts a unit of work of the standard `Pool` to `Calls`.
+    """Converts one task of the standard `Pool`'s `map` or `imap` to a `Calls` object.
 
-    `task` is one item, or a pair of a function and a chunk.
+    `task` is either a single item or a pair `(function, chunk of items)`.
     """
     items = (task,) if mapping.shape == ONE_ITEM else task[1]
     if mapping.request and mapping.shape == STARMAP_CHUNK:
@@ -254,9 +255,9 @@ def _calls_of(mapping: _MapSpec, task: Any) -> Calls:
 
 
 def _pool_messages(messages: Iterator[Any], side: LocalSide) -> Iterator[Any]:
-    """Rewrites the pool's messages to workers, so that workers call each `Task` in them.
+    """Rewrites a `Pool`'s messages to its workers, so that each `Task` is the function to call.
 
-    The standard pool has put the task where the function's argument belongs.
+    The standard pool treats the tasks as the items of a map, and so puts each in the arguments.
     """
     for job, index, function, args, kwargs in messages:
         if type(task := args[0]) is Task:

@@ -1,4 +1,7 @@
-"""Runs tasks in joblib's own workers, for its backend with `local=True` and `python -m lull`."""
+"""Runs tasks in loky, joblib's own process pool, while donors help with the waiting ones.
+
+Both Lull's joblib backend with `local=True` and `python -m lull` use this module.
+"""
 
 from __future__ import annotations
 
@@ -101,7 +104,7 @@ def _only_value(batch: Callable[[], list[object]]) -> object:
 
 
 class _TrackedLoop:
-    """Tracks the batches of one joblib loop under `python -m lull`, so donors can get them."""
+    """Tracks one joblib loop under `python -m lull`, so donors can compute its waiting batches."""
 
     def __init__(self, backend: Any, options: Options) -> None:
         self._parallel, reduction = (

@@ -62,10 +62,10 @@ def submit_function(function: Any, inputs: Inputs, options: Options, is_detached
 
 
 def _resume(job: Job, spec: dict[str, Any], saved: SavedResults, identities: MapIdentities) -> None:
-    """Starts the job for a map with `resume=`, unless all of its results are saved.
+    """Starts the job for a map with `resume=`, unless an earlier run saved all of its results.
 
-    An item's random numbers depend on its index, so the job keeps all items, and donors skip the
-    saved ones.
+    The job includes the items with saved results, and donors skip them. Removing them would shift
+    the other items' indices, on which their random numbers depend.
     """
     job.stream.look_up(identities.of, identities.known_count)
     is_saved = bytes(index in job.stream.arrived for index in range(identities.known_count))
@@ -97,9 +97,9 @@ def submit_command(command: str, inputs: Inputs, settings: dict[str, Any]) -> Jo
 
 
 def _as_arguments(item: Any, command: str = "") -> Any:
-    """Turns an item's floats and dates into text, for use as a command's arguments.
+    """Converts an item's floats and dates to strings, for use as command-line arguments.
 
-    Otherwise JavaScript would do so, and write 2.0 as 2.
+    Otherwise Lull's JavaScript code would convert them, and would write 2.0 as "2".
     """
     if isinstance(item, dict):
         return {k: _as_arguments(v) if _uses_column(command, k) else v for k, v in item.items()}
@@ -107,9 +107,9 @@ def _as_arguments(item: Any, command: str = "") -> Any:
 
 
 def _uses_column(command: str, column: object) -> bool:
-    """Whether a command has a placeholder for this column of a table, as in {name} or {name/.}.
+    """Whether a command line has a placeholder for this table column, such as {name} or {name/.}.
 
-    It may use a numbered column through {.}, {0} or {-1}.
+    If the column's name is a number, placeholders such as {.}, {0} and {-1} count too.
     """
     name = re.escape(str(column))
     source = rf"(?:{name}|0|-\d+|(?=[./]))" if name.isdigit() else name

@@ -1,4 +1,7 @@
-"""Turns a `lull.Pool` or `lull.Executor` with `local=True` into an extended standard pool."""
+"""Turns a `lull.Pool` or `lull.Executor` with `local=True` into a standard process pool.
+
+The standard pool's class is extended, so that donors can help.
+"""
 
 from __future__ import annotations
 
@@ -8,9 +11,10 @@ from lull._options.options import Options
 
 
 def become(pool: Any, local: Any, options: Options, *args: Any, **kwargs: Any) -> None:
-    """Mixes the class `local` into `pool`, and initializes that part with the arguments.
+    """Changes the class of `pool` to inherit from `local`, and calls `local.__init__` on it.
 
-    The pool stays an instance of its class, which may be the user's subclass with its own methods.
+    The pool remains an instance of its original class, which may be the user's subclass with its
+    own methods.
     """
     own = type(pool)
     pool.__class__ = local if issubclass(local, own) else type(own.__name__, (own, local), {})

@@ -1,4 +1,4 @@
-"""The interface of multiprocessing.Pool."""
+"""Implements `lull.Pool`, which has the interface of `multiprocessing.Pool`."""
 
 from __future__ import annotations
 
@@ -122,7 +122,7 @@ class Pool:
             size = min(size, chunksize or size)
         request = self._request(range(0, len(rows), size))
         if request.copies_generator(func):
-            # The numbers then depend on the chunks, so those are the standard ones.
+            # The random numbers then depend on the chunks, so the standard chunk size is used.
             size = chunksize or math.ceil(len(rows) / (4 * self._processes)) or 1
         with request.mapping():
             futures = list(request.submit_chunks(func, self._guarded(rows), size))
@@ -186,7 +186,7 @@ class Pool:
         if self._latest and self._latest[0] == function_key(function):
             self._latest[1].yield_to_retry()
         request = self._request(items)
-        # Its variables are captured now, not when the thread gets to it.
+        # The function's variables are captured now, not when the input thread gets to it.
         request.declare(function, is_only=True)
         futures = request.submit_chunks(function, self._paced(items), size)
         iterator = ResultIterator(request.calls, futures, is_ordered)

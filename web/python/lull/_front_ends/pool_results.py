@@ -1,4 +1,4 @@
-"""What the asynchronous and the lazy methods of a pool return."""
+"""Defines the objects that `Pool.apply_async`, `Pool.imap` and similar methods return."""
 
 from __future__ import annotations
 
@@ -34,7 +34,10 @@ def _error_of(future: AnyFuture) -> BaseException | None:
 
 
 class AsyncResult:
-    """Is ready once all `futures` are. `lock` keeps the callbacks of one pool from overlapping."""
+    """The result of `Pool.apply_async` or `map_async`, which is ready once all `futures` are done.
+
+    `lock` keeps the callbacks of one pool from running at the same time.
+    """
 
     def __init__(
         self,
@@ -98,9 +101,10 @@ class AsyncResult:
 
 
 class ResultIterator:
-    """Yields the elements of the futures' results.
+    """The iterator that `Pool.imap` and `imap_unordered` return.
 
-    A thread advances `futures`, because the user's input may block until a result has been used.
+    Each of `futures` gives the list of results for one chunk. A separate thread reads `futures`,
+    because the user's input iterable may block until an earlier result has been consumed.
     """
 
     def __init__(self, calls: CallGroup, futures: Iterator[AnyFuture], is_ordered: bool) -> None:
@@ -136,7 +140,10 @@ class ResultIterator:
     __next__ = next
 
     def yield_to_retry(self) -> None:
-        """With `resume=`, if the script has left its loop by an error."""
+        """With `resume=`, cancels this `imap`'s remaining calls if its last `next()` raised.
+
+        The pool calls this when the script maps the same function again, which is then a retry.
+        """
         if self._has_just_raised and self._calls.identities:
             self._calls.interrupt()
 
