@@ -1,7 +1,7 @@
-"""Observes what a call uses besides its code and arguments, and checks whether that has changed.
+"""Tracks the files and other outside inputs of a call, so that `resume=` notices changes to them.
 
-Such an input has a name and a state, which is usually a digest. A file's name is its path, relative
-if it is in the working folder. Any other name begins with a kind, such as "variable".
+Each input has a name and a state, which is usually a digest. A file's name is its path, relative if
+it is in the working folder. Other names begin with the kind of input, such as "variable".
 """
 
 from __future__ import annotations
@@ -48,11 +48,11 @@ _SESSION_VARIABLE = re.compile(
 class CallInputs:
     """Records the files, environment variables and other inputs that one call uses, for `resume=`.
 
-    It also checks whether those of a saved result have changed. Callers hold `folder.lock`. `files`
-    is the snapshot of the shared files that donors get, or None with `local=True`.
+    It also checks whether the inputs of a saved result have changed. Callers hold `folder.lock`.
+    `files` is the snapshot of the shared files that donors get, or None with `local=True`.
 
-    A local process has the environment that the script had when the process started. That is either
-    when its pool was created or when a call was made, so `environments` has both.
+    `environments` has `os.environ` as it was when the pool was created and when the call was made,
+    since a local worker may have started at either time.
     """
 
     def __init__(
@@ -68,9 +68,10 @@ class CallInputs:
         self.is_donated = False
 
     def begin_in(self, process: str) -> None:
-        """Notes which local process runs the call, since the call may depend on what that has read.
+        """Records which local worker runs the call, since it may have cached earlier reads.
 
-        The process's open databases, and the libraries in the call's arguments, become inputs too.
+        The worker's open databases, and the libraries that the call's arguments come from, are
+        recorded as inputs of the call.
         """
         self._process = process
         self._logs |= {process, process + _TESTS_LOG_SUFFIX}
@@ -97,31 +98,32 @@ class CallInputs:
             self._add(kind, name)
 
     def assume_shared_inputs(self, workspace: Workspace) -> None:
-        """Counts all shared files outside the outputs as read by the call's process.
+        """Records every shared file outside `outputs=` as read by the call's worker process.
 
-        This is for a process that reads files in a way that cannot be observed.
+        This is the fallback for a process that reads files in a way that Lull cannot observe.
         """
         paths = (path for path in workspace.versions if not workspace.is_output(path))
         self._assume(self._process, self._file_states(paths))
 
     def note_donated(self, job: str, effects: Effects, workspace: Workspace) -> None:
-        """Records what a donor has read for a call with `local=True`.
+        """Records the files that a donor has read while running a call of a `local=True` pool.
 
-        The files must still be as the donor has seen them.
+        It digests this machine's copies, so they must not have changed since the donor got them.
         """
         reader, self.is_donated = self._folder.read_log_of(job), True
         # We do not see every call of a donor, so it may have cached any shared file.
         self._assume(reader, self._file_states(workspace.versions))
         for paths, suffix in ((effects.read, ""), (effects.missing, ""), (effects.listed, "/")):
             for path in real_paths_of(paths, workspace).values():
-                # A donor must not have us read other files.
+                # A donor must not be able to make us read files that are not shared.
                 if path in workspace.versions or not os.path.isfile(path):
                     self._note_read(reader, path + suffix)
 
     def note_snapshot(self, job: str, effects: Effects, files: FileState) -> None:
-        """Records what a donor has used in the output folders, for a call without `local=True`.
+        """Records which paths under `outputs=` a donor has read, listed or found missing.
 
-        The other shared files need no record: if they change, the saved result is not found.
+        This is for calls without `local=True`. The other shared files need no record, since their
+        digests are part of the key under which the result is saved.
         """
         reader, self.is_donated = self._folder.read_log_of(job), True
         workspace, name_of = files.workspace, self._ledger.name_of
@@ -144,9 +146,9 @@ class CallInputs:
                 self._log(reader, [(name, self._cached_state(name))])
 
     def read_logs(self) -> list[tuple[str, int]]:
-        """Returns the logs of what the call's process has read so far, each as a name and a length.
+        """Returns the name and current length of each log of inputs that the call's worker keeps.
 
-        The call may have used any of that through a cache.
+        The call may depend on any input in those logs, because the worker may have cached it.
         """
         lengths = self._folder.logs.lengths
         return [(log, lengths[log]) for log in sorted(self._logs) if lengths[log]]
@@ -154,7 +156,7 @@ class CallInputs:
     def note_database_writes(self) -> str:
         """Records the SQLite tables that a local call has changed.
 
-        Returns one of the call's databases that calls write to, or "".
+        Returns the path of a database that this call has used and any call has written to, or "".
         """
         databases, reads = self._folder.databases, self._trace.reads
         for kind, file in map(_split_input, reads):
@@ -163,16 +165,19 @@ class CallInputs:
         return self.written_database(reads)
 
     def written_database(self, reads: Iterable[str]) -> str:
-        """Returns the first database among these inputs that calls write to, or ""."""
+        """Returns the first SQLite database in `reads` that any call has written to, or "".
+
+        `reads` has the names of a call's inputs.
+        """
         files = (name for kind, name in map(_split_input, reads) if kind == "database")
         return next(filter(self._folder.databases.has_outputs, files), "")
 
     def change_since(self, record: ResultRecord, is_exact: bool, of_tests: bool = False) -> str:
-        """Describes an input that has changed since a result was saved, or returns "".
+        """Describes an input that has changed since the result `record` was saved, or returns "".
 
-        With `of_tests` it checks only tests of files, such as `os.path.exists`, and otherwise only
-        the other inputs. Unless `is_exact` is set, it ignores what was written by an earlier run's
-        calls that this run has yet to reach.
+        With `of_tests`, it compares only what calls such as `os.path.exists` and `os.stat` found,
+        and otherwise only the other inputs. Unless `is_exact` is set, it ignores an earlier run's
+        writes by calls that this run has not reached yet.
         """
         call = self._trace.call
         snapshot = self._files if record.changes is None else None
@@ -188,7 +193,10 @@ class CallInputs:
         return changed and _INPUT_LABELS[kind].format(name)
 
     def has_new_content(self, record: ResultRecord, is_exact: bool) -> bool:
-        """Whether a file that the saved call read has new content, which makes this a new call."""
+        """Whether a file that was read for the saved result `record` now has other content.
+
+        If so, running the call again counts as a new call, which may append to files again.
+        """
         return any(
             not self._holds(self._files, is_exact, True, name, state)
             for name, state in record.reads.items()
@@ -198,10 +206,10 @@ class CallInputs:
     def _holds(
         self, snapshot: FileState | None, is_exact: bool, is_cached: bool, entry: str, state: str
     ) -> bool:
-        """Whether an input, such as a file, counts as unchanged since it had the digest `state`.
+        """Whether the input named `entry`, such as a file, still matches the digest `state`.
 
-        `entry` is the input's name. `is_cached` means that the call may have used it through a
-        cache of its process.
+        `is_cached` means that the worker has read the input, but perhaps for another call. Unless
+        `is_exact` is set, an earlier run's writes by calls not yet reached in this run are ignored.
         """
         (kind, name), ledger, trace = _split_input(entry), self._ledger, self._trace
         if kind == "database":
@@ -215,8 +223,8 @@ class CallInputs:
             return True
         if is_exact and not (is_cached and name.endswith("/")):
             return ledger.state_of(name) == state
-        # The other calls of its stage write in any order. Their outputs do not count as inputs that
-        # this call has got through a cache.
+        # Calls with the same code and options write in any order, so their outputs do not count as
+        # inputs that this call may have used from a cache.
         return ledger.could_read(name, state, trace, includes_own=is_cached)
 
     def _state_of(self, entry: str) -> str:
@@ -245,16 +253,19 @@ class CallInputs:
         return ((file, self._ledger.state_of(file)) for file in map(self._ledger.name_of, paths))
 
     def _cached_state(self, file: str) -> str:
-        """Returns the digest to log for a file or a listing that later calls may find cached.
+        """Returns the digest to record for a file or folder in a worker's log of what it has read.
 
-        A listing omits the calls' outputs.
+        For a folder, the digest covers the names in it, except those of files that calls created.
         """
         if file.endswith("/"):
             return self._ledger.listing_without_outputs(file, self._trace, includes_own=True)
         return self._trace.reads[file]
 
     def _is_input_variable(self, variable: str) -> bool:
-        """Whether an environment variable counts as an input of the call."""
+        """Whether a change to an environment variable should invalidate the call's saved result.
+
+        Variables that differ in each terminal, such as `PWD`, count only if the script names them.
+        """
         is_mentioned = variable in self._trace.call.code.variables
         return is_mentioned or not _SESSION_VARIABLE.fullmatch(variable)
 
@@ -277,7 +288,10 @@ class CallInputs:
             self._log(self._process + _TESTS_LOG_SUFFIX * (kind in _FILE_TESTS), [(entry, state)])
 
     def _assume(self, log: str, reads: Iterable[tuple[str, str]]) -> None:
-        """Adds inputs that a process may have read unobserved to its log of reads, only once."""
+        """Adds inputs that a worker may have read without Lull's noticing to its log of inputs.
+
+        They are added only the first time that this is called for the log.
+        """
         self._log(log, () if log in self._folder.assumed else reads)
         self._folder.assumed.add(log)
 

@@ -15,10 +15,10 @@ _LIMIT_UNITS = (1, 1000, 60_000, 3_600_000, 2**20, 2**30)
 
 
 def command_label(journal: Journal, limits: Mapping[str, object]) -> str:
-    """Returns a label for this run's command line, and saves it in the `resume=` folder.
+    """Returns a label that identifies this run's command line, and saves it for `resume=`.
 
-    Results that drew unseeded random numbers are reused only by runs with the same label. An
-    argument that only sets one of the job's `limits`, such as a timeout, does not change it.
+    A result that drew unseeded random numbers is reused only by runs with the same label. The label
+    stays the same if an argument changes only one of the job's `limits`, such as a timeout.
     """
     # A notebook's arguments are those of its kernel, and differ after each restart.
     is_script = hasattr(sys.modules["__main__"], "__file__")

@@ -1,8 +1,8 @@
 """Digests SQLite databases table by table, since one database may hold both inputs and results.
 
-Only SQLite itself may open a database. Its files can change while its content does not, as at a
-checkpoint of the write-ahead log, and closing one would drop the locks of the script's own
-connections.
+The database files are never read directly, for two reasons. Their bytes can change while the data
+does not, as when SQLite merges its write-ahead log. And closing such a file would release the locks
+of the script's own connections.
 """
 
 from __future__ import annotations
@@ -41,7 +41,10 @@ class Databases:
         self._journal, self._ledger = journal, ledger
         self._digests: dict[str, tuple[object, dict[str, str]]] = {}
         self.opened_in: dict[str, list[str]] = collections.defaultdict(list)
-        """The databases that each process opened last. Connections may stay open between calls."""
+        """Maps each worker process to the databases that it has opened most recently.
+
+        A connection may stay open, so the worker's later calls may use those databases too.
+        """
 
     def note_opened(self, process: str, file: str) -> None:
         others = [one for one in self.opened_in[process] if one != file]
@@ -51,7 +54,10 @@ class Databases:
         return json.dumps(self._tables(file), sort_keys=True)
 
     def changed_tables(self, file: str, state: str) -> set[str]:
-        """Returns the input tables that differ from `state`, an earlier result of `state_of`."""
+        """Returns the tables that have changed since `state_of` returned `state` for a database.
+
+        Tables that calls write to are left out.
+        """
         differences = json.loads(state).items() ^ self._tables(file).items()
         return {table for table, _ in differences}.difference(self._outputs(file)[1])
 
@@ -59,9 +65,9 @@ class Databases:
         return bool(self._outputs(file)[1])
 
     def note_writes(self, file: str, state: str) -> None:
-        """Marks as outputs the tables that have changed since a call found the database in `state`.
+        """Records the tables that a call has changed as outputs, which are not checked as inputs.
 
-        The call must have ended.
+        `state` is the database's state when the call began to use it. The call must have ended.
         """
         if changed := self.changed_tables(file, state) - {_GENERATION, _UNREADABLE}:
             generation, tables = self._outputs(file)
@@ -72,9 +78,10 @@ class Databases:
             self._journal.put(_filled_key(file), filled)
 
     def _outputs(self, file: str) -> tuple[int, list[str]]:
-        """Returns how often a database was reset, and the names of the tables that calls write.
+        """Returns how often a database has been reset, and the tables that calls write to.
 
-        Deleting the file counts as a reset, so that the calls run and write their rows again.
+        A reset means that the user has deleted the file or emptied such a table. It invalidates the
+        saved results, so that the calls run and write their rows again.
         """
         generation, tables = self._journal.get(_outputs_key(file)) or (0, [])
         if tables and not os.path.exists(self._ledger.path_of(file)):
@@ -83,9 +90,10 @@ class Databases:
         return generation, tables
 
     def _tables(self, file: str) -> dict[str, str]:
-        """Returns a digest of each table by name, and under "" how often the database was reset.
+        """Maps the name of each table in a database to a digest of its schema and rows.
 
-        For a table that calls write to, it says only whether there are rows.
+        For a table that calls write to, the value says only whether it has rows. The key "" holds
+        the number of times that the user has deleted the database or emptied such a table.
         """
         path, (generation, outputs) = self._ledger.path_of(file), self._outputs(file)
         version = _file_version(path), _file_version(f"{path}-wal")
@@ -98,10 +106,10 @@ class Databases:
         return {_GENERATION: str(generation), **known[1]}
 
     def _reset_if_emptied(self, file: str, found: dict[str, str]) -> bool:
-        """Counts a database as reset if an output table was emptied, and returns whether it was.
+        """Detects that the user has emptied a table that calls write to, and returns True if so.
 
-        A reset makes the calls run again, as deleting the file does. But if other such tables keep
-        their rows, the calls are refused.
+        That invalidates the saved results, as deleting the database does, so the calls run again.
+        But if other tables still hold rows that calls wrote, the calls raise an error instead.
         """
         filled = self._journal.get(_filled_key(file)) or []
         left = [table for table in filled if found.get(table) == _HAS_ROWS]
@@ -113,7 +121,7 @@ class Databases:
 
 
 def _filled_key(file: str) -> str:
-    """Returns the key under which `resume=` lists a database's output tables that last had rows."""
+    """Returns the storage key for the list of a database's tables that calls have put rows in."""
     return f"filled:{digest_of(file)}"
 
 

@@ -10,9 +10,10 @@ from lull._resume.identity import CallIdentity
 
 
 class FileChange(NamedTuple):
-    """One call's write to one file, which `resume=` logs to undo, redo or refuse to repeat it.
+    """A log record of one call's write to one file.
 
-    It is saved on disk as a list of its fields.
+    `resume=` uses it to undo the write, to redo it, or to keep it from happening twice. It is saved
+    on disk as a list of its fields.
     """
 
     id: str
@@ -23,28 +24,35 @@ class FileChange(NamedTuple):
     context: str
     place: str
     is_lasting: bool
-    """Whether it is an append or an update in place, which must not happen twice."""
+    """Whether the write is an append or an update in place, which must not happen twice."""
     before: str
     start: int | None
-    """The offset at which an append begins, or None if the file is replaced.
+    """The file offset at which an append begins, or None if the write replaces the file.
 
-    Up to `end`, the file may also have the lines of concurrent calls.
+    The bytes from `start` to `end` may include some that concurrent calls have appended.
     """
     end: int = 0
     after: str | None = None
-    """The digest of the file's new content, or of the appended bytes. None until the call ends."""
-    commit: str = ""
-    """The key of the call's saved result. Saving that makes all its writes final at once."""
-    turn: str | None = None
-    """The script's loop iteration that the writing call belongs to, such as "replicate=2".
+    """The digest of the file's new content, or of the appended bytes.
 
-    It is None in records of Lull 0.5.0, which did not note it.
+    It is None until the writing call has ended.
+    """
+    commit: str = ""
+    """The key under which the writing call's result is saved.
+
+    Saving the result commits all of the call's writes at once, as in a transaction.
+    """
+    turn: str | None = None
+    """The iteration of the script's loop in which the write was made, such as "replicate=2".
+
+    It is None in records of Lull 0.5.0, which did not store it.
     """
     code: str = ""
     is_planned: bool = False
-    """Whether Lull makes this write from a donor's result, as opposed to a local call making it.
+    """Whether Lull writes the file on behalf of a donor, rather than a local call writing it.
 
-    Such a write is final at once, since the next run can complete it from the saved result.
+    Such a write is never rolled back. If it is interrupted, the next run completes it from the
+    donor's saved result.
     """
 
 
@@ -54,12 +62,16 @@ class CallTrace:
 
     call: CallIdentity
     contexts: tuple[str, ...]
-    """Digests of the call's code, variables, packages and options, under which results are saved.
+    """Digests of the call's code, variables, packages and options, which prefix its result's key.
 
-    Donors and local processes each have one. New results go under the first.
+    There can be two, one for running on a donor and one for running locally. Saved results are
+    looked up under both, and a new one is saved under the first.
     """
     place: str
-    """A digest of the call's arguments and its number among equal calls, but not of its seeds."""
+    """A digest that identifies the call among those of its function, regardless of random seeds.
+
+    It covers the arguments, and how many calls with the same arguments came before.
+    """
     is_cancelled: Callable[[], bool]
     is_local: bool
     keys: Collection[str] = ()
@@ -67,7 +79,7 @@ class CallTrace:
     reads: dict[str, str] = dataclasses.field(default_factory=dict)
     changes: dict[str, FileChange] = dataclasses.field(default_factory=dict)
     contended: set[str] = dataclasses.field(default_factory=set)
-    """The files that another call wrote at the same time."""
+    """The files that both this call and another one wrote to while they ran at the same time."""
 
     @property
     def context(self) -> str:

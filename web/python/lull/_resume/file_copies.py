@@ -1,4 +1,4 @@
-"""Keeps versions of the user's files by their content, to undo and to redo what calls wrote."""
+"""Keeps backups of the user's files, so that `resume=` can undo and redo what calls wrote."""
 
 from __future__ import annotations
 
@@ -74,7 +74,10 @@ class FileCopies:
         return state in (ABSENT, path_state(path)) or path_state(str(self.folder / state)) == state
 
     def restore(self, path: str, state: str) -> None:
-        """Gives a file its earlier content with the digest `state`, after backing the file up."""
+        """Restores a file from the backup whose digest is `state`, or deletes it for `ABSENT`.
+
+        The file's current content is backed up first.
+        """
         if (present := self.keep(path)) == state:
             return
         if state != ABSENT:
@@ -86,7 +89,7 @@ class FileCopies:
 
 
 def _copy_atomically(source: pathlib.Path, target: pathlib.Path) -> None:
-    # After a kill, the next run takes the same name, and so leaves nothing behind.
+    # The name is fixed, so if this process is killed, the next run overwrites the leftover file.
     temporary = target.with_name(f".lull-{digest_of(target.name)}")
     target.parent.mkdir(parents=True, exist_ok=True)
     try:

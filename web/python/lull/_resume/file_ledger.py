@@ -1,11 +1,11 @@
-"""Logs each change that a call makes to the user's files before it happens, for `resume=`.
+"""Keeps a write-ahead log of the changes that calls make to the user's files, for `resume=`.
 
-A change is "lasting" if it is an append or an update in place, which must not happen twice. It is
-"ahead" if an earlier attempt made it, and this run has not reached its call yet. A call that would
-see or repeat a lasting change that is ahead is refused.
+In this module, a change is "lasting" if it is an append or an update in place, which must not
+happen twice. It is "ahead" if an earlier run made it, in a call that this run has not reached yet.
+A call raises an error if it would read or repeat a change that is both lasting and ahead.
 
-A saved result stays valid despite a change that is ahead. The exception is a change by a run that
-had not yet begun the calls of the result's code, such as a run of another script.
+A change that is ahead does not invalidate a saved result, provided that the run which made it had
+already started calling that result's code. So a change by another script does invalidate it.
 """
 
 from __future__ import annotations
@@ -53,14 +53,18 @@ class FileLedger:
         self.lock, self.running = InterruptSafeCondition(), set[CallTrace]()
         self._by_file: dict[str, dict[str, FileChange]] = collections.defaultdict(dict)
         self._lasting: dict[tuple[str, str], dict[str, list[FileChange]]] = {}
-        """The appends and updates in place, by function name and code version, then by call.
+        """An index of the appends and in-place updates that calls have made to files.
 
-        This index keeps the changes that `_forget` has removed from `_by_file`.
+        The outer key is a function's name with a digest of its code, variables and options. The
+        inner key identifies the call. Unlike `_by_file`, it keeps changes after `_forget`.
         """
         contexts = filter(CONTEXT_KEY.fullmatch, journal.keys(""))
         self._last_runs = {context: journal.position(context)[0] for context in contexts}
         self._cleared_contexts: set[str] = set()
-        """The digests of the code versions known not to be edits of an unfinished run's code."""
+        """Digests of the versions of code and options that have passed `refuse_repetition`.
+
+        Their later calls skip the search for appends that another version of the function made.
+        """
         self._uncommitted: list[FileChange] = []
         self._edited_after_append: set[str] = set()
         self._remove_partial_files = functools.cache(
@@ -109,9 +113,9 @@ class FileLedger:
             self.lock.wait_for(lambda: not any(trace.is_cancelled() for trace in self.running))
 
     def recover(self) -> None:
-        """Undoes the writes of calls that were killed while running, or raises if that is unsafe.
+        """Rolls back the file writes of calls that were killed before they finished.
 
-        Anyone may have written to those files since.
+        It raises if that is unsafe, since another program may have written to the files meanwhile.
         """
         for change in self._uncommitted:
             self._remove_partial_files(os.path.dirname(self.path_of(change.file)))
@@ -129,30 +133,36 @@ class FileLedger:
         return bool(self._by_file.get(file))
 
     def note_stage(self, trace: CallTrace) -> None:
-        """Records that this run has begun the calls of this code, with these variables and options.
+        """Records that this run has started making calls with this call's code and options.
 
-        Files that the run writes afterwards then do not invalidate those calls' saved results.
+        Files that the run writes from now on do not invalidate the saved results of those calls.
         """
         if (key := _begun_key(self._journal.writer, trace.context)) not in self._journal:
             self._journal.put(key, True)
 
     def is_appended_to(self, file: str, trace: CallTrace) -> bool:
-        """Whether calls append to the file, in a way that leaves this call's saved result valid."""
+        """Whether any call has appended to the file without invalidating this call's saved result.
+
+        `_ignorable_changes` decides which writes are harmless.
+        """
         changes = self._ignorable_changes(file, trace, includes_own=True)
         return any(change.start is not None for change in changes)
 
     def is_output(self, file: str, trace: CallTrace) -> bool:
-        """Whether calls write to the file, in a way that leaves this call's saved result valid."""
+        """Whether any call has written to the file without invalidating this call's saved result.
+
+        `_ignorable_changes` decides which writes are harmless.
+        """
         return any(self._ignorable_changes(file, trace, includes_own=True))
 
     def has_lasting_change(self, trace: CallTrace) -> bool:
         return any(one.id in self._by_file[one.file] for one in self._lasting_changes_of(trace))
 
     def could_read(self, file: str, state: str, trace: CallTrace, includes_own: bool) -> bool:
-        """Whether the file would have the digest `state` without an earlier attempt's writes.
+        """Whether a file has the digest `state` now, or had it before writes that can be ignored.
 
-        That means the writes of calls that this run has yet to reach. With `includes_own`, all
-        writes by calls with this call's code, variables and options are ignored too.
+        Those are an earlier run's writes by calls that this run has not reached yet. With
+        `includes_own`, they are also all writes by calls with the same code and options as `trace`.
         """
         if (present := self.state_of(file)) == state:
             return True
@@ -173,10 +183,10 @@ class FileLedger:
         return bool(due)
 
     def listing_without_outputs(self, folder: str, trace: CallTrace, includes_own: bool) -> str:
-        """Digests a folder's listing, without files made by calls that this run has yet to reach.
+        """Digests the names in a folder, leaving out files that an earlier run's calls created.
 
-        With `includes_own`, it also omits all files that were created by calls with this call's
-        code, variables and options.
+        That applies only to calls that this run has not reached yet. With `includes_own`, it also
+        omits all files that were created by calls with the same code and options as `trace`.
         """
 
         def is_input(name: str) -> bool:
@@ -190,7 +200,7 @@ class FileLedger:
         return ABSENT
 
     def can_redo(self, file: str, id: str) -> bool:
-        """Whether a saved change is still in the file, or can be restored from a backup."""
+        """Whether a logged write is still present in the file, or can be restored from a backup."""
         self._forget_lost_appends(file)
         if (change := self._by_file[file].get(id)) is None:
             return False
@@ -199,9 +209,9 @@ class FileLedger:
         return digest_of(read_range(self.path_of(file), change.start, change.end)) == change.after
 
     def redo(self, file: str, id: str, call: CallIdentity) -> None:
-        """Restores a file that a reused call wrote, and notes that this run has reached that write.
+        """Restores the content that a call wrote to a file, when its saved result is reused.
 
-        An append is not made again.
+        It also records that this run has reached that write. An append is not repeated.
         """
         self._reached[id] = call
         if (change := self._by_file[file][id]).start is None:
@@ -210,10 +220,10 @@ class FileLedger:
     def refuse_repetition(
         self, trace: CallTrace, reason: str = "", is_redrawn: bool = False
     ) -> None:
-        """Raises if a call that is about to run would repeat an append or an update in place.
+        """Raises if running a call would repeat its earlier append to a file or update in place.
 
-        `is_redrawn` means that the call drew unseeded random numbers in a run with another command
-        line.
+        `reason` tells the user why the call has to run. `is_redrawn` means that it must draw new
+        random numbers, because it is unseeded and the command line has changed.
         """
         for change in (*self._lasting_changes_of(trace), *self._changes_under_other_keys(trace)):
             if self._would_repeat(trace, change, is_redrawn):
@@ -221,7 +231,10 @@ class FileLedger:
         self._cleared_contexts.add(trace.context)
 
     def repetition_error(self, name: str, author: str, file: str, reason: str) -> LullError:
-        """Returns the error for a call that has to run, although `file` is already changed."""
+        """Returns the error for a call that must run again but would change `file` a second time.
+
+        `name` is the call's function, and `author` says who made the first change.
+        """
         because = f", because {reason}" if reason else ""
         return LullError(
             printable(
@@ -235,8 +248,9 @@ class FileLedger:
     def note_read(self, trace: CallTrace, file: str) -> None:
         """Records the digest of a file that a call reads.
 
-        Raises if the file shows an unfinished run's append or update in place, whose call this run
-        has yet to reach.
+        It raises if an interrupted run has already appended to the file or updated it in place, in
+        a call that this run has not reached yet. The reading call would then see data that should
+        not exist yet.
         """
         if file not in trace.reads and file not in trace.changes:
             state = self.state_of(file)
@@ -269,9 +283,10 @@ class FileLedger:
     def plan(
         self, trace: CallTrace, key: str, author: str, path: str, position: int | None = None
     ) -> FileChange:
-        """Returns the record to log for a write that a donor's result asks for.
+        """Creates the log record for a file that Lull is about to write on behalf of a donor.
 
-        Its id is the same whenever the result is reused, so that a second write is recognised.
+        The record's id is the same each time that the donor's result is reused, so that a repeated
+        write is recognised.
         """
         self._forget_lost_appends(file := self.name_of(path))
         change = self._new_change(trace, digest_of(author, file, position), file)
@@ -279,7 +294,10 @@ class FileLedger:
         return change._replace(commit=key, is_planned=True)
 
     def log_replacement(self, change: FileChange, data: bytes | None, is_update: bool) -> None:
-        """Logs that a donor's result will replace a file, or create a folder if `data` is None."""
+        """Logs that Lull is about to replace a file with `data`, which a donor has written.
+
+        If `data` is None, a folder is about to be created instead.
+        """
         self._remove_partial_files(os.path.dirname(self.path_of(change.file)))
         after = FOLDER_ENTRY if data is None else content_digest(data)
         known = self._by_file[change.file].get(change.id)
@@ -289,7 +307,10 @@ class FileLedger:
             self._log(change._replace(is_lasting=is_update, before=before, after=after))
 
     def log_append(self, change: FileChange, data: bytes, former_start: int | None) -> bytes:
-        """Logs that a donor's result will append `data`. Returns the part that the file lacks."""
+        """Logs that Lull is about to append a donor's `data` to a file.
+
+        Returns the bytes still to be written, since an earlier run may have appended some or all.
+        """
         path, known = self.path_of(change.file), self._by_file[change.file].get(change.id)
         start = known.start if known else None if change.id in self._journal else former_start
         present = b"" if start is None else read_range(path, start, start + len(data))
@@ -309,9 +330,10 @@ class FileLedger:
         return data[len(present) :]
 
     def commit(self, trace: CallTrace, key: str) -> list[FileChange]:
-        """Logs what a local call has left in the files that it wrote, and returns the real changes.
+        """Logs the final state of each file that a local call wrote, and returns the log records.
 
-        They become final once the call's result is saved under `key`.
+        It drops the records of appends, updates and new files that left no difference. The writes
+        count as committed once the call's result is saved under `key`.
         """
         done = []
         for file, change in trace.changes.items():
@@ -357,7 +379,12 @@ class FileLedger:
     def _ignorable_changes(
         self, file: str, trace: CallTrace, includes_own: bool
     ) -> Iterator[FileChange]:
-        """Yields the changes to a file that do not invalidate the call's saved result."""
+        """Yields the logged writes to a file that do not invalidate the call's saved result.
+
+        Those are writes by calls that this run has not reached yet, if their run had already
+        started calling this call's code. With `includes_own`, they are also all writes by calls
+        with the same code and options.
+        """
         for change in self._by_file.get(file, {}).values():
             if change.context in trace.contexts:
                 if includes_own or self._is_ahead(change):
@@ -366,9 +393,9 @@ class FileLedger:
                 yield change
 
     def _follows(self, change: FileChange, trace: CallTrace) -> bool:
-        """Whether the run that made a change had already begun calls with this call's code by then.
+        """Whether a file was changed after the same run had started calling the code of `trace`.
 
-        Lull 0.5.0 did not note that, so its changes pass.
+        It is always true for changes that Lull 0.5.0 logged, since it did not record the order.
         """
         journal, keys = self._journal, [_begun_key(change.run, one) for one in trace.contexts]
         return change.turn is None or any(
@@ -382,11 +409,15 @@ class FileLedger:
         return [change for one in places for change in one.get(trace.place, ())]
 
     def _changes_under_other_keys(self, trace: CallTrace) -> Iterator[FileChange]:
-        """Yields appends and updates that this call may have made before an edit or upgrade."""
+        """Yields the appends and in-place updates that may be this call's, under an old identity.
+
+        A call is identified differently after the user edits the code or upgrades Lull.
+        """
         call, is_cleared = trace.call, trace.context in self._cleared_contexts
         if is_cleared and not call.was_ambiguous:
             return
-        # What that run did in other contexts belongs to its other stages.
+        # If a run has used this version of the code, its writes under other versions belong to
+        # other calls. So only later runs matter.
         last_run = self._last_runs.get(trace.context, "")
         for (function, context), places in self._lasting.items():
             changes = (one for place in places.values() for one in place)
@@ -430,9 +461,9 @@ class FileLedger:
         self._journal.put(change.id, None)
 
     def _forget_lost_appends(self, file: str) -> None:
-        """Forgets the appends that a file has lost by being truncated or deleted.
+        """Removes from the log the appends that are gone because the file was truncated or deleted.
 
-        This must happen before the file grows again, or other lines could pass for them.
+        This must run before the file grows again, or new lines could be mistaken for those appends.
         """
         if (size := size_or_zero(self.path_of(file))) < self._appended_sizes[file]:
             self._appended_sizes[file] = size
@@ -458,8 +489,8 @@ class FileLedger:
         return self.state_of(change.file) == change.before
 
     def _is_ahead(self, change: FileChange) -> bool:
-        """Whether this run has yet to reach the call that made the change, or is to retry it."""
-        # Rewinding a call uses up its `undo`.
+        """Whether a logged write belongs to a call that this run has yet to make, or to retry."""
+        # A call's `undo` list is emptied when the call is reset for a retry.
         return not (change.id in self._reached and self._reached[change.id].undo)
 
     def _is_of_unfinished_run(self, change: FileChange) -> bool:
@@ -467,7 +498,10 @@ class FileLedger:
         return finished not in journal or journal.position(finished)[0] < change.run
 
     def _refuse_if_in_effect(self, change: FileChange, name: str, reason: str) -> None:
-        """Raises if a file still shows a change by a call that this run has yet to reach."""
+        """Raises if a logged write is still in its file, and this run has yet to reach its call.
+
+        Running the function `name` would then repeat that write, or see it too early.
+        """
         self._forget_lost_appends(file := change.file)
         if not self._is_ahead(change) or change.id not in self._by_file[file]:
             return

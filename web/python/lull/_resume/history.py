@@ -1,4 +1,4 @@
-"""Compares calls with those of the last run, to say why they run again."""
+"""Compares calls with those of the last run, to tell the user why `resume=` runs them again."""
 
 from __future__ import annotations
 
@@ -24,9 +24,9 @@ _LOOP_VARIABLE = re.compile(r"\w+=")
 
 
 class StageRecord(NamedTuple):
-    """Describes a function's calls with one version of its code, variables, packages and options.
+    """A summary of the code, variables, packages and options that a function was called with.
 
-    It is saved, so that the next run can tell the user what has changed.
+    `resume=` saves it, so that the next run can tell the user what has changed.
     """
 
     run: str
@@ -35,9 +35,11 @@ class StageRecord(NamedTuple):
     code: str
     context: str
     causes: list[dict[str, str]]
-    """Groups of digests of what may change, each under a name for notices, such as "a variable".
+    """Digests of everything whose change makes the calls run again, by labels for the user.
 
-    A difference in one group also changes the later ones, so only the first is reported.
+    There are three dictionaries: the parts of the code and options, their overall digest, and the
+    first call's arguments. A change in one can alter the later ones too, so only the first that
+    differs is reported.
     """
     seeds: dict[str, str]
 
@@ -58,14 +60,14 @@ class RunHistory:
     def __init__(self, journal: Journal, command: str) -> None:
         self._journal, self._command = journal, command
         self._contexts: dict[str, dict[str, CallIdentity]] = collections.defaultdict(dict)
-        """By function name, the first call with each version of its code, variables and options."""
+        """Maps a function's name and a digest of its code and options to the first such call."""
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
         self._drawing_turns: dict[str, set[object]] = {}
         self._is_first_stage = any(
             map(RESULT_KEY.match, journal.keys("") + journal.untrusted.keys(""))
         )
-        """Whether the folder has an earlier run's results, and this run has looked up no call."""
+        """Whether the folder has an earlier run's results, and this run has not made a call yet."""
         atexit.register(self.finish)
 
     def changes(
@@ -75,11 +77,12 @@ class RunHistory:
         ingredients: dict[str, str],
         drawn: set[str],
     ) -> list[str]:
-        """Names what has changed since the last run, to explain why a call has no saved result.
+        """Lists what has changed since the last run, to explain why a call has no saved result.
 
-        `contexts` are the call's overall digests of code, variables, packages and options.
-        `ingredients` has the parts of the first, by names such as "an option". A new seed is named
-        only for the kinds of random generator in `drawn`, which saved calls have used.
+        Each of `contexts` is a digest of the call's code, variables, packages and options.
+        `ingredients` has the separate digests behind `contexts[0]`, by labels such as "an option".
+        A changed seed is listed only if its generator is in `drawn`, the ones that saved calls
+        used.
         """
         commands = {self._journal.get(_command_key(call, context)) for context in contexts}
         if commands - {None, self._command}:
@@ -127,10 +130,10 @@ class RunHistory:
         self._journal.put(_command_key(call, context), self._command)
 
     def announce_replay(self, call: CallIdentity, context: str, record: ResultRecord) -> None:
-        """Tells the user that saved results are reused.
+        """Tells the user that `resume=` is reusing saved results.
 
-        Raises if the result would repeat the random numbers of another iteration of the script's
-        loop.
+        If the result drew its random numbers in another iteration of the script's loop, this warns.
+        It raises instead if the current iteration may be a new one, which needs new numbers.
         """
         self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
         if record.is_unseeded and record.drawn_in is not None:
@@ -188,9 +191,10 @@ class RunHistory:
         return StageRecord(*run, call.code.digest, context, causes, seeds)
 
     def _may_be_replicate(self, call: CallIdentity, context: str, record: ResultRecord) -> bool:
-        """Whether the call may be a new iteration of a loop, which must not reuse the saved draws.
+        """Whether the call may be in a new iteration of a loop, and so needs new random numbers.
 
-        A retry is not, nor is a call in an edited loop, or in an iteration that has saved draws.
+        `record` is a saved result from another iteration. This is normally false for a retry, for a
+        loop whose variables were edited, and for an iteration that has saved random results.
         """
         journal, turn, former = self._journal, call.turn, str(record.drawn_in)
         if round_key(call, former) in journal:
@@ -211,7 +215,10 @@ def stage_key(function: str, number: int) -> str:
 
 
 def _command_key(call: CallIdentity, context: str) -> str:
-    """Returns the key that stores the last command line in which the call drew without a seed."""
+    """Returns the storage key that records with which command line the call last ran.
+
+    The record exists only if the call has drawn from a random generator that had no seed.
+    """
     return f"unseeded:{digest_of(context, call.arguments, call.turn)}"
 
 

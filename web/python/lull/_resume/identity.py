@@ -1,4 +1,4 @@
-"""Describes a call in a way that depends neither on the process nor on the calls before it."""
+"""Identifies a call in the same way in every run, so that `resume=` finds its saved result."""
 
 from __future__ import annotations
 
@@ -38,13 +38,13 @@ class CodeVersion(NamedTuple):
     objects: list[object]
     """The functions and classes that a result may refer to, in the same order in every run."""
     numbers: list[int | None]
-    """The number by which this run's job and its results refer to each of `objects`."""
+    """The id by which donors refer to each function or class in `objects` during this run."""
     generators: frozenset[str]
-    """The modules, "random" or "numpy.random", whose global generators the code names."""
+    """The modules, "random" or "numpy.random", whose global random generators the code uses."""
     variables: frozenset[str]
-    """The environment variables that are set, and that the script mentions."""
+    """The environment variables that are set, and whose names appear anywhere in the script."""
     own_variables: frozenset[str]
-    """The environment variables that are set, and that this code itself mentions."""
+    """The environment variables that are set, and whose names appear in the call's functions."""
     obstacle: str
     """A description of a variable that cannot be compared between runs, or "" if there is none."""
 
@@ -59,25 +59,32 @@ class CallIdentity:
     seeds: Mapping[str, object]
     """The seed of each kind of random generator that has one, by a name such as "numpy.random"."""
     loops: str
-    """The variables of the script's loops around the call, such as "replicate=2"."""
+    """The variables of the script's loops that enclose the call, as text such as "replicate=2"."""
     seed_undo: Undo
     former: FormerIdentity | None
     obstacle: str = ""
-    """Describes a value that cannot be compared between runs and so prevents reuse, or is ""."""
+    """A description of a value that cannot be compared between runs, or "" if the call has none.
+
+    The result of a call with such a value is neither saved nor reused.
+    """
     libraries: Collection[str] = ()
     """The top-level modules whose functions and classes are in the call's arguments."""
     was_ambiguous: bool = False
-    """Whether Lull 0.5.0 saved the call under another key, which it shared with different calls."""
-    occurrences: dict[str, object] = dataclasses.field(default_factory=dict)
-    """For each kind of random generator, its seed and how many equal calls with it came before.
+    """Whether Lull 0.5.0 could not tell this call's arguments from those of some other calls.
 
-    That tells equal calls apart. The entry under "" applies if the call draws nothing.
+    If so, that release saved the result under another key than the current one does.
+    """
+    occurrences: dict[str, object] = dataclasses.field(default_factory=dict)
+    """Maps each kind of random generator to its seed and the count of earlier identical calls.
+
+    The count covers calls with the same code, arguments and seed, and gives each its own saved
+    result. The entry under "" is used if the call draws no random numbers.
     """
     undo: Undo = dataclasses.field(default_factory=list)
     turn: str = ""
-    """The loop iteration that the call belongs to, such as "replicate=2".
+    """The iteration of the script's loop that the call belongs to, such as "replicate=2".
 
-    A retry takes that of the call which it repeats.
+    A retry keeps the iteration of the original call.
     """
 
     @property
@@ -87,7 +94,7 @@ class CallIdentity:
 
 
 class Arguments(NamedTuple):
-    """The digest of a call's arguments, with what else `resume=` must know to identify the call."""
+    """The digest of a call's arguments, and the facts about them that `CallIdentity` needs."""
 
     digest: str
     obstacle: str
@@ -100,7 +107,8 @@ def code_version(
 ) -> CodeVersion:
     """Digests the code and the variables that a call can reach, so that `resume=` notices edits.
 
-    `capture` lists them. `extras` has further digests to include, by names for notices.
+    `capture` lists that code and those variables. `extras` has further digests to include, each
+    under a label that is shown to the user if it changes.
     """
     job, positions = bundle.job, dict(capture.positions)
     ingredients = {"a setting of Python or a library": bundle.settings_digest(), **extras}
@@ -112,7 +120,7 @@ def code_version(
         *((f"the code of {one.references[0].__name__}", one) for one in outlines),
         *((f"the variable {one.slot.name}", one.seen) for one in capture.variables),
     ):
-        # A lone generator only seeds the call's stream.
+        # A single generator's state is left out, since it only determines the call's seed.
         states = [state for _, state in found.generators] if found.generators[1:] else None
         ingredients[name] = digest_of(ingredients.get(name), found.digest, states)
         if lacking := found.obstacle(is_local):
@@ -168,7 +176,8 @@ def _is_package(module: str) -> bool:
 def enclosing_loops() -> str:
     """Returns the variables of the script's loops around this call, as in "replicate=2".
 
-    If a script skips finished iterations, nothing else tells their unseeded calls apart.
+    If a resumed script skips its finished iterations, only these values tell an unseeded call from
+    the identical call of an earlier iteration.
     """
     found = []
     for frame, line in traceback.walk_stack(sys._getframe()):
@@ -184,7 +193,10 @@ def enclosing_loops() -> str:
 def _loop_variables(
     file: str, code: types.CodeType, line: int, at: int
 ) -> list[tuple[str, Callable[[object], object]]]:
-    """Lists the variables of the loops around a line, each with a function to describe it."""
+    """Lists the variables of the loops that enclose a line of source code.
+
+    Each name is paired with a function that reduces its value to one that is stable across runs.
+    """
     found: list[tuple[str, Callable[[object], object]]] = []
     node: Any
     running = _running_targets(code, at)
@@ -226,9 +238,10 @@ def _names_in(*nodes: ast.AST) -> list[str]:
 
 
 def _as_count(value: object) -> int | None:
-    """Returns the counter or the length that a variable in a `while` condition stands for.
+    """Reduces a variable in a `while` condition to a number that identifies the loop's iteration.
 
-    Other values, such as a deadline or the calls in flight, differ by run and are ignored.
+    An int stands for itself, and a collection for its length. Values that differ from run to run
+    give a constant: 0 for a list of pending results, and None for others such as a deadline.
     """
     if isinstance(value, (list, dict, set, collections.deque)):
         is_pending = type(next(iter(value), None)).__name__ in ("CallFuture", "AsyncResult")

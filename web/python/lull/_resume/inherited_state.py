@@ -1,6 +1,7 @@
-"""Digests the caches and library changes that a forked process inherits, but donors do not get.
+"""Digests the filled caches and modified libraries that a forked worker inherits from the script.
 
-`resume=` must compare them, as the script has read their inputs before any call was observed.
+Donors do not get this state. `resume=` must compare it between runs, since it may come from files
+that the script read before any call, when Lull was not yet tracking reads.
 """
 
 from __future__ import annotations
@@ -17,9 +18,10 @@ from lull._traces.walk import ValueWalk
 
 
 def inherited_state(bundle: Bundle, capture: Capture) -> Iterator[tuple[str, str | None]]:
-    """Yields a name and a digest for each filled `functools` cache, and for changes to libraries.
+    """Yields a label and a digest for each filled `functools` cache, and for changes to libraries.
 
-    The name is for notices. The digest is None if the value cannot be read.
+    The label is shown to the user if the digest changes. The digest is None if the value cannot be
+    read.
     """
     for cached in capture.definitions:
         if type(cached) is CACHE_WRAPPER and cached.cache_info().currsize:

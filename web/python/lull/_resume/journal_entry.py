@@ -40,7 +40,7 @@ class JournalEntry:
         self.trace = CallTrace(call, self.setting.contexts, place, is_cancelled, files is None)
         self.inputs = CallInputs(saved.folder, self.trace, saved.environments(), files)
         self.key = ""
-        """The key of the record that was found or saved last."""
+        """The storage key of the call's result, as set by the last `find` or `choose_key`."""
         self._drawn: Collection[str] = ()
 
     @property
@@ -48,7 +48,10 @@ class JournalEntry:
         return next(filter(self.key.startswith, self.trace.contexts))
 
     def find(self) -> tuple[str, int] | None:
-        """Sets `key` to the call's latest saved result, and returns where it is stored, or None."""
+        """Looks up the call's latest saved result, and sets `self.key` to its key.
+
+        Returns the name of the file that holds it and its offset there, or None if there is none.
+        """
         call, journal, sets = self.call, self._journal, self.folder.drawn_sets
         keys = {call_key(call, one, drawn) for one in self.trace.contexts for drawn in sets}
         found = [(journal.position(key), key) for key in keys if key in journal]
@@ -63,7 +66,7 @@ class JournalEntry:
         return ResultRecord(**fields) if fields else None
 
     def objection(self, record: ResultRecord) -> str:
-        """Returns why the record cannot be reused, or "" if it can."""
+        """Returns why a saved result cannot be reused for this call, or "" if it can."""
         if self.call.obstacle:
             return f"it uses {self.call.obstacle}"
         change = self._change_since(record) or self._nonfatal_change_since(record)
@@ -73,9 +76,10 @@ class JournalEntry:
         return self.inputs.has_new_content(record, self._has_skipped_ahead(record))
 
     def choose_key(self, drawn: Collection[str]) -> None:
-        """Sets the key under which `save` stores the result.
+        """Sets the key under which `save` stores the call's result.
 
-        It includes the seeds of the kinds of random generator in `drawn`, which the call has used.
+        `drawn` names the random generators that the call has used, such as "numpy.random". Their
+        seeds become part of the key.
         """
         self._drawn = self.folder.note_drawn(drawn)
         self.key = call_key(self.call, self.trace.context, self._drawn)
@@ -108,7 +112,10 @@ class JournalEntry:
         self._journal.put(self.key, None)
 
     def _has_skipped_ahead(self, record: ResultRecord) -> bool:
-        """Whether the result is from an earlier loop iteration, whose writes precede this call."""
+        """Whether the saved result is from a loop iteration that the script has already passed.
+
+        Files that were written since then count as changed inputs of this call.
+        """
         if record.turn in (None, self.call.turn):
             return False
         return record.changes is None or round_key(self.call, str(record.turn)) in self._journal
@@ -124,14 +131,14 @@ class JournalEntry:
         return self.inputs.change_since(record, self._has_skipped_ahead(record)) or next(lost, "")
 
     def _nonfatal_change_since(self, record: ResultRecord) -> str:
-        """Describes a change for which the call should run again if that is safe, or returns "".
+        """Describes a changed input that may be harmless to the saved result, or returns "".
 
-        There are two such changes. A file that the call only tested, as with `os.path.exists`, may
-        be a mere signal to stop. An input that differs from that of another loop iteration may only
-        show that this iteration is a retry.
+        There are two kinds. A file that the call only checked, as with `os.path.exists`, may just
+        be a signal to stop. And if the result is from another iteration of the script's loop, an
+        input may differ only because this iteration is a retry.
 
-        If running the call would change files twice, this warns and returns "", so the saved result
-        is reused.
+        The call normally runs again after such a change. But if it would then modify files a second
+        time, this warns and returns "", so that the saved result is reused.
         """
         is_other_turn = record.turn not in (None, self.call.turn)
         change = self.inputs.change_since(record, is_other_turn, of_tests=True) or (

@@ -1,4 +1,4 @@
-"""Identifies the items of `lull.map` for `resume=`."""
+"""Identifies each item of a `lull.map` across runs, so that `resume=` finds its saved result."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tells equal calls apart in the same way in every run."""
+"""Gives repeated identical calls sequence numbers that are the same in every run, for `resume=`."""
 
 from __future__ import annotations
 
@@ -12,19 +12,23 @@ from lull._resume.journal import Journal
 
 
 class CallNumbers:
-    """Numbers the equal calls of a run, so that each has a saved result of its own."""
+    """Numbers calls that have the same code and arguments, so that each saves its own result."""
 
     def __init__(self, journal: Journal, command: str) -> None:
         self._command = command
         self._journal, self._occurrences = journal, Occurrences()
         self._first_turns: dict[str, str] = {}
         self._retried: dict[str, list[str]] = collections.defaultdict(list)
-        """The loop iterations of interrupted or failed calls, which their retries take over."""
+        """The loop iterations of interrupted or failed calls, by digest of code and arguments.
+
+        The next identical call counts as a retry, and is assigned to that iteration.
+        """
 
     def take(self, call: CallIdentity) -> None:
-        """Gives a call its loop iteration (`turn`) and numbers among equal calls (`occurrences`).
+        """Assigns a call its loop iteration, and its sequence numbers among identical calls.
 
-        It adds to `call.undo` the steps that give them back for a retry.
+        They are stored in `call.turn` and `call.occurrences`. It appends to `call.undo` the
+        callbacks that free them for a retry.
         """
         text, take = call.text, self._occurrences.take
         call.turn = self._retried[text].pop() if self._retried.get(text) else call.loops
@@ -36,9 +40,10 @@ class CallNumbers:
             call.former = former._replace(call=f"{former.call}-{take(former.call, call.undo)}")
 
     def release(self, call: CallIdentity) -> None:
-        """Frees a failed call's numbers among equal calls. It must have changed no file.
+        """Frees a failed call's sequence numbers among identical calls, for its retry to take.
 
-        Its retry takes them, since the next run looks for the retry's result under those numbers.
+        The next run will look for the retry's result under those numbers. The failed call must not
+        have changed any file.
         """
         run_undo_steps(call.undo[1:])
         del call.undo[1:]
@@ -46,9 +51,10 @@ class CallNumbers:
             del self._first_turns[call.text]
 
     def _round_of(self, call: CallIdentity) -> object:
-        """Returns the call's loop iteration if an equal call came in an earlier one, or else None.
+        """Returns the call's loop iteration if an earlier iteration made an identical call.
 
-        A call without such a predecessor may move to another iteration and keep its saved result.
+        Otherwise it returns None, which keeps the iteration out of the result's key. The result is
+        then still found if the next run makes the call in another iteration.
         """
         first = self._first_turns.setdefault(call.text, call.turn)
         for turn, label in ((first, None), (call.turn, call.turn)):
@@ -63,6 +69,6 @@ def round_key(call: CallIdentity, turn: str) -> str:
 
 
 def run_undo_steps(steps: Undo) -> None:
-    """Runs the steps of an undo list, last first, and empties the list."""
+    """Calls the callbacks in `steps` in reverse order, and empties the list."""
     while steps:
         steps.pop()()

@@ -1,4 +1,4 @@
-"""Logs what each process has read, since its later calls may use that unseen, through a cache."""
+"""Logs the inputs that each worker has read, since its later calls may use them from a cache."""
 
 from __future__ import annotations
 
@@ -11,10 +11,11 @@ from lull._resume.journal import Journal
 
 
 class ReadLogs:
-    """The append-only logs of the inputs that each local process, or a job's donors, have read.
+    """Append-only logs of the inputs, such as files, that each local worker or donor job has read.
 
-    A later call may have used any of them through a cache. Each record is a flat list in which
-    names and digests alternate. Callers hold the `resume=` folder's lock.
+    A worker may cache what it reads, so a result depends on everything in the log up to its call.
+    Each record is a flat list of alternating names and digests. Callers hold the `resume=` folder's
+    lock.
     """
 
     def __init__(self, journal: Journal) -> None:
@@ -22,7 +23,10 @@ class ReadLogs:
         self._entries: dict[str, set[tuple[str, str]]] = collections.defaultdict(set)
         self.lengths: collections.Counter[str] = collections.Counter()
         self._confirmed: dict[str, list[CallIdentity]] = collections.defaultdict(list)
-        """For each log, the call of this run that wrote or checked each of its first records."""
+        """Tracks how many records at the start of each log are known to be up to date.
+
+        For each such record, the log's list has the call of this run that wrote or checked it.
+        """
 
     def extend(self, log: str, reads: Iterable[tuple[str, str]], call: CallIdentity) -> None:
         entries, length = self._entries[log], self.lengths[log]
@@ -36,10 +40,10 @@ class ReadLogs:
     def changed_input(
         self, log: str, length: int, call: CallIdentity, holds: Callable[[str, str], bool]
     ) -> str:
-        """Names a changed input in the first `length` records of a log, or returns "".
+        """Returns the name of an input that has changed since it was logged, or "" if none has.
 
-        A record that has passed once is not checked again, since the script may go on to change the
-        input.
+        It checks the first `length` records of the log with `holds(name, digest)`. A record that
+        has passed once is not checked again, since the script itself may change the input later.
         """
         confirmed = self._confirmed[log]
         # Before a retry, the user may have edited the inputs of the rewound calls.

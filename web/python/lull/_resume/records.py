@@ -1,4 +1,4 @@
-"""Defines what `resume=` saves of a result, and under which key."""
+"""Defines the record in which `resume=` saves a call's result, and the record's key."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from lull._resume.identity import CallIdentity
 
 LOCAL_CONTEXT_PREFIX = "local:"
 CONTEXT_KEY = re.compile(rf"({LOCAL_CONTEXT_PREFIX})?[0-9a-f]{{32}}")
-"""Matches the key that a run saves for each version of code, variables, packages and options."""
+"""Matches a storage key that is the digest of a call's code, variables, packages and options."""
 RESULT_KEY = re.compile(rf"({LOCAL_CONTEXT_PREFIX})?[0-9a-f]{{64}}")
-"""Matches the start of a result's key, in every release."""
+"""Matches the start of the storage key of a saved result, whichever release of Lull wrote it."""
 
 
 def is_local_context(context: str) -> bool:
@@ -22,10 +22,11 @@ def is_local_context(context: str) -> bool:
 
 
 def call_key(call: CallIdentity, context: str, drawn: Collection[str]) -> str:
-    """Returns the key under which a call's result is saved.
+    """Returns the key under which `resume=` saves a call's result.
 
-    `context` digests the call's code, variables, packages and options. `drawn` names the kinds of
-    random generator that the call has used, and so which seeds count. Only a result shows that.
+    `context` is a digest of the call's code, variables, packages and options. `drawn` names the
+    random generators that the call has used, whose seeds become part of the key. They are known
+    only after the call has run.
     """
     numbers = call.occurrences
     sources = [name for name in numbers if name in drawn or name == CAPTURED] or [""]
@@ -35,40 +36,54 @@ def call_key(call: CallIdentity, context: str, drawn: Collection[str]) -> str:
 class ResultRecord(NamedTuple):
     """The saved result of one call, with the inputs that it depends on.
 
-    A local process's value is in `pickled`, and a donor's in `line`. A donor's bytes never get into
-    `pickled`, since unpickling can run code.
+    The value is in the field `pickled` if a local worker computed it, and in `line` if a donor did.
+    A donor's bytes never go into `pickled`, since unpickling can run code.
     """
 
     reads: Mapping[str, str] = {}
     """The digest of each file or other input that the call has used, by its name."""
     read_logs: Sequence[tuple[str, int]] = ()
-    """The logs of what the call's process may have cached, each with its length at that time."""
+    """The name of each log of inputs that the call's worker had read, and its length at the time.
+
+    The result may depend on any of those inputs, because the worker may have cached them.
+    """
     changes: dict[str, str] | None = None
-    """The id of the logged write to each file, or None if a donor's result holds the files."""
+    """Maps each file that the call wrote to the id of that write in the `FileLedger`.
+
+    It is None without `local=True`, where the donor's result itself contains the written files.
+    """
     pickled: bytes | None = None
     printed: Sequence[tuple[str, bytes]] = ()
     job: str = ""
     line: dict[str, Any] | None = None
     """The result as a donor has sent it. It is decoded and validated again at each use."""
     numbers: str = ""
-    """The key of the saved list of numbers by which `line` refers to functions and classes."""
+    """The storage key of the list of ids by which a donor's result names functions and classes."""
     author: str = ""
-    """An id for the writes in a donor's result, by which a repeated append is recognised.
+    """An id for the file writes in a donor's result, which keeps an append from being made twice.
 
-    A call with new input gets a new one, so it appends anew, even the same text.
+    If the call runs again because an input file has new content, it gets a new id. It then appends
+    again, even if the text is the same.
     """
     turn: str | None = None
     drawn_in: str | None = None
     """The call's loop iteration, such as "replicate=2", if the call has drawn random numbers."""
     is_unseeded: bool = False
     folder: str | None = None
-    """The working folder, if the result's value contains its path."""
-    position: tuple[str, int] | None = None
-    """Where an earlier release stored the result, if it was copied from there. It sorts by age."""
-    objection: str = ""
-    """The reason why a record of an earlier release cannot be used, or ""."""
-    variables: list[str] | None = None
-    """The set environment variables that the code mentions, if the call ran on a donor.
+    """The path of the working folder if the result's value contains it, and otherwise None.
 
-    A donor has none of them, so the result is outdated once another one is set.
+    Such a result is not reused in another folder.
+    """
+    position: tuple[str, int] | None = None
+    """The file name and offset at which an earlier release of Lull stored the result, or None.
+
+    It is set for converted results only, so that they can still be sorted by age.
+    """
+    objection: str = ""
+    """The reason why a result that an earlier release of Lull saved cannot be reused, or ""."""
+    variables: list[str] | None = None
+    """The environment variables that the code mentions and that were set when a donor ran the call.
+
+    It is None for a local call. Donors get no such variables, so the result is not reused once the
+    user sets a further one that the code mentions.
     """

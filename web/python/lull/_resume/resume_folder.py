@@ -28,7 +28,8 @@ _DRAWN_PREFIX = "drawn:"
 class ResumeFolder:
     """An open `resume=` folder, with its saved results and its logs of what calls read and wrote.
 
-    All pools and maps of a process share one, because their equal calls must stay distinct too.
+    All pools and maps of a process share one instance for each folder, so that identical calls in
+    different pools get separate saved results.
     """
 
     def __init__(self, path: str, limits: Mapping[str, int]) -> None:
@@ -40,9 +41,16 @@ class ResumeFolder:
         """The lock that guards all of this folder's state."""
         self.logs, self.databases = ReadLogs(journal), Databases(journal, self.ledger)
         self.assumed: set[str] = set()
-        """The names of the logs that already list what a process may have read unobserved."""
+        """The names of the workers' input logs to which the shared files have been added wholesale.
+
+        That is done once for each worker whose reads Lull cannot fully observe.
+        """
         self.links: dict[str, set[str]] = collections.defaultdict(set)
-        """For each job, the digests of donors' reports of used files, to detect a lost report."""
+        """For each job, the digests of the reports in which donors list the files that they used.
+
+        Each report names the digest of the one before it, so an unknown digest reveals a lost
+        report.
+        """
         self.history = RunHistory(journal, self.command)
         self.numbers = CallNumbers(journal, self.command)
         saved = (journal.get(key) or () for key in journal.keys(_DRAWN_PREFIX))
@@ -50,14 +58,17 @@ class ResumeFolder:
         """Each combination of generators that a saved call has drawn from, such as ("random",)."""
         self.library_version = functools.cache(_library_version)
         self.last_failed: SavedResults | None = None
-        """The saved results of the pool or map in which a call has failed last."""
+        """The `SavedResults` of the pool or map that most recently had a failed call, or None."""
 
     def read_log_of(self, job: str) -> str:
         """Returns the name of the log that lists the files which a job's donors have read."""
         return digest_of(self.journal.writer, job)
 
     def note_drawn(self, reported: Collection[str]) -> list[str]:
-        """Records which kinds of random generator a call has used, and returns them in order."""
+        """Records which kinds of random generator a call has used, such as "numpy.random".
+
+        Returns them in the order of `RANDOM_SOURCES`.
+        """
         drawn = [source for source in RANDOM_SOURCES if source in reported]
         self.journal.intern(_DRAWN_PREFIX, drawn)
         self.drawn_sets.add(tuple(drawn))

@@ -1,4 +1,4 @@
-"""Counts the saved results that a run reuses, so that its job's page can add the runs up."""
+"""Counts the results that `resume=` reuses, so that the job's page can show the total progress."""
 
 from __future__ import annotations
 
@@ -12,20 +12,24 @@ class ReusedResults:
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._unreported: collections.Counter[str] = collections.Counter()
-        """The counts by the id of the job that computed the results. "" stands for this machine."""
+        """Maps a job's id to how many of its results were reused. The id "" means local workers."""
         self._latest: tuple[tuple[object, ...], str] = (), ""
 
     def add(self, job: str, saved_order: tuple[object, ...] = ()) -> None:
-        """Counts a result that `job` has computed. `saved_order` sorts results by their age."""
+        """Counts one reused result, which the job with the id `job` originally computed.
+
+        `saved_order` is a sort key that is greater for results that were saved later.
+        """
         with self._lock:
             self._unreported[job] += 1
             if job and saved_order >= self._latest[0]:
                 self._latest = saved_order, job
 
     def take(self, job: str) -> tuple[int, str | None]:
-        """Returns how many reused results to report to `job`, and resets the count.
+        """Returns how many reused results to report to the job `job`, and resets the count.
 
-        It also returns the job that computed the latest of them, if that is another one.
+        The second value is the id of the job that computed the newest reused result. It is None if
+        that is `job` itself, or if no job computed any.
         """
         with self._lock:
             # A retry may reuse results that this very job has already counted.

@@ -15,7 +15,10 @@ from lull._values.instances import new_instance
 
 
 def _saved_definition(position: int) -> object:
-    """Stands for a function or a class in a pickle. `load_value` substitutes its own lookup."""
+    """A placeholder that a pickle calls to get the user's function or class at index `position`.
+
+    It never runs, because `load_value` replaces it with a real lookup.
+    """
 
 
 # 0.5.0 used the second name. The module depends on whether Lull is a package or a single file.

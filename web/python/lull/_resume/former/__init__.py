@@ -1,1 +1,1 @@
-"""Reads the results that `resume=` saved in earlier releases, and converts them to today's form."""
+"""Reads the results that `resume=` saved in earlier releases, and converts their format."""

@@ -1,4 +1,4 @@
-"""Continues a run that was begun by 0.4.0, or by 0.5.0 without `local=True`, if that is safe."""
+"""Resumes a run that was started by Lull 0.4.0, or by 0.5.0 without `local=True`, if it is safe."""
 
 from __future__ import annotations
 

@@ -1,7 +1,8 @@
 """Reads the results that `resume=` saved in Lull 0.4.0, and in 0.5.0 without `local=True`.
 
-They lie where a donor's outputs could have been saved, so nothing in them is trusted more than a
-donor is. They are never changed: a result that is still valid is saved anew in today's format.
+Those releases kept them in a folder that a donor's output files could be written to, so they are
+treated as untrusted input. They are never modified: a result that is still valid is copied into the
+current format.
 """
 
 from __future__ import annotations
@@ -33,9 +34,9 @@ from lull._resume.records import ResultRecord, call_key
 _COPIED_PREFIXES = ("command:", "drawn:", "limited:", "round:", "rows:", "stage:", "unseeded:")
 
 EffectsOf = Callable[[ResultRecord, list[Optional[int]]], Effects]
-"""A function that decodes from a donor's saved result what the call printed, read and wrote.
+"""A function that decodes what a call printed, read and wrote from a donor's saved result.
 
-It also takes the numbers by which the result refers to the user's functions and classes.
+Its second argument lists the ids by which that result refers to the user's functions and classes.
 """
 
 
@@ -43,7 +44,7 @@ class FormerResult(NamedTuple):
     """A result that `resume=` saved in an earlier release of Lull."""
 
     record: ResultRecord
-    """The result in today's format. The files that it depends on are filled in later."""
+    """The old result, converted to the current format but still without its list of input files."""
     numbers: list[int | None]
     drawn: Collection[str]
     effects: Effects
@@ -66,7 +67,7 @@ class DonorJournal:
             self._written[context].update(uses["written"])
         self._written_paths = {os.path.abspath(one) for k in self._written.values() for one in k}
         self._continued: set[str] = set()
-        """The digests of the code, variables and options with which this run has made calls."""
+        """A digest for each version of code, variables and options that this run has called."""
         self._append_starts: dict[tuple[object, int, str], int] = {}
         for path, starts in OutputJournal(journal.folder / "appends").read().items():
             size, path = size_or_zero(path), os.path.abspath(path)
@@ -77,7 +78,7 @@ class DonorJournal:
     def open(journal: Journal) -> DonorJournal | None:
         """Opens the records that an earlier release left in a `resume=` folder, or returns None.
 
-        Those whose format has not changed are copied into `journal`, where today's records are.
+        Records whose format has not changed are copied into `journal`, the current release's store.
         """
         if not (records := journal.untrusted).keys(""):
             return None
@@ -136,12 +137,13 @@ class DonorJournal:
         is_upgraded: bool,
         files: FileState | None,
     ) -> str:
-        """Names a file that the call may have changed under an earlier release, or returns "".
+        """Returns a file that the call may have appended to or updated under an earlier release.
 
-        The call's result may be saved under another key, since a key changes with a release too, as
-        when its client sends other packages. `is_doubtful` means that the key may differ even if
-        the code and the options do not. `is_upgraded` means that the user has changed nothing, so
-        even a finished run counts.
+        It returns "" if there is none. The call may have run even though no saved result was found,
+        because a new release can compute other keys, for example by sending other packages.
+
+        `is_doubtful` means that the key may differ even for the same code and options.
+        `is_upgraded` means that only Lull or its packages have changed, so finished runs count too.
         """
         if f"finished:{command}" in self._journal:
             return ""
@@ -162,7 +164,11 @@ class DonorJournal:
     def _changed_by_stages(
         self, call: CallIdentity, includes_finished: bool
     ) -> dict[str, list[str]]:
-        """Returns by code version a file that the function appended to or updated under 0.5.0."""
+        """Finds files that the call's function appended to or updated in place under Lull 0.5.0.
+
+        The result maps the digest of each version of the code and options to a list with one such
+        file. Runs that finished count only with `includes_finished`.
+        """
         get = self.records.get
         found = (get(stage_key(call.name, number)) for number in itertools.count())
         stages = (StageRecord(*fields) for fields in itertools.takewhile(bool, found))
@@ -176,10 +182,10 @@ class DonorJournal:
 
     @functools.cached_property
     def _changed_by_pickle_keys(self) -> dict[str, list[str]]:
-        """The files that unfinished runs of 0.4.0 may have appended to or updated, by code version.
+        """The files that unfinished runs of Lull 0.4.0 may have appended to or updated in place.
 
-        That release noted neither functions nor updates, so any file that it both shared and wrote
-        may have been updated.
+        They are grouped by the digest of the code and options. That release did not record which
+        function wrote a file, or how, so any file that was both sent to donors and written counts.
         """
         records = self.records
         listings = (records.get(key) for key in records.keys("") if len(key) == len(digest_of()))
@@ -221,10 +227,11 @@ class DonorJournal:
     def _compare_listing(
         self, stage: str, key: str, files: FileState
     ) -> list[tuple[str, str, bool, bool]]:
-        """Lists the paths in the output folders that differ from the listing saved under `key`.
+        """Lists the paths under `outputs=` that differ from a listing that an old release saved.
 
-        Each entry has the name, the path, whether it was a file then, and whether a call wrote it
-        after the group of calls with the id `stage` had begun.
+        `key` identifies the listing, and `stage` the group of calls that it was saved for. Each
+        entry is a tuple of the relative path, the absolute path, whether the listing had it as a
+        file, and whether a call wrote it after that group had started.
         """
         workspace, now = files.workspace, dict(files.in_outputs)
         shared: dict[str, str] = {}
@@ -242,7 +249,10 @@ class DonorJournal:
         ]
 
     def _follows(self, name: str, stage: str) -> bool:
-        """Whether a call gave the file its content after the group of calls `stage` began."""
+        """Whether a call wrote the current content of the file `name` after certain calls started.
+
+        `stage` identifies those calls in an earlier release's records, by their code and files.
+        """
         if os.path.isdir(name):
             return self.wrote(os.path.abspath(name))
         for content in (shared_digest(name), True) if os.path.isfile(name) else ():
@@ -253,7 +263,10 @@ class DonorJournal:
         return False
 
     def _may_have_used(self, fields: dict[str, Any], name: str) -> bool:
-        """Whether the donor that computed a result may have looked at a file or its folder."""
+        """Whether the donor of an old saved result may have accessed the file `name`.
+
+        `fields` is the result's record. Looking for the file or listing its folder counts too.
+        """
         uses, has_gap = self._chain_uses
         if not (head := fields.get("chain", "lost")):
             return False
@@ -263,9 +276,9 @@ class DonorJournal:
 
     @functools.cached_property
     def _chain_uses(self) -> tuple[set[tuple[str, str]], bool]:
-        """The file accesses that donors reported to an earlier release, and whether some are lost.
+        """The file accesses that donors reported to an earlier release, and whether any are lost.
 
-        Each is a pair of the kind of access and the file's path.
+        Each access is a pair of its kind, such as "read", and the file's path.
         """
         links = [self.records.get(key) or ["lost"] for key in self.records.keys("link:")]
         uses = (use.partition(":") for link in links for use in link[1:] if "\0" not in use)

@@ -1,6 +1,6 @@
 """Reads the results that `resume=` saved in Lull 0.5.0 with `local=True`.
 
-That release's logs of written and read files have today's format, and need no conversion.
+That release logged file reads and writes in the current format, so only results are converted.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _FILE_TEST_NAMES = {"exists", "getmtime", "getsize", "is_dir", "is_file", "isdir
 
 
 def local_record(fields: list[Any], code: CodeVersion) -> ResultRecord:
-    """Converts a result that 0.5.0 saved as a list into today's record."""
+    """Converts a saved result from the list that Lull 0.5.0 stored into a `ResultRecord`."""
     pickled, donated, printed, reads, read_log, changes, folder = fields
     job, line, numbers = donated or ("", None, "")
     record = ResultRecord(reads, [read_log], changes, pickled, printed, job, line, numbers)
@@ -31,10 +31,11 @@ def local_record(fields: list[Any], code: CodeVersion) -> ResultRecord:
 
 
 def _unobserved_use(code: CodeVersion, has_written: bool) -> str:
-    """Returns why a result of 0.5.0 may depend on an input that was not observed, or "".
+    """Returns why a result that Lull 0.5.0 saved cannot be reused safely, or "" if it can.
 
-    Tests of files do not count if the call has written files, since it then mostly tests for its
-    own outputs, or for a signal to stop.
+    That release did not track inputs such as `os.environ`, so this searches the code for their
+    names. Checks such as `os.path.exists` are ignored if the call has written files, since it then
+    usually looks for its own outputs, or for a file that tells it to stop.
     """
     unobserved = _UNOBSERVED_NAMES if has_written else _UNOBSERVED_NAMES | _FILE_TEST_NAMES
     names = unobserved.intersection(name for one in code.objects for name in _used_names(one))

@@ -1,4 +1,4 @@
-"""Computes the keys under which 0.4.0 saved results. They follow from a job's pickled bytes."""
+"""Computes the keys under which Lull 0.4.0 saved results, which are digests of a job's pickles."""
 
 from __future__ import annotations
 
@@ -22,15 +22,16 @@ FORMER_KEY = re.compile(r"[0-9a-f]{64}-\d+")
 class FormerIdentity(NamedTuple):
     """The two halves of the key under which Lull 0.4.0 saved a call's result.
 
-    `context` computes the first half from the shared files.
+    `context` is a function that takes the shared files and returns the first half. `call` is the
+    second half.
     """
 
     context: Callable[[FileState], str]
     call: str
     is_reliable: bool
-    """Whether the key covers all that matters.
+    """Whether the key from Lull 0.4.0 covers everything that the call's result depends on.
 
-    0.4.0's pools ignored seeds and changed variables.
+    That release's pools left random seeds and changed variables out of the key.
     """
 
 
