@@ -1,1 +1,1 @@
-"""Observes the state that a call begins with, and what it leaves behind besides its result."""
+"""Detects the side effects of a call, such as changed variables, settings and files."""

@@ -38,9 +38,10 @@ def atom_digest(value: Any) -> bytes:
 
 
 def plain_digest(values: Any, mutable_ids: set[int] | None = None) -> bytes | None:
-    """Hashes numbers, strings and the like, or small and shallow containers of them.
+    """Hashes a sequence of numbers, strings and the like, or of small containers of them.
 
-    Returns None for other values. It adds the ids of lists and dictionaries to `mutable_ids`.
+    It returns None if the data is too large, too deeply nested or of other types. It adds the ids
+    of the lists and dictionaries that it finds to `mutable_ids`.
     """
     level = values
     for _ in range(_PLAIN_DEPTH_MAX):
@@ -68,7 +69,10 @@ def buffer_digest(source: Any) -> bytes:
 
 
 def array_digest(array: Any) -> bytes:
-    """Digests a NumPy array that holds no objects, in C order however it lies in memory."""
+    """Digests a NumPy array's elements in row-major order, whatever its memory layout.
+
+    The array must not hold Python objects.
+    """
     numpy = sys.modules["numpy"]
     if not array.nbytes:
         return short_digest(b"")
@@ -87,8 +91,9 @@ def _strided_blocks(array: Any, length: int) -> Any:
 
 
 def _blocks_digest(blocks: Iterable[Any]) -> bytes:
-    """Digests blocks of bytes by their lengths and checksums.
+    """Digests blocks of bytes by their lengths and CRC-32 checksums.
 
-    Nobody forges this data, so a checksum will do. In WebAssembly a hash is several times slower.
+    A checksum is enough, since this detects only accidental changes. In WebAssembly, a
+    cryptographic hash is several times slower.
     """
     return short_digest(b"".join(b"%d %d," % (len(one), zlib.crc32(one)) for one in blocks))

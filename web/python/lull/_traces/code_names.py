@@ -1,4 +1,4 @@
-"""Lists the globals and the modules that a function's code can name."""
+"""Lists the global variables and the modules that a function's bytecode refers to."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class CodeNames(NamedTuple):
     packages: frozenset[str]
     """The top-level packages that the code imports. An empty name stands for a relative import."""
     assigned_attributes: frozenset[tuple[str, str]]
-    """The owner's name and the attribute's name of each assignment such as `math.tau = 6`."""
+    """The attributes that the code assigns to, such as ("math", "tau") for `math.tau = 6`."""
     reaches_any_variable: bool
     reaches_any_module: bool
 

@@ -45,7 +45,7 @@ _REMOTE_CLASSES = {
 
 
 class UnreadableError(Exception):
-    """An object's state cannot be read, so nothing shows whether it has changed."""
+    """Raised if an object's state cannot be read, so that Lull cannot tell whether it changed."""
 
     pass
 
@@ -64,9 +64,9 @@ def qualified_name(cls: type) -> str:
 
 
 def without_private_mapping(value: Any) -> Any:
-    """Returns a read-only or copy-on-write memory map as a plain array, and other values as is.
+    """Converts a read-only or copy-on-write `numpy.memmap` to a plain array view.
 
-    joblib gives its workers each large array as such a map.
+    Other values are returned unchanged. joblib passes each large array to its workers as a memmap.
     """
     numpy = loaded_namespace("numpy")
     is_private = type(value) is numpy.get("memmap") and value.mode in (None, "r", "c")
@@ -99,7 +99,7 @@ class InstanceLayout:
         self._read_base = next(filter(None, map(_base_reader, bases)), None)
 
     def contents(self, value: Any) -> Contents:
-        """Returns the contents of an instance, or raises if they cannot be read."""
+        """Returns the values that make up an instance's state, or raises if they cannot be read."""
         if issubclass(type(value), _STATELESS_CLASSES) or _is_standard_stream(value):
             return Contents(())
         if not self._names.isdisjoint(_REMOTE_CLASSES):
@@ -191,9 +191,10 @@ def _array_parts(value: Any) -> Sequence[object]:
 
 
 def _frame_parts(value: Any) -> Sequence[object]:
-    """Lists a DataFrame's axes, attributes and columns.
+    """Lists a DataFrame's axes, `attrs` and columns, so that they can be digested.
 
-    Reading a frame may make pandas merge its blocks, so the columns are listed one by one.
+    The columns are listed one by one, since even a read can make pandas regroup its internal
+    arrays, which must not count as a change.
     """
     manager = object.__getattribute__(value, "_mgr")
     columns = [manager.iget_values(at) for at in range(len(manager.axes[0]))]
@@ -206,18 +207,19 @@ def _series_parts(value: Any) -> Sequence[object]:
 
 
 def _neighbor_tree_parts(tree: Any) -> Sequence[object]:
-    """Lists the state of a KDTree or BallTree of scikit-learn, without its integers.
+    """Lists the state of a scikit-learn KDTree or BallTree, so that it can be digested.
 
-    Those are the statistics of its last query, or follow from its arrays.
+    Integers are left out, as they are either statistics of the last query or implied by the arrays.
     """
     compiled: Any = next(base for base in type(tree).__mro__ if is_compiled_class(base))
     return [part for part in compiled.__getstate__(tree) if type(part) is not int]
 
 
 def _file_parts(file: Any) -> Sequence[object]:
-    """Lists the name and position of a file that is open only for reading.
+    """Lists the state of a file object, which for a read-only file is its name and position.
 
-    Writes are detected elsewhere, since asking a text file for its position would flush it.
+    For a write-only file it lists only whether it is closed, since `tell()` would flush a text
+    file. Writes are detected separately.
     """
     if file.closed or not file.readable():
         return [file.closed]

@@ -18,7 +18,7 @@ from lull._traces.registrations import replacing_attribute
 
 _WRITER_TYPES = (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom, io.FileIO)
 _WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
-# Each event has the positions of the arguments that name the paths which it may change.
+# Maps each audit event to the positions of its arguments that are paths which it may change.
 PATH_EVENTS = {
     **dict.fromkeys(("open", "os.mkdir", "os.remove", "os.rmdir", "os.truncate"), (0,)),
     **dict.fromkeys(("os.chmod", "os.chown", "os.utime", "sqlite3.connect"), (0,)),
@@ -47,7 +47,7 @@ class ChangedPaths:
         self._appended: dict[str, bytearray] = {}
 
     def note(self, event: str, arguments: tuple[Any, ...]) -> None:
-        """Records the state of the paths that an audit event names, before it takes effect."""
+        """Records the state of the paths that a `sys.audit` event is about to change."""
         if event == "open" and not arguments[2] & _WRITE_FLAGS:
             return
         for given in (arguments[at] for at in PATH_EVENTS[event]):
@@ -125,10 +125,11 @@ class ChangedPaths:
 
 
 class OpenFiles:
-    """Notices writes through the files that are open now, even those that stay in a buffer.
+    """Detects a call's writes to files that were already open, even if they are still buffered.
 
-    A forked worker shares them with the script, which may write its results meanwhile. So a file's
-    size counts only if it has no file object, through which this process's own writes would show.
+    A forked worker shares those files with the script, which may write to them at the same time. So
+    this watches the worker's own file objects, and compares a file's size and modification time
+    only if its descriptor has no such object.
     """
 
     def __init__(self) -> None:
@@ -149,7 +150,10 @@ class OpenFiles:
             file._CHUNK_SIZE = 1
 
     def finish(self) -> str:
-        """Stops watching, and returns a phrase such as "left a file open for writing", or ""."""
+        """Stops watching, and describes what the call did to open files, or returns "".
+
+        An example is "left a file open for writing".
+        """
         self._hooks.close()
         for file, size in self._chunk_sizes:
             with contextlib.suppress(ValueError):
@@ -177,7 +181,7 @@ def _signature(path: str) -> tuple[int, ...] | None:
 
 
 def _writable_descriptors() -> dict[int, tuple[int, int]]:
-    """Returns the size and the time of change of each regular file that is open for writing."""
+    """Maps each descriptor of a regular file open for writing to its size and modification time."""
     listed = os.listdir("/dev/fd") if os.path.isdir("/dev/fd") else range(_DESCRIPTORS_PROBED)
     found, standard = {}, set()
     for descriptor in sorted(map(int, listed)):

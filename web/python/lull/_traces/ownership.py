@@ -1,4 +1,7 @@
-"""Tells the user's modules and classes from libraries', as only the user's are watched."""
+"""Tells the user's modules and classes from those of libraries.
+
+Only the user's are checked for changes that a call makes.
+"""
 
 from __future__ import annotations
 
@@ -15,9 +18,9 @@ _MAIN_MODULES = ("__main__", "__mp_main__")
 
 
 def canonical_module_name(name: object) -> str:
-    """Returns a module's name, which is always "__main__" for the script.
+    """Returns a module's name, with "__mp_main__" replaced by "__main__".
 
-    A spawned worker imports the script under another name.
+    A spawned `multiprocessing` worker imports the script under the former name.
     """
     return "__main__" if type(name) is not str or name in _MAIN_MODULES else name
 
@@ -31,12 +34,12 @@ def module_namespace(module: object) -> dict[str, Any]:
 
 
 def loaded_namespace(name: str) -> dict[str, Any]:
-    """Returns the variables of a module, or none if it has not been imported."""
+    """Returns the variables of the module `name`, or an empty dictionary if it is not imported."""
     return module_namespace(sys.modules.get(name))
 
 
 def class_attribute(cls: type, name: str) -> Any:
-    """Reads one of the attributes that every class has, without asking its metaclass."""
+    """Reads a built-in attribute of a class, such as `__mro__`, without running metaclass code."""
     return vars(type)[name].__get__(cls)
 
 
@@ -78,7 +81,7 @@ def is_compiled_class(cls: type) -> bool:
 
 
 def libraries_on_stack(frame: FrameType | None) -> set[str]:
-    """Returns the modules on the stack between a frame and the user's innermost frame."""
+    """Returns the names of the library modules on the stack, from `frame` up to the user's code."""
     names = set()
     while frame is not None and not is_own_namespace(frame.f_globals):
         names.add(str(frame.f_globals.get("__name__")))

@@ -1,4 +1,7 @@
-"""Notices the threads, timers and handlers that a call leaves behind, and where it logs to."""
+"""Detects the threads, timers, and signal or exit handlers that a call leaves behind.
+
+It also detects log records that go somewhere other than the console or a file.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,7 @@ from typing import Any, Callable
 from lull._traces.ownership import is_importing_library, loaded_namespace
 
 NoteTrace = Callable[[str], None]
-"""A callback that is told of a call's side effect, by a phrase such as "started a program"."""
+"""A callback that receives a description of a call's side effect, such as "started a program"."""
 
 
 @contextlib.contextmanager

@@ -1,6 +1,6 @@
-"""Reads the settings of the process that one call may change and a later one may see.
+"""Reads process-wide settings, such as `os.environ`, through which a call can affect later ones.
 
-Importing a library must change none of them, so what libraries add for themselves is left out.
+Settings that a library adds for itself are left out, so that an import does not count as a change.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ _LIBRARY_SETTINGS: dict[str, tuple[str, Callable[[ModuleType], object]]] = {
 
 
 def current_settings() -> dict[str, object]:
-    """Returns the process's settings, each under a name that is fit for a message."""
+    """Returns the process-wide settings, by labels for the user such as "the recursion limit"."""
     context = decimal.getcontext()
     settings = {
         "os.environ": sorted(one for one in os.environ.items() if one[0] not in _OPENMP_VARIABLES),
@@ -66,9 +66,9 @@ def current_settings() -> dict[str, object]:
 
 
 def _setting_or_none(read: Callable[..., object], *arguments: object) -> object:
-    """Reads a setting, or returns None if that fails.
+    """Returns `read(*arguments)`, which reads a process-wide setting, or None if that fails.
 
-    The working folder may be gone, and another version of a library may have other internals.
+    It can fail if the working folder was deleted, or if a library's internals have changed.
     """
     try:
         return read(*arguments)
@@ -77,17 +77,18 @@ def _setting_or_none(read: Callable[..., object], *arguments: object) -> object:
 
 
 def _float_error_actions(actions: dict[str, str]) -> dict[str, str]:
-    """Returns NumPy's actions for floating-point errors, without "ignore" and "warn".
+    """Filters the result of `numpy.geterr()`, dropping the entries that are "ignore" or "warn".
 
-    Whether NumPy warns makes no difference to donors, where it never does.
+    Those two are equivalent on donors, where NumPy never warns of floating-point errors.
     """
     return {error: action for error, action in actions.items() if action not in ("ignore", "warn")}
 
 
 def _general_warning_filters() -> list[object]:
-    """Returns the filters of warnings, without those that libraries add for themselves.
+    """Returns `warnings.filters`, without the filters that libraries seem to have added.
 
-    A library's filters name a message, a module or a category of its own.
+    A filter is taken for a library's if it names a message, a module or a custom category, unless
+    its action is "error".
     """
     return [
         (action, message, category, module)

@@ -1,4 +1,7 @@
-"""Reads the state that a call can see, as digests that are the same in every process."""
+"""Digests the variables, settings and arguments that a call can see, to detect changes to them.
+
+Equal values have equal digests in every process.
+"""
 
 from __future__ import annotations
 
@@ -22,16 +25,17 @@ _unreadable_values = itertools.count()
 
 
 class State(NamedTuple):
-    """The digests of everything that a call can see.
+    """The digests of the variables, settings, function and arguments that a call can see.
 
-    Compare its dictionaries with `changed_name`, since caches and imports add names to them.
+    Compare two of its dictionaries with `changed_name` rather than `==`, since filling a cache or
+    importing a module adds keys to them.
     """
 
     variables: dict[str, bytes]
     """The digests of the globals, class attributes and functions that the call can reach."""
     settings: dict[str, bytes]
     function: bytes
-    """The function's digest, which covers a closure, a partial's arguments and a bound object."""
+    """The digest of the called function, including its closure, `partial` arguments or `self`."""
     arguments: bytes
     argument_ids: set[int]
     """The ids of the mutable objects that the arguments reach."""
@@ -45,10 +49,10 @@ class State(NamedTuple):
 
 
 class StateReader:
-    """Digests the state that a call can see, without ever running the user's code.
+    """Digests the variables, settings and arguments of a call, without running the user's code.
 
-    A value that cannot be read gets another digest each time. `ignored` has the ids of objects
-    whose content is no part of the state.
+    A value that cannot be read gets a new digest each time, so it always counts as changed.
+    `ignored` has the ids of objects whose contents are left out.
     """
 
     def __init__(self, ignored: Container[int] = ()) -> None:
@@ -85,14 +89,15 @@ class StateReader:
     def fits(self, state: State, origin: Mapping[str, bytes]) -> bool:
         """Whether another process has the same variables and settings as `state`.
 
-        `origin` has that process's digests: the result of its `read_all`, and its settings.
+        `origin` maps names to that process's digests, for its settings and for all that `read_all`
+        returned there.
         """
         undefined = _variable_digests([(self._walk(()), StateVariable("", 0, ()))])[""]
         entries = {**state.variables, **state.settings}.items()
         return all(origin.get(name, undefined) == one for name, one in entries if " #" not in name)
 
     def forget(self) -> None:
-        """Clears the cached digests, so that the next reading sees current values."""
+        """Clears the cached digests, so that the next `read` sees the variables' current values."""
         self._readings.clear()
         self._layouts.clear()
 
@@ -102,7 +107,11 @@ class StateReader:
     def _read_variables(
         self, first: Iterable[StateVariable], enters_caches: bool = True
     ) -> list[tuple[Reading, StateVariable]]:
-        """Reads these variables and all that they lead to, and sorts the result by name."""
+        """Digests the variables in `first`, and all variables that can be reached from them.
+
+        Returns pairs of a `Reading` and its variable, sorted by name. Entries of caches are
+        included only with `enters_caches`.
+        """
         pending, found = list(first), {}
         for variable in pending:
             key = variable.name, variable.place
@@ -115,17 +124,19 @@ class StateReader:
 
 
 def argument_parts(args: Iterable[object], kwargs: Mapping[str, object] | None) -> list[object]:
-    """Returns a call's arguments as a list.
+    """Returns a call's positional and keyword argument values as one list.
 
-    If `kwargs` is None, `args` holds a whole chunk of calls, which counts as one argument.
+    If `kwargs` is None, `args` has the arguments of a whole chunk of calls, and becomes one
+    element.
     """
     return [args] if kwargs is None else [*args, *kwargs.values()]
 
 
 def changed_name(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> str:
-    """Returns the name of a variable or setting whose digest has changed, or "".
+    """Returns the name of a variable or setting whose digest differs in two snapshots, or "".
 
-    A name that is in only one dictionary counts only if both list the names of its module or class.
+    A name that is in only one snapshot counts only if both cover its whole module or class, which
+    shows that it was really added or deleted.
     """
     changed = [name for name, digest in before.items() if after.get(name, digest) != digest]
     name = min(changed, key=lambda one: one.endswith(ALL_NAMES), default="")
@@ -138,9 +149,10 @@ def changed_name(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> str
 
 
 class _IgnoredIds:
-    """The ids of the objects whose changes are ignored.
+    """The ids of the objects that are left out when a call's state is digested.
 
-    They are the given ones, and the generators behind `random` and `numpy.random`.
+    They are the ids passed to the constructor, and those of the global generators of `random` and
+    `numpy.random`.
     """
 
     def __init__(self, given: Container[int]) -> None:
@@ -163,9 +175,10 @@ def _digest_of(reading: Reading) -> bytes:
 
 
 def _variable_digests(readings: list[tuple[Reading, StateVariable]]) -> dict[str, bytes]:
-    """Returns one digest for each name among the variables that were read.
+    """Maps each variable's name to the digest of its value.
 
-    Several variables have one name if a class was defined twice, or a function was copied.
+    Variables with the same name share one combined digest. That happens if a class was defined
+    twice, or a function was copied.
     """
     digests = collections.defaultdict(set)
     for reading, variable in readings:
@@ -180,9 +193,9 @@ def _variable_digests(readings: list[tuple[Reading, StateVariable]]) -> dict[str
 
 
 def _sentinel_sharing(readings: list[tuple[Reading, StateVariable]]) -> dict[str, set[bytes]]:
-    """Returns a digest entry that records which variables hold the same `object()` sentinel.
+    """Returns an extra entry for a state's digests, of which variables hold the same `object()`.
 
-    Their own digests cannot show that, since all sentinels look alike.
+    The variables' own digests cannot show that, since all such sentinels have the same digest.
     """
     holders = [
         (variable.name, id(one))

@@ -1,4 +1,4 @@
-"""Names the places where state lives: globals, class attributes, and the entries of caches."""
+"""Lists the globals, class attributes and cache entries that a call could change."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ from lull._traces.ownership import (
 )
 
 ALL_NAMES = "*"
-"""Ends the name of a made-up variable, such as `Model.*`, that lists a class's or module's names.
+"""The suffix of a pseudo-variable, such as `Model.*`, that holds all names in a class or module.
 
-Adding or deleting a name then shows as a change.
+Its digest changes when an attribute is added or deleted.
 """
 CACHE_WRAPPER: Any = type(functools.cache(len))
 
@@ -40,7 +40,7 @@ class StateVariable(NamedTuple):
 
     name: str
     place: Hashable
-    """A key that tells apart the variables of two classes or namespaces that have one name."""
+    """A key that distinguishes variables with the same name, such as the id of their class."""
     values: tuple[object, ...]
     """The values that the variable holds. The tuple is empty if the variable is not defined."""
     is_cache_entry: bool = False
@@ -114,9 +114,10 @@ def _is_cache_class(value: object) -> bool:
 
 
 def _library_attribute(owner: Any, name: str) -> Iterator[StateVariable]:
-    """Yields an attribute of a module or class that the user's code assigns, such as `math.tau`.
+    """Yields the attribute `name` of a module or class as a variable to check for changes.
 
-    A library's variables are watched for changes only in that case.
+    A library's attributes are checked only if the user's code assigns to them, as in `math.tau =
+    6`.
     """
     if module_namespace(owner):
         yield _global_variable(module_namespace(owner), name)

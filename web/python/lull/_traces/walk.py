@@ -1,7 +1,7 @@
-"""Digests one value as a Merkle tree, and notes the variables and definitions that it leads to.
+"""Hashes a value recursively, and collects the variables, functions and classes that it refers to.
 
-A digest depends on contents alone, so it is the same in every process. Modules and classes count
-by name, since their contents are variables with digests of their own.
+A digest depends only on contents, so it is the same in every process. Modules and classes are
+hashed by name, since each of their attributes gets a digest of its own.
 """
 
 from __future__ import annotations
@@ -52,9 +52,9 @@ class MutableIds(set[int]):
 
 
 class Reading:
-    """The digest of one value, and the variables, functions and classes that it leads to.
+    """The result of hashing a value: its digest, and the variables and code that it refers to.
 
-    `digest` is None if part of the value is unreadable.
+    `digest` is None if part of the value cannot be read.
     """
 
     def __init__(self) -> None:
@@ -66,10 +66,10 @@ class Reading:
 
 
 class ValueWalk:
-    """Hashes one value and all that it holds, and notes the variables that it leads to.
+    """Hashes a value with everything in it, and collects the variables that it refers to.
 
-    `layouts` caches how to read each class's instances. `mutable_ids` collects the ids of the
-    mutable objects on the way.
+    Objects whose ids are in `ignored` are skipped. `layouts` caches how to read each class's
+    instances. The ids of the mutable objects that are found are added to `mutable_ids`.
     """
 
     def __init__(
@@ -117,7 +117,10 @@ class ValueWalk:
         return short_digest(b"ignored") if id(value) in self._ignored else None
 
     def _visit(self, value: Any) -> Any:
-        """Yields each part of a value, is sent that part's digest, and returns the whole's."""
+        """Hashes one object, as a coroutine that `_digest` drives in place of recursion.
+
+        It yields each child, receives the child's digest, and finally returns the object's digest.
+        """
         kind, digests = type(unmapped := without_private_mapping(value)), []
         self._depths[id(value)] = len(self._depths)
         parts, cached = self._contents(unmapped)
@@ -211,27 +214,27 @@ class ValueWalk:
         self._reading.variables += variables
 
     def _add_cache_entry(self, label: str, key: bytes, cache: object, entry: object) -> None:
-        """Records an entry of a cache as a variable.
+        """Records an entry of a cache as a variable, so that a change to its value is detected.
 
-        The variable's name includes the key, so a new entry is a new variable, which is no change.
+        The variable's name includes the entry's key, so adding an entry does not count as a change.
         """
         name, place = f"{label} #{key[:6].hex()}", (id(cache), id(entry))
         self._reading.variables.append(StateVariable(name, place, (entry,), is_cache_entry=True))
 
 
 def _is_constant(value: Any) -> bool:
-    """Whether a cached result is immutable, and so needs no digest.
+    """Whether a result in an `lru_cache` is immutable, and so need not be checked for changes.
 
-    A memoized recursion may have millions of such results.
+    Skipping such results saves time, as a memoized recursion may have millions of them.
     """
     parts = value if type(value) in (tuple, frozenset) else [value]
     return all(kind in ATOM_TYPES or issubclass(kind, numbers.Number) for kind in map(type, parts))
 
 
 def _may_be_mutable(kind: type) -> bool:
-    """Whether the instances of a class may change.
+    """Whether the instances of a class may be mutable.
 
-    A library hashes by value only what cannot change, such as a date or a NumPy dtype.
+    A library's class that defines `__hash__`, such as a date or a NumPy dtype, counts as immutable.
     """
     if kind is object or issubclass(kind, _IMMUTABLE_TYPES):
         return False

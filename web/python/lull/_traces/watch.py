@@ -1,4 +1,7 @@
-"""Observes what a call in a local worker does outside its variables, and changes none of it."""
+"""Records a local call's side effects, such as writing files or starting programs.
+
+It does not prevent or alter them. Changes to variables are detected by `state.py`.
+"""
 
 from __future__ import annotations
 
@@ -57,7 +60,7 @@ class Watch:
 
     @property
     def printed(self) -> bytes:
-        """The text that the call wrote to `sys.stdout`, which has received it too."""
+        """A copy of the text that the call wrote to `sys.stdout`, encoded as UTF-8."""
         return "".join(self._printed).encode("utf-8", "replace")
 
     def __enter__(self) -> Watch:
@@ -86,7 +89,7 @@ class Watch:
     def _record_printed_text(self) -> None:
         """Hooks `sys.stdout.write`, to keep a copy of what the call prints.
 
-        The stream stays the same object, since a log handler or the call may keep it.
+        `sys.stdout` itself is not replaced, since a log handler or the call may keep a reference.
         """
         if hasattr(sys.stdout, "__dict__"):
             write = sys.stdout.write
