@@ -1,4 +1,4 @@
-"""Seeds the random generators for each call of a pool, from bytes (keys) sent with the call.
+"""Seeds the random generators for each call of a pool, from seeds that are sent with the call.
 
 Donors and local workers both use this code, so a call draws the same numbers wherever it runs.
 """
@@ -39,7 +39,8 @@ REPLACEMENT_NOTICE = (
 class CallStreams:
     """Reseeds every random generator that a call can reach, so that each call has its own numbers.
 
-    `announce` is called once, to tell the user when that first overrides a seed of the program's.
+    `announce` tells the user that a seed which their program chose has been overridden. It is
+    called at most once.
     """
 
     def __init__(self, entropy: Entropy, announce: Callable[[], None] | None) -> None:
@@ -47,27 +48,37 @@ class CallStreams:
         self.indexed, self.draws = IndexedGenerators(), Draws(entropy)
         self.notes_draws = False
         self.keys_entropy = True
-        """Whether generators that a call creates without a seed are seeded from the call's key.
+        """Whether the seed sent with a call also seeds new generators, such as `default_rng()`.
 
-        The key is a seed that is sent with the call. Otherwise they get the system's entropy.
+        If it is false, a generator that is created without a seed uses the system's entropy.
         """
         self.seeded_tests: dict[str, Callable[[], bool]] = {}
-        """Tests, by module name, of whether a global generator was seeded before any call."""
+        """Maps "random" and "numpy.random" to functions that tell whether the program seeded them.
+
+        They refer to the time before this process's first call.
+        """
         self._shared: list[RandomGenerator] = []
         self._loaded: dict[int, tuple[RandomGenerator, str, Callable[[], bool]]] = {}
-        """Each generator by id, with its first state's digest and a test for a chosen seed."""
+        """Maps the id of each shared random generator to a tuple of three values.
+
+        They are the generator, the digest of its initial state, and a function that tells whether
+        the program had seeded it.
+        """
         self._possibly_seeded = Draws(Entropy())
-        """Watches for draws from generators that the program may have seeded, to tell the user."""
+        """Detects draws from generators that the program may have seeded itself.
+
+        The user is then told that Lull has overridden the seed.
+        """
         self._chunk: PackedKeys = [], 0
         self.rows = 0
-        """The number of calls in the present batch that were sent with seeds of their own."""
+        """The number of calls in the current chunk that were sent with their own random seeds."""
         self.keys: RowKeys | None = None
         """The bytes from which the running call's generators are seeded."""
         self.generators: list[tuple[str, int, RandomGenerator]] = []
-        """The running call's generators, each as (kind, position within that kind, generator).
+        """The running call's random generators, each as a tuple (kind, index, generator).
 
-        The kind is one of `RANDOM_SOURCES`, such as "numpy.random". Kind and position enter the
-        generator's seed, and depend only on the call.
+        The kind is one of `RANDOM_SOURCES`, such as "numpy.random", and the index counts within
+        that kind. Both are hashed into the generator's seed, and are the same on every worker.
         """
 
     def load(self, shared: list[RandomGenerator], digests: Mapping[int, str]) -> None:
@@ -82,10 +93,10 @@ class CallStreams:
             self._loaded[key] = generator, digest, test or seeded_test(generator)
 
     def select(self, digests: list[str]) -> None:
-        """Lists in `generators` the random generators to seed for the next call.
+        """Sets `self.generators` to the random generators that must be seeded for the next call.
 
-        `digests` are the digests of their states, as sent with the call. Their order gives each
-        generator the position that enters its seed.
+        `digests` is sent with the call, and identifies generators by the digests of their states. A
+        generator's index in that list is hashed into its seed.
         """
         end = digests.index(UNNAMED_FOLLOW) if UNNAMED_FOLLOW in digests else len(digests)
         places = reversed(list(enumerate(digests[:end])))
@@ -106,10 +117,10 @@ class CallStreams:
         self.generators = [*defaults, *captured, *others]
 
     def current_digests(self) -> list[str]:
-        """Returns the digests of the generators' states, to send with copies of the generators.
+        """Returns digests of the generators' current states, to send with copies of them.
 
-        Given these, `select` in another process has the copies seeded like the originals. The
-        copies must be made from the generators' present states.
+        Another process passes the list to `select`, so that it seeds each copy like its original.
+        No generator may be drawn from between this call and the copying.
         """
         places: dict[str, list[str]] = {CAPTURED: [], ENTROPY: []}
         for source, position, generator in self.generators:
@@ -161,7 +172,7 @@ class CallStreams:
             self.draws.add("numpy.random", generator)
 
     def on_seeding(self, generator: RandomGenerator) -> None:
-        """Stops watching a generator for draws, because the call is about to seed it."""
+        """Stops checking a generator for use, because the user's code is about to reseed it."""
         self.draws.release(generator)
         self._possibly_seeded.release(generator)
 

@@ -34,9 +34,9 @@ def find_generators(
 ) -> tuple[list[Any], list[Any]]:
     """Finds the random generators that can be reached from `roots`, and returns two lists.
 
-    The first has those that all items share. The second has those that are one of several in a
-    collection, as in `generators[item]`. `ignored` has the ids of generators to skip. With a
-    `limit`, only that many of the nearest objects are searched.
+    The first list has the generators that all of a job's items share. The second has those that are
+    stored with others in a collection, as in `generators[item]`. `ignored` has the ids of
+    generators to skip. The search is breadth-first, and stops after `limit` objects.
     """
 
     def generators(values: Iterable[Any]) -> dict[int, Any]:
@@ -53,15 +53,15 @@ def find_generators(
 
 
 def generators_in(value: Any) -> list[Any]:
-    """Returns the random generators in a value.
+    """Returns the random generators that a value contains or refers to.
 
-    This runs at every checkpoint, so it searches only the nearest objects.
+    It runs whenever a job saves a checkpoint, so it visits only the first `_NEAREST` objects.
     """
     return [one for one in _reachable([value], _NEAREST, _state, _sample) if is_generator(one)]
 
 
 class Snapshot:
-    """A shallow record of the job's variables, which tells later whether items have changed any."""
+    """A shallow snapshot of a job's variables, to detect later whether a call has changed them."""
 
     def __init__(self, roots: list[Any]) -> None:
         nearest = _reachable(roots, _SNAPSHOT_OBJECTS, _job_variables)
@@ -85,9 +85,9 @@ def _parts(value: Any) -> tuple[int, list[Any]]:
 
 
 def _job_variables(value: Any) -> list[Any]:
-    """Returns the objects that a value refers to, or nothing if the value is Lull's own.
+    """Returns the objects that a value refers to, or an empty list if it is one of Lull's objects.
 
-    A pool's code leads into the worker's own bookkeeping, which every call changes.
+    Those are skipped because they hold the worker's bookkeeping, which every call changes.
     """
     owner = value if type(value) is types.FunctionType else type(value)
     if is_lull_module(str(owner.__module__)):
@@ -137,7 +137,11 @@ def _state(value: Any) -> Iterable[Any]:
 
 
 def _scope(value: Any) -> Iterable[Any]:
-    """Returns what an object shares with others: its class, and the user's global variables."""
+    """Returns the objects that a value reaches through its class or the user's global variables.
+
+    For an instance, that is its class. For one of the user's classes, it is the attributes and
+    bases. For one of the user's functions or modules, it is the globals.
+    """
     kind = type(value)
     if issubclass(kind, type):
         return [*vars(value).values(), *value.__bases__] if is_own_module(value.__module__) else ()

@@ -1,6 +1,6 @@
-"""Notes which kinds of random generator a call draws from.
+"""Records which kinds of random generator a call draws from, such as `numpy.random`.
 
-With `resume=`, only their seeds must be unchanged for the call's saved result to be reused.
+`resume=` can then reuse the call's saved result even if the seeds of other kinds have changed.
 """
 
 from __future__ import annotations
@@ -33,9 +33,10 @@ class Draws:
         self._watched[id(generator)] = source, generator, generator_state(generator)
 
     def release(self, generator: RandomGenerator) -> None:
-        """Notes whether a generator has been drawn from, and stops watching it.
+        """Records whether a generator has been drawn from, and stops watching it.
 
-        This must run before the call seeds the generator, since Lull's seed no longer matters then.
+        Call this before the user's code reseeds the generator. Later draws do not depend on Lull's
+        seed, and must not count.
         """
         source, _, state = self._watched.pop(id(generator), ("", None, ()))
         if source and not same_state(generator_state(generator), state):

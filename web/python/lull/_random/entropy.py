@@ -11,18 +11,26 @@ from typing import Callable
 
 
 class Entropy:
-    """A repeatable replacement for `os.urandom`, whose bytes follow from the running call's seed.
+    """A repeatable replacement for `os.urandom`, whose bytes derive from the running call's seed.
 
-    Create it only once. Its owner passes `seed` and `random_bits` to the generators.
+    Create it only once. Hooks in `random` and NumPy call its methods `seed` and `random_bits` for
+    each generator that is given no seed.
     """
 
     def __init__(self) -> None:
         self.key: bytes | None = None
         """The running call's seed. If it is None, bytes come from the system."""
         self.draws = self.other_draws = 0
-        """The number of the call's own draws, and of those counted apart, as by imports."""
+        """Counts how often the running call has asked for entropy.
+
+        `other_draws` counts the requests that must not affect the call's own numbers, such as those
+        made during an import.
+        """
         self.only_seeds = False
-        """Whether `key` only seeds generators, while `os.urandom` and imports get real entropy."""
+        """Whether the call's seed is used only for the random generators that the call creates.
+
+        If so, `os.urandom` and code that runs during an import get the system's entropy.
+        """
         self.on_system_draw: Callable[[types.FrameType], None] | None = None
         self.system = os.urandom
 
@@ -43,7 +51,10 @@ class Entropy:
         return self.system(size)
 
     def seed(self) -> bytes | None:
-        """Returns the seed for a `random.Random` that was given none, or None without a key."""
+        """Returns a seed for an unseeded `random.Random`, derived from the running call's seed.
+
+        It returns None if the call has no seed.
+        """
         if not _is_inside_import():
             self.draws += 1
         elif not self.only_seeds:
@@ -69,7 +80,10 @@ class Entropy:
 
 
 def task_random() -> float:
-    """Implements `task.random()`, which follows the call's seed even if `os.urandom` does not."""
+    """Returns a random float in [0, 1), for the `task.random()` that a job's code can call.
+
+    The number derives from the call's seed, even where `os.urandom` returns real entropy.
+    """
     owner = getattr(os.urandom, "__self__", None)
     follows_key = isinstance(owner, Entropy) and not owner.only_seeds
     return (random.SystemRandom() if follows_key else random.Random()).random()
@@ -78,8 +92,8 @@ def task_random() -> float:
 def _is_inside_import() -> bool:
     """Whether this thread is importing a module.
 
-    Draws by imports are kept apart, because a module loads in whichever call needs it first, which
-    differs from worker to worker.
+    Random numbers drawn during an import must not affect the call's own, because it differs from
+    worker to worker which call is the first to import a module.
     """
     frame: types.FrameType | None = sys._getframe()
     # A fork inherits the script's frames, which may be those of an import too.

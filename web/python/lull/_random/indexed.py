@@ -1,8 +1,8 @@
-"""Manages random generators in a collection, as in `generators[item]`, with one for each item.
+"""Manages collections of random generators with one for each item, as in `generators[item]`.
 
-Such a generator keeps its state, so the first map draws what a loop draws. A loop would also have
-advanced it, so each later map seeds it anew, from its original state and a number that tells the
-maps apart (the repetition).
+The first map leaves their states as they are, so it draws the same numbers as a plain loop. A
+second map must not repeat those numbers, so each later map reseeds every generator from its
+original state and a number that identifies the map (`repetition`).
 """
 
 from __future__ import annotations
@@ -25,16 +25,16 @@ _WATCHED = 32
 
 
 class IndexedGenerators:
-    """Tracks which item has drawn from each random generator in a list or a dictionary."""
+    """Tracks which of a map's items has drawn from each random generator in a collection."""
 
     def __init__(self) -> None:
         self.repetition = 0
         self.origins: dict[int, tuple[RandomGenerator, GeneratorState]] = {}
-        """Maps an id to its generator and the state in which that was first found."""
+        """Maps the id of each random generator to the generator and its original state."""
         self._starts: list[tuple[RandomGenerator, GeneratorState]] = []
-        """Pairs each generator with the state in which the next item must find it."""
+        """Pairs each random generator with the state that it must have at the next item's start."""
         self._owners: dict[int, int] = {}
-        """Maps a generator's id to the item that has drawn from it."""
+        """Maps the id of each random generator to the first item that drew from it."""
 
     def load(self, generators: list[RandomGenerator], keeps_owners: bool = True) -> None:
         self.set_repetition(0)
@@ -62,7 +62,10 @@ class IndexedGenerators:
             set_generator_state(generator, start)
 
     def end_item(self, item: int, rewinds: bool) -> tuple[list[RandomGenerator], bool]:
-        """Returns the generators that the item has used, and whether another item has too."""
+        """Returns the generators that an item has drawn from, and whether another item used any.
+
+        With `rewinds`, it resets them to the states that they had before the item.
+        """
         used = []
         for at, state in self.changed_states(_WATCHED).items():
             generator, start = self._starts[at]
@@ -78,7 +81,7 @@ class IndexedGenerators:
         return bool({self._owners.setdefault(id(one), item) for one in generators} - {item})
 
     def changed_states(self, limit: int | None = None) -> dict[int, GeneratorState]:
-        """Returns the states of the generators that have been drawn from, by position."""
+        """Maps the index of each generator that has been drawn from to its current state."""
         pairs = [(generator_state(one), start) for one, start in self._starts[:limit]]
         return {at: now for at, (now, start) in enumerate(pairs) if not same_state(now, start)}
 

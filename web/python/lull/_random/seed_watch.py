@@ -30,7 +30,10 @@ class SeedWatch:
         self.on_seeding: Callable[[RandomGenerator], None] = lambda _: None
         self.on_numpy_import: Callable[[], None] = lambda: None
         self.tests = {"random": seeded_test(default_generators()["random"])}
-        """Tests, by module name, of whether the program chose a global generator's last seed."""
+        """Maps "random" and "numpy.random" to functions that tell whether the program seeded them.
+
+        Only the latest seeding counts, and `seed()` without an argument counts as unseeded.
+        """
         self._numpy_mark = object()
         hook_standard_generators(self.entropy, self)
         when_imported("numpy.random", self._watch_numpy)
@@ -48,16 +51,17 @@ class SeedWatch:
             self._mark_numpy(generator, is_explicit)
 
     def catch_up(self) -> None:
-        """Updates `tests` if `numpy.random` was seeded in a way that was not observed."""
+        """Detects a seeding of `numpy.random` that bypassed the hooks, and updates `tests`."""
         generator: Any = default_generators().get("numpy.random")
         if generator and generator._bit_generator._seed_seq is not self._numpy_mark:
             self.tests["numpy.random"] = seeded_test(generator)
             self._mark_numpy(generator, is_seeded=False)
 
     def _mark_numpy(self, generator: Any, is_seeded: bool) -> None:
-        """Remembers the seed sequence of NumPy's generator, so that a later seeding shows.
+        """Remembers the `SeedSequence` of NumPy's global generator, to detect a later seeding.
 
-        Seeding drops the seed sequence. Only an unseeded generator needs a new one.
+        Seeding discards that object. Unless `is_seeded` is set, a generator that has none is given
+        one, without a change to its state.
         """
         bits = generator._bit_generator
         self._numpy_mark = bits._seed_seq if is_seeded else seed_sequence_of(generator)
@@ -68,7 +72,7 @@ class SeedWatch:
         self.on_numpy_import()
 
     def _reseed_after_fork(self) -> None:
-        """Reseeds a process that a call has forked, which must not share the call's numbers."""
+        """Reseeds `random` in a child that a call has forked, so that it draws its own numbers."""
         if self.entropy.key:
             self.entropy.begin(None)
             random.seed()

@@ -1,4 +1,8 @@
-"""Observes how generators are seeded, which their states do not show. It changes no number."""
+"""Hooks `random` and `numpy.random` to report each time that a generator is seeded.
+
+A generator's state alone does not show how it was seeded. An explicit seed still gives its usual
+numbers.
+"""
 
 from __future__ import annotations
 
@@ -20,14 +24,17 @@ class SeedingListener(Protocol):
     """The callbacks that run before and after each seeding of a hooked generator."""
 
     def before_seeding(self, generator: RandomGenerator, caller: FrameType | None) -> None:
-        """Runs before a generator is seeded.
+        """Runs before a random generator is seeded or has its state set.
 
-        `caller` is the frame that chose the seed. It is None if the generator takes entropy or a
-        whole state.
+        `caller` is the stack frame that passed the seed. It is None if no seed was passed, or if a
+        whole state is set.
         """
 
     def after_seeding(self, generator: RandomGenerator, is_explicit: bool) -> None:
-        """Runs after a seeding. `is_explicit` is false if it was given no seed or state."""
+        """Runs after a random generator is seeded or has its state set.
+
+        `is_explicit` is false if `seed()` was called without a seed.
+        """
 
 
 def hook_standard_generators(entropy: Entropy, listener: SeedingListener) -> None:
@@ -36,9 +43,10 @@ def hook_standard_generators(entropy: Entropy, listener: SeedingListener) -> Non
     compiled = standard.__base__
 
     class Observed:
-        """A base class for `Random`, which calls these methods through `super()`.
+        """A base class that is inserted under `random.Random` to intercept `seed` and `setstate`.
 
-        So they also run for a method of `Random` that was bound before the hook was installed.
+        `Random` calls both through `super()`, so this also intercepts methods that were bound
+        earlier, such as `random.seed`.
         """
 
         __slots__ = ()
@@ -61,12 +69,13 @@ def hook_standard_generators(entropy: Entropy, listener: SeedingListener) -> Non
 
 
 def hook_numpy_generators(module: Any, entropy: Entropy, listener: SeedingListener) -> None:
-    """Reports calls of `seed` and `set_state` in `module`, which is `numpy.random`.
+    """Reports calls of `numpy.random.seed` and `numpy.random.set_state` to the listener.
 
-    The listener does not hear of the generators' own methods. Unseeded generators get `entropy`.
+    `module` is `numpy.random`. Calls of a generator object's methods are not reported. Generators
+    that are created without a seed take one from `entropy`.
     """
     default, original_seed, original_set_state = module.mtrand._rand, module.seed, module.set_state
-    # A wheel of the user's may have other internals.
+    # A build of NumPy that the user supplies may have other internals.
     if hasattr(module, "bit_generator"):
         module.bit_generator.randbits = entropy.random_bits
 

@@ -1,4 +1,4 @@
-"""Compares the states of generators, and tells from a state whether somebody has chosen it."""
+"""Compares the states of random generators, and infers from a state whether it was seeded."""
 
 from __future__ import annotations
 
@@ -25,9 +25,10 @@ def same_state(a: GeneratorState, b: GeneratorState) -> bool:
 
 
 def seeded_test(generator: RandomGenerator) -> Callable[[], bool]:
-    """Returns a slow function that tells whether the generator was seeded when this was called.
+    """Returns a function that tells whether the generator's current state comes from a seed.
 
-    In doubt, the generator counts as seeded.
+    The state is captured now, but the check is slow, so it runs only on demand. If in doubt, it
+    returns True.
     """
     state = generator_state(generator)
     if isinstance(generator, random.Random):
@@ -47,9 +48,9 @@ def seeded_test(generator: RandomGenerator) -> Callable[[], bool]:
 
 
 def system_entropy_of(bit_generator: object) -> int | None:
-    """Returns the entropy that NumPy took from the system to create a bit generator, if any.
+    """Returns the system entropy that a NumPy bit generator was created from, or None.
 
-    NumPy's legacy `seed` discards that entropy.
+    It is None if the generator was given a seed, at its creation or later through `seed()`.
     """
     entropy = getattr(getattr(bit_generator, "_seed_seq", None), "entropy", None)
     return entropy if type(entropy) is int and entropy >= _SYSTEM_ENTROPY_MIN else None
@@ -62,10 +63,10 @@ def is_fresh_from_system(state: Any) -> bool:
 
 
 def _has_random_key(words: Sequence[int]) -> bool:
-    """Whether a Mersenne Twister with these words was initialised from the system's entropy.
+    """Whether the Mersenne Twister state `words` was initialised from the system's entropy.
 
-    This recovers the key by undoing both passes of `init_by_array`. The system's entropy fills all
-    words of the key, whereas a seed is short and is repeated.
+    It recovers the seed array by inverting the algorithm's `init_by_array`. With system entropy,
+    nearly all words of that array differ, whereas a program's seed is short and so repeats.
     """
 
     def mixed(word: int, factor: int) -> int:
@@ -83,9 +84,9 @@ def _has_random_key(words: Sequence[int]) -> bool:
 
 
 def _follows_from(entropy: int, words: Any) -> bool:
-    """Whether drawing from a Mersenne Twister that began with `entropy` leads to these words.
+    """Whether a Mersenne Twister that is seeded with `entropy` reaches the state `words`.
 
-    A call of `set_state` leaves no other sign.
+    Replaying its draws, up to a limit, is the only way to detect a call of `set_state`.
     """
     twister = sys.modules["numpy.random"].MT19937
     replay, target = twister(entropy), twister(0)
