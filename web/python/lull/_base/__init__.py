@@ -1,1 +1,1 @@
-"""This package holds the errors and the small helpers that every stage uses."""
+"""Holds the exception classes and the small helpers that the rest of the client shares."""

@@ -1,18 +1,17 @@
-"""Recognizes errors and notices by their text, where they come without a code.
+"""Classifies errors and notices by their text, for those that come without an error code.
 
-That applies to stored failures, and to replies of an older gateway, the process that connects
-Python to the site. No other module interprets these messages.
-
-No other module interprets these messages.
+Stored failures have no code, nor do the replies of an older gateway (the process that connects
+Python to the site). No other module interprets these messages.
 """
 
 from __future__ import annotations
 
 
 def kind_of_note(note: str) -> str:
-    """Classifies a notice about a job by its text, as "expiry", "sole-copy" or "input".
+    """Classifies a notice about a job by its text, for older gateways that send only the text.
 
-    Older versions of the gateway, the process that connects Python to the site, send no kinds.
+    The kind is "expiry" (the job expires), "sole-copy" (only the gateway has the job), or "input"
+    for all others. The gateway is the process that connects Python to the site.
     """
     if note.startswith(("The job expires ", "The job expired ")):
         return "expiry"
@@ -20,7 +19,7 @@ def kind_of_note(note: str) -> str:
 
 
 def is_unsupported_result(message: str) -> bool:
-    """Whether a ResultError is about the result's type, and does not end with its own remedy."""
+    """Whether an error message says that a result's type is unsupported, and suggests no fix."""
     return " is a" in message and not message.endswith(").")
 
 

@@ -1,4 +1,4 @@
-"""Numbers equal calls, because each may draw its own random numbers."""
+"""Numbers repeated calls with the same arguments, since each may draw its own random numbers."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from collections.abc import Hashable
 from typing import Callable
 
 Undo = list[Callable[[], object]]
-"""Functions to run so that a call counts as never made, and a retry takes its place."""
+"""A list of callbacks that undo a call's bookkeeping, so that a retry can take the call's place."""
 
 
 class Occurrences:
@@ -21,7 +21,10 @@ class Occurrences:
         self._returned: dict[Hashable, list[int]] = {}
 
     def take(self, call: Hashable, undo: Undo | None = None) -> int:
-        """Returns the call's lowest free number, and adds a step that frees it again to `undo`."""
+        """Returns the lowest number that no equal call has taken, starting at 0.
+
+        It appends to `undo` a callback that makes the number available again.
+        """
         with self._lock:
             if returned := self._returned.get(call):
                 number = heapq.heappop(returned)

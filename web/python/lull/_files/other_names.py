@@ -1,4 +1,7 @@
-"""Finds the symbolic links and other spellings that lead to a file, so they work on donors too."""
+"""Finds the other paths that lead to a shared file, so that they work on donors too.
+
+Such a path goes through a symbolic link, or differs in case or in Unicode normalization.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,10 @@ _SPELLING_PROBES_MAX = 32
 
 
 def links_along(paths: Iterable[str], cwd: str) -> dict[str, str]:
-    """Maps each symbolic link on these absolute paths to its real target, in resolution order."""
+    """Maps each symbolic link that the absolute `paths` pass through to its real target.
+
+    The links are in the order in which they are followed.
+    """
     links, realpath = {}, functools.cache(os.path.realpath)
     for path in paths:
         folder, *names = pathlib.Path(path).parts
