@@ -1,4 +1,4 @@
-"""Tells from a package's source whether its compiled modules only make it faster."""
+"""Determines from a package's source whether its compiled modules are only optional speed-ups."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ _CATCHES_IMPORTS = {"ImportError", "ModuleNotFoundError", "Exception", "BaseExce
 
 
 def accelerated_names(root: pathlib.Path, files: list[str]) -> set[str] | None:
-    """Returns the modules and classes that a package lacks without its compiled code.
+    """Returns the names of the modules and classes that a package loses without its compiled code.
 
-    Returns None if the package cannot do without that code. It can if each compiled module has a
-    twin in Python, or if the package survives a failed import.
+    Returns None if the package cannot work without that code. It can work if each compiled module
+    has a pure Python equivalent, or if the package handles the failure to import the module.
     """
     binaries = [f for f in files if COMPILED_FILE.search(f) and not _LINKED_LIBRARY.search(f)]
     stems = [found[1] for name in binaries if (found := _EXTENSION_MODULE.fullmatch(name))]
@@ -68,9 +68,10 @@ def _is_dispensable(root: pathlib.Path, sources: list[str], module: str) -> bool
 def _importers(
     root: pathlib.Path, sources: Iterable[str], modules: set[str]
 ) -> Iterator[tuple[str, ast.Module, bool]]:
-    """Yields the importer's name and syntax tree for each import of one of `modules`.
+    """Finds the files of a package that import one of `modules`.
 
-    The third value says whether that import has a fallback.
+    For each such import, it yields the importing module's name, its syntax tree, and whether a
+    `try` statement handles the import's failure.
     """
     words = {module.rpartition(".")[2].encode() for module in modules}
     for name in sources if modules else ():

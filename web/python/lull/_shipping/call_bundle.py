@@ -1,4 +1,4 @@
-"""Encodes each call when it is made, and builds the code of the job that runs them."""
+"""Encodes each of a pool's calls when it is made, and builds the job's code that runs the calls."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ class Invocation(NamedTuple):
 
 
 class Moment:
-    """Caches the script's variables as one map or single call finds them, so each is read once."""
+    """A cache of the script's variables as of one map or single call, so each is read only once."""
 
     def __init__(self, expected_calls: int, is_map: bool) -> None:
         self.expected_calls = expected_calls
@@ -57,18 +57,23 @@ class Moment:
         self.captures: dict[object, Capture] = {}
         self.changed_settings: dict[CallBundle, list[str]] = {}
         self.pinned: tuple[CallBundle, Capture] | None = None
-        """The code and variables of a map's function, for calls whose arguments come later."""
-        self.mapped_generators: dict[int, object] | None = None if is_map else {}
-        """The random generator in a mapped method or partial, by id, or None until it is known.
+        """The code and variables of a map's function, as recorded when the map began.
 
-        Calls do not get copies of it, since those would repeat each other's numbers.
+        A lazy map such as `imap` uses them for all its calls, although it reads its input later.
+        """
+        self.mapped_generators: dict[int, object] | None = None if is_map else {}
+        """The random generator held by a map's bound method or partial, keyed by its id.
+
+        This is None until the function has been inspected. Calls do not get their own copies of the
+        generator, since all copies would draw the same numbers.
         """
 
 
 class _CallEncoder(ItemEncoder):
     """Encodes a call so that it gets copies of its arguments, as in a process pool.
 
-    `uncopied` has the ids of the objects that are sent as references to the job's copy instead.
+    The objects whose ids are in `uncopied` are the exception. Donors already have them, so only a
+    reference is sent.
     """
 
     def __init__(self, job: JobPickler, session: Session, uncopied: Collection[int]) -> None:
@@ -76,7 +81,7 @@ class _CallEncoder(ItemEncoder):
         self.shares_memory_maps = session.options.front_end.shares_memory_maps
         self._uncopied = uncopied
         self.roots: dict[int, object] = {}
-        """The functions and classes in the call, by id."""
+        """The functions and classes that the encoded call refers to, by id."""
         self.objects_seen = 0
 
     def reduce(self, value: object) -> Reduced | None:
@@ -98,7 +103,7 @@ class _CallEncoder(ItemEncoder):
 
 
 class CodeSnapshot(NamedTuple):
-    """The parts from which a job's code was built, as they were at that time."""
+    """The pickles, sources and imports from which one version of a job's code was built."""
 
     pickles: bytes
     sources: list[str]
@@ -121,9 +126,9 @@ class CodeSnapshot(NamedTuple):
 class CallBundle(Bundle):
     """The code and variables that a pool sends to donors, which grow as calls need more.
 
-    Each function and global is pickled once, when a call first needs it. With `is_passive`, this
-    leaves the process as it found it: it imports no module, and runs no method of the user's
-    classes. Their instances travel with their attributes, as in a fork.
+    Each function and global is pickled once, when a call first needs it. With `is_passive`,
+    pickling has no side effects on the script: it imports no module, and runs no method of the
+    user's classes. Instances of those classes are then copied attribute by attribute, as in a fork.
     """
 
     def __init__(
@@ -153,16 +158,18 @@ class CallBundle(Bundle):
 
     @property
     def obstacle(self) -> str:
-        """The reason why donors would not start in this process's state, or "" if they would."""
+        """A sentence about a library setting of the script that donors would lack, or ""."""
         lost = self._library_settings.lost
         return f"Donors import libraries afresh, without {lost[0]}." if lost else ""
 
     def add(
         self, call: Invocation, moment: Moment, inheritance: Inheritance | None
     ) -> tuple[bytes, Capture] | None:
-        """Adds the code and variables that a call needs, and returns the encoded call with them.
+        """Adds the code and variables that a call needs to those that the pool sends to donors.
 
-        Returns None if the call needs a new `CallBundle`. If the call is faulty, that one raises.
+        Returns the encoded call and the `Capture` of what it uses, or None if the call needs a new
+        `CallBundle`. That includes a call whose code fails to pickle, for which the new bundle then
+        raises the error.
         """
         if self._is_damaged:
             return None
@@ -193,13 +200,13 @@ class CallBundle(Bundle):
         return (item, capture) if fits or is_first else None
 
     def _dynamic_count(self) -> int:
-        """Returns the number of globals that only strings have named, as for `eval`."""
+        """Returns how many globals the job's code names only in strings, such as for `eval`."""
         return len(self.job.namespaces.reached.get(None, ()))
 
     def _roll_back(self, size: int, sources: int) -> None:
-        """Removes the code and pickles that a failed `add` has left, and accepts no further calls.
+        """Removes the code and pickles left by a failed `add`, and closes the bundle to new calls.
 
-        Earlier calls may not have been sent yet, and need the pickle stream as it was.
+        Earlier calls may still be waiting to be sent, and they need the pickled data as it was.
         """
         self.job.output.seek(size)
         self.job.output.truncate()
@@ -207,7 +214,10 @@ class CallBundle(Bundle):
         self._is_damaged = True
 
     def prelude(self, calls_max: int | None) -> str:
-        """Returns the source that sets up a donor before the user's code, without `local=True`."""
+        """Returns the setup code that a donor runs before the user's code.
+
+        Only pools without `local=True` use it.
+        """
         code = self._session.prelude(calls_max)
         if not self._session.options.has_streams:
             code += revision_check(12) + worker_call("keep_generators", self._inherited_states)
@@ -219,7 +229,7 @@ class CallBundle(Bundle):
             self.libraries = self.job.requirements.libraries
 
     def extent(self) -> tuple[int, str]:
-        """Returns a value that changes whenever the pickles or the required packages grow."""
+        """Returns a value that changes whenever the job gains pickled data or required packages."""
         return self.job.output.tell(), self.job.requirements.declaration()
 
     def _capture(
@@ -285,7 +295,7 @@ class CallBundle(Bundle):
         self._define(self._first)
 
     def _module(self, job: JobPickler, function: object) -> str:
-        """Returns the job's code, and stores its parts in `snapshot`."""
+        """Returns the job's source code, and records in `snapshot` what it was built from."""
         options, pickles, epilogue = self._session.options, job.output.getvalue(), ""
         has_folders, logs = options.files.needs_layout, b"logging" in pickles
         # A library may log to the root's handlers too.

@@ -1,7 +1,7 @@
 """Derives each call's random seeds from the script's seeds, and from the call itself.
 
-The script's generators are only read. A process pool does not advance them either, so drawing from
-them would change the script's own numbers.
+The script's random generators are read but never advanced. A process pool does not advance them
+either, so drawing from them would change the numbers that the script itself gets.
 """
 
 from __future__ import annotations
@@ -39,9 +39,10 @@ _LABELLED_ELEMENTS_MAX = 32
 
 
 class Seed:
-    """Derives from one seed of the script a separate seed (a key) for each call.
+    """Derives a separate random seed (a "key") for each call from one seed of the script.
 
-    A key depends only on the call and on how many equal calls came before it.
+    Apart from the script's seed, a key depends only on the call's function and arguments, and on
+    how many equal calls came before it.
     """
 
     def __init__(self, state: str, *_origin: object) -> None:
@@ -49,9 +50,9 @@ class Seed:
         self._owners: dict[str, bytes] = {}
 
     def note_draws(self, key: bytes, drawn: Sequence[str]) -> None:
-        """Warns if calls drew equal numbers from a random generator in a list or dictionary.
+        """Warns if two calls drew the same numbers from a random generator in a list or dict.
 
-        `key` identifies a call, and `drawn` has the digests of the states that it has drawn from.
+        `key` identifies a call, and `drawn` has digests of the generator states that it drew from.
         """
         generators = set(drawn[:_LABELLED_ELEMENTS_MAX]).difference(RANDOM_SOURCES)
         if [state for state in generators if self._owners.setdefault(state, key) != key]:
@@ -61,7 +62,10 @@ class Seed:
             )
 
     def repetition(self, label: str, undo: Undo | None) -> int:
-        """Counts a call, and returns how many calls with the same label came before it."""
+        """Counts a call, and returns how many equal calls came before it.
+
+        Calls are equal if they have the same `label`, a digest of their function and arguments.
+        """
         return self._calls.take(label, undo)
 
     def key_for(self, label: bytes, undo: Undo | None) -> bytes:
@@ -87,9 +91,9 @@ def script_seeds() -> dict[str, Seed]:
 
 
 def inherited_states() -> dict[str, bytes]:
-    """Returns the state of a seeded `numpy.random`, for donors to inherit as a fork does.
+    """Returns the state of `numpy.random`, if seeded, for donors to inherit like forked workers.
 
-    `random` is left out, because a fork seeds it anew.
+    `random` is left out, because Python reseeds it in a forked process.
     """
     generator = default_generators().get("numpy.random")
     if generator is None or not seeded_test(generator)():
@@ -100,7 +104,7 @@ def inherited_states() -> dict[str, bytes]:
 
 
 def captured_seed(generators: Sequence[object]) -> Seed:
-    """Returns the seed that follows from the states of generators in the code's variables."""
+    """Returns a `Seed` derived from the current states of the script's random generator objects."""
     return _captured_seed(digest_of(*(_state_digest(rng) for rng in generators)), *generators)
 
 
@@ -123,9 +127,10 @@ def _is_untouched(module: str, _state: str) -> bool:
 
 
 def _seeding_of(generator: object) -> object:
-    """Returns a token that changes whenever the generator is seeded again.
+    """Returns a token that changes whenever the random generator is seeded again.
 
-    An equal seed then repeats the numbers of the calls, as it does in a loop.
+    This lets a script that sets the same seed twice get the same numbers from its calls both times,
+    as it would in a plain loop.
     """
     if not isinstance(generator, random.Random):
         return seed_sequence_of(generator)
@@ -138,9 +143,9 @@ def _seeding_of(generator: object) -> object:
 
 
 def plain_outline(value: Any, depth: int = 4) -> object:
-    """Returns a small summary of a value that is the same in every run.
+    """Returns a short summary of a value, from which a call's random seed is derived.
 
-    Unequal values may have the same summary.
+    The summary is the same in every run of the script. Unequal values may have the same summary.
     """
     kind = type(value)
     if value is None or kind in (bool, float, complex, range):

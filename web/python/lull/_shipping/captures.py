@@ -1,7 +1,7 @@
-"""Finds the variables that a call can reach, and how they differ from those that its job has.
+"""Finds the variables that a call can use, and which of them have changed since they were sent.
 
-A job gets each variable once, when a call first needs it. A later call brings all that differ from
-that version, so donors can run calls in any order.
+Each variable is sent with the job once, when a call first needs it. Each later call carries all the
+variables that differ from those first values, so donors can run calls in any order.
 """
 
 from __future__ import annotations
@@ -48,29 +48,35 @@ _RESET_BYTES_MAX = 4096
 
 
 class CapturedVariable(NamedTuple):
-    """A variable that a call can reach, with digests of its present value and of the sent one."""
+    """A script's variable that a call can use, with digests of its current and its sent value.
+
+    The sent value is the one that donors received with the job.
+    """
 
     slot: Slot
     now: Fingerprint
     sent: Fingerprint | None
     is_kept: bool
-    """Whether the call sees the value that was sent, even if the variable has changed since."""
+    """Whether the call sees the value first sent to donors, even if the variable has changed."""
 
     @property
     def seen(self) -> Fingerprint:
-        """The digest of the value that the call sees: the sent one or the present one."""
+        """The digest of the value that the call will see on a donor.
+
+        That is the value first sent with the job if `is_kept`, and otherwise the current one.
+        """
         return self.sent if self.is_kept and self.sent else self.now
 
     @property
     def differs(self) -> bool:
-        """Whether the call must bring this variable, because the job's copy will not do."""
+        """Whether the variable must be sent with the call, because the job's copy is outdated."""
         if self.sent is None or not self.seen.equals(self.sent):
             return True
         # Unlike the original, an equal copy is not shared with other variables.
         return self.seen.value is not self.sent.value and id(self.sent.value) in self.sent.parts
 
     def may_hold_cache(self, has_affected_methods: bool) -> bool:
-        """Whether donors may have cached outdated results in this variable or in its attributes."""
+        """Whether code on donors may use this variable, or one of its attributes, as a cache."""
         value, kind = self.now.value, type(self.now.value)
         if issubclass(kind, DEFINITION_TYPES) or self.slot.name.endswith("__"):
             return False
@@ -81,9 +87,9 @@ class CapturedVariable(NamedTuple):
         )
 
     def is_cheap_to_reset(self, spared: Set[int]) -> bool:
-        """Whether this is a small container, which is sent again in case donors cache in it.
+        """Whether the value is a container small enough to resend in case donors use it as a cache.
 
-        It must contain none of the objects whose ids are in `spared`.
+        A container does not qualify if it holds an object whose id is in `spared`.
         """
         now = self.now
         is_container = issubclass(type(now.value), (MutableMapping, MutableSequence, MutableSet))
@@ -91,9 +97,10 @@ class CapturedVariable(NamedTuple):
         return is_small and spared.isdisjoint(now.parts)
 
     def written_parts(self, names: frozenset[str]) -> list[Any]:
-        """Returns those of the value, its attributes and its entries that have one of these names.
+        """Returns the parts of this variable's value that code on donors may have modified.
 
-        `names` are those that code may write to, so donors may have changed these parts.
+        `names` are the names that the code may write to. A part is the value itself, an attribute
+        or a dictionary entry, and is returned if its name is among them.
         """
         value, parts = self.now.value, self.now.parts.values()
         if not names or issubclass(type(value), DEFINITION_TYPES):
@@ -110,7 +117,7 @@ class CapturedVariable(NamedTuple):
 
 @dataclasses.dataclass(eq=False)
 class Capture:
-    """The functions, classes and variables that some calls can reach.
+    """The functions, classes and variables that a call can use, directly or indirectly.
 
     They are listed in an order that does not depend on earlier calls.
     """
@@ -118,19 +125,25 @@ class Capture:
     definitions: list[Any] = dataclasses.field(default_factory=list)
     variables: list[CapturedVariable] = dataclasses.field(default_factory=list)
     changes: list[bytes] = dataclasses.field(default_factory=list)
-    """Pickles of the variables that differ from the job's copies, to send with each call."""
+    """Pickles of the variables that have changed since the job was sent. Each call carries them."""
     visited: set[object] = dataclasses.field(default_factory=set)
-    """The ids of the functions and classes found, and (owner's id, name) for each variable."""
-    is_outdated: bool = False
-    """Whether the job's code must be built anew for these calls.
+    """A key for each function, class and variable that the search has found so far.
 
-    It must if code or a library's setting was replaced, or if a variable was deleted.
+    A function or class is keyed by its id, and a variable by its owner's id and its name.
+    """
+    is_outdated: bool = False
+    """Whether the calls need a new job, because the code already sent to donors is outdated.
+
+    This happens when a function's code or a library's setting changes, or a variable is deleted.
     """
     links: list[tuple[object, object]] = dataclasses.field(default_factory=list)
-    """Pairs (a, b) of keys from `visited`, in which function, class or variable a refers to b."""
+    """The edges (a, b) of the reference graph, where function, class or variable a refers to b.
+
+    Both are given by their keys in `visited`.
+    """
     source_of: Callable[[types.FunctionType], str] = dataclasses.field(default=lambda _: "")
     initialized: frozenset[str] = frozenset()
-    """The names that the initializer writes to."""
+    """The names of the variables and attributes that the pool's initializer may write to."""
 
     @functools.cached_property
     def positions(self) -> dict[int, int]:
@@ -142,7 +155,10 @@ class Capture:
 
     @functools.cached_property
     def affected(self) -> set[object]:
-        """The keys of the changed variables, and of all code and variables that lead to one."""
+        """The changed variables, and all code and variables that depend on them.
+
+        Each is given by its key in `visited`.
+        """
         affected: set[object] = {one.slot.key() for one in self.variables if one.differs}
         while readers := {source for source, target in self.links if target in affected} - affected:
             affected |= readers
@@ -155,12 +171,15 @@ class Capture:
         return names - self.initialized
 
     def written_by(self, counts: Callable[[types.FunctionType], bool]) -> frozenset[str]:
-        """Returns the names that may be written to by the functions for which `counts` is true."""
+        """Returns the names of the variables and attributes that some functions may write to.
+
+        The predicate `counts` selects those functions from `definitions`.
+        """
         functions = [one for one in self.definitions if type(one) is types.FunctionType]
         return written_names(*((f.__code__, self.source_of(f), counts(f)) for f in functions))
 
     def changed(self, sent: SentVariables) -> tuple[list[CapturedVariable], Sequence[object]]:
-        """Returns the variables to send with a call, and the cached functions they outdate."""
+        """Returns the variables to resend with a call, and the functions whose caches are stale."""
         changed = [variable for variable in self.variables if variable.differs]
         if not changed:
             return [], []
@@ -193,9 +212,10 @@ class SentVariables:
         self._job, self.scratch = job, JobPickler((), is_passive=job.is_passive)
         self._kind = StableFingerprint if job.is_stable else Fingerprint
         self._sent: dict[_Place, Fingerprint | None] = {}
-        """The digest of each variable as it was sent.
+        """The digest of each variable's value at the time when it was sent with the job.
 
-        It is None if donors may have an older state of one of the value's parts.
+        An entry is None if the value contains an object that was sent earlier and may have changed
+        since.
         """
         self._first_holders: dict[int, Fingerprint] = {}
         self._code: dict[int, list[object]] = {}
@@ -206,10 +226,13 @@ class SentVariables:
         self._initializer_parts: dict[int, object] = {}
         self._arrays: dict[int, Fingerprint] = {}
         self.generator_states: dict[int, str] = {}
-        """The digests that the job's generators had when they were sent, by id."""
+        """The digest of each random generator's state when it was sent with the job, by its id."""
 
     def record(self, known: dict[int, Fingerprint]) -> None:
-        """Notes the digests of the variables just pickled, and adds them to `known` by id."""
+        """Records a digest of each variable that has been newly pickled for the job.
+
+        The digests are also added to the cache `known`, under the ids of the values.
+        """
         job = self._job
         new = [job.objects[number] for number in range(self._recorded, len(job.objects))]
         self._recorded = len(job.objects)
@@ -227,10 +250,10 @@ class SentVariables:
     def capture_initializer(
         self, function: Callable[..., object], args: tuple[object, ...]
     ) -> Capture:
-        """Returns what a pool's initializer can reach.
+        """Returns the functions, classes and variables that a pool's initializer can use.
 
-        The result's `visited` has the globals that the initializer assigns, which calls must leave
-        alone.
+        The result's `visited` has the globals that the initializer assigns. Calls must not
+        overwrite those with the script's values.
         """
         first = self.fingerprint((function, args))
         self._is_as_sent(first)
@@ -253,10 +276,10 @@ class SentVariables:
         keeps_values: bool = False,
         skipped: Iterable[object] = (),
     ) -> Capture:
-        """Returns the code and variables that the functions and classes in `roots` can reach.
+        """Returns the code and variables that the functions and classes in `roots` can use.
 
-        `known` caches the digests of the present values by their ids. With `keeps_values`, calls
-        see the values that were sent, as in a forked pool.
+        `known` caches the digests of current values by their ids. With `keeps_values`, calls see
+        the values that were first sent to donors, as the workers of a forked pool would.
         """
         job = self._job
         capture = Capture(
@@ -303,7 +326,10 @@ class SentVariables:
 
     @property
     def irreplaceable(self) -> Set[int]:
-        """The ids of the objects that the initializer may have filled, or that cannot be sent."""
+        """The ids of the objects that must not be sent to donors again to reset them.
+
+        Either the pool's initializer may have filled them on the donor, or they cannot be sent.
+        """
         return self._initializer_parts.keys() | self._job.substitutes.keys()
 
     def unchanged_arrays(self, now: Fingerprint) -> list[int]:
@@ -315,9 +341,9 @@ class SentVariables:
         return self._kind(value, self.scratch)
 
     def outline(self, definition: object) -> Fingerprint:
-        """Returns the digest of a function or a class, without its variables.
+        """Returns the digest of the code of a function or class, ignoring its variables' values.
 
-        If it belongs to a library, only its name counts.
+        For a library's function or class, only the name is digested.
         """
         key = id(definition), self._job.has_copy_of(definition)
         if key not in self._outlines:
@@ -343,9 +369,10 @@ class SentVariables:
             yield job.text_of(definition)
 
     def _is_as_sent(self, first: Fingerprint) -> bool:
-        """Registers a value that was just pickled, and returns whether donors get it as it is.
+        """Records a newly pickled value, and returns whether donors get its current state.
 
-        They may not, since the job's pickler sends no object twice, even if it has changed.
+        They may get an older state, because the job's pickler never sends an object twice, even if
+        the object has changed.
         """
         for key, array in first.arrays.items():
             self._arrays.setdefault(key, array)
@@ -355,7 +382,7 @@ class SentVariables:
     def _slots_of(self, definition: Any) -> Iterator[tuple[_Place, Slot, object]]:
         """Yields a key, a picklable address and the value of each variable of a function or class.
 
-        For None, it yields the globals that code may look up by a computed name.
+        If `definition` is None, it yields the globals that code may look up by a computed name.
         """
         if definition is not None and not self._job.has_copy_of(definition):
             return
@@ -380,7 +407,10 @@ class SentVariables:
             yield (id(owner), name), slot, read_place(owner, name)
 
     def _attribute_slots(self, holder: object, names: Iterable[str]) -> list[Slot]:
-        """Returns picklable addresses of these attributes, and of sent ones since deleted."""
+        """Returns a picklable address for each of the named attributes of `holder`.
+
+        Attributes that were sent to donors earlier are included too, even if since deleted.
+        """
         names = dict.fromkeys([*names, *self._attributes.setdefault(id(holder), [*names])])
         return [Slot(holder, "attribute", name) for name in names if name != "__firstlineno__"]
 

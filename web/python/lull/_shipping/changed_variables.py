@@ -17,7 +17,10 @@ _EntryPath = tuple[object, ...]
 
 
 class ChangedVariables:
-    """Applies the changed variables of each call on a donor, and keeps what the initializer set."""
+    """Updates the job's variables on a donor with the new values that each call carries.
+
+    Values that the pool's initializer has set are preserved.
+    """
 
     def __init__(self, loader: Loader) -> None:
         self._loader = loader
@@ -27,9 +30,10 @@ class ChangedVariables:
         self._initialized: dict[_EntryPath, object] = {}
 
     def initialize(self, initializer: Callable[[], object]) -> None:
-        """Runs a pool's initializer, and records what it sets.
+        """Runs a pool's initializer on a donor, and records which values it sets.
 
-        Those values stay, even inside a dictionary or an object that a call replaces.
+        Later calls preserve those values, even when they replace a dictionary or an object that
+        contains one.
         """
         before = self._entries()
         initializer()
@@ -40,13 +44,14 @@ class ChangedVariables:
                 self._initialized[path] = value
 
     def is_applied(self, changes: list[bytes]) -> bool:
-        """Whether exactly these pickles of changed variables are in effect."""
+        """Whether the donor has already applied exactly these pickles of changed variables."""
         return changes == self._changes
 
     def apply(self, changes: list[bytes]) -> bool:
-        """Sets the variables that a call has brought as pickles, after undoing the last call's.
+        """Sets the changed variables that a call carries, after undoing the previous call's.
 
-        Returns whether the two calls' pickles differ.
+        `changes` are pickles. Returns False, and does nothing, if the same ones are already
+        applied.
         """
         if self.is_applied(changes):
             return False
@@ -75,10 +80,10 @@ class ChangedVariables:
                 _entries_of(parent)[path[-1]] = entry
 
     def _entries(self) -> dict[_EntryPath, tuple[object, int]]:
-        """Returns the job's variables and the entries nested in them, each with a size.
+        """Returns the value and a size of each of the job's variables and their nested entries.
 
-        The key is the owner's id and the variable's name, followed by the keys below it. The size
-        shows whether a container has grown whose entries are not listed.
+        Each key is a path: the owner's id, the variable's name, and then the nested keys. The size
+        reveals growth in a container whose entries are not listed individually, such as a list.
         """
         scopes = {id(vars(module)): vars(module) for module in self._loader.modules.values()}
         for holder in self._loader.objects.values():

@@ -1,4 +1,4 @@
-"""Finds the user's modules that code may import by a name that it computes."""
+"""Finds the user's modules that code may import dynamically, as with `import_module(name)`."""
 
 from __future__ import annotations
 
@@ -19,16 +19,17 @@ _MODULE_NAME = re.compile(r"\w{1,99}(\.\w{1,99}){0,9}")
 
 
 class ComputedImports:
-    """Collects the patterns of computed imports, and finds the user's modules that match them.
+    """Finds the user's modules that dynamic imports such as `import_module(name)` may load.
 
-    It finds only modules that the job's strings name, since their neighbours may hold secrets.
+    Only modules that match a string in the job are found, since other files in the same folder may
+    hold secrets.
     """
 
     def __init__(self) -> None:
         self.patterns: set[str] = set()
-        """The glob patterns of imported names, such as "model_*".
+        """Glob patterns for the module names that the code imports dynamically, such as "model_*".
 
-        A lone "*" means that a name has no literal start.
+        The pattern "*" stands for a name that does not begin with a string literal.
         """
         self._searched = {"*"}
 
@@ -46,9 +47,10 @@ class ComputedImports:
     def new_files(
         self, values: object, sources: Iterable[str]
     ) -> Iterator[tuple[str, pathlib.Path]]:
-        """Yields the modules that no earlier search has found, each as a relative path and a file.
+        """Yields the user's modules that may be imported dynamically, and were not found before.
 
-        The path is relative to an entry of `sys.path`. `sources` must be the user's own code.
+        Each is a pair of its path relative to an entry of `sys.path`, and its full path. `sources`
+        must be the user's own code, because the strings in it are trusted.
         """
         parts = walk_parts(values) if "*" in self.patterns else ()
         names = {part for _, part in parts if type(part) is str and _MODULE_NAME.fullmatch(part)}

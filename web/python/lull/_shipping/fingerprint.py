@@ -32,10 +32,11 @@ _BLOCK_BYTES = 2**16
 
 
 class Fingerprint(pickle.Pickler):
-    """A digest of a value's data, with the code and the random generators in it listed apart.
+    """A digest of a value's data, used to detect changes to the value.
 
-    The pickler `scratch` decides how values are reduced for sending. It collects their requirements
-    too, so it must not be the job's own pickler.
+    Functions, classes and random generators in the value are listed separately. `scratch` is a
+    pickler that decides how objects are reduced for sending. It must not be the job's own pickler,
+    because it also records the modules that the objects need.
     """
 
     def __init__(self, value: object, scratch: JobPickler, is_array: bool = False) -> None:
@@ -49,19 +50,22 @@ class Fingerprint(pickle.Pickler):
         self.value, self._scratch, self._is_array = value, scratch, is_array
         self._substituted: list[object] = []
         self.references: list[Any] = []
-        """The functions, classes, modules and sentinels in the value, which count by identity."""
+        """The functions, classes, modules and sentinels in the value, to compare by identity."""
         self.instances: list[object] = []
-        """The instances of the user's classes that compare by identity."""
+        """The instances of the user's classes in the value that do not define `__eq__`."""
         self.generators: list[tuple[object, str]] = []
-        """The random generators, each with the digest of its state."""
+        """The random generators in the value, each with the digest of its state."""
         self.arrays: dict[int, Fingerprint] = {}
         """The fingerprints of the large arrays and data frames in the value, by their ids."""
         self.placeholders: list[type] = []
-        """The types of the parts that cannot be sent. The digest has only their type."""
-        self.failure = ""
-        """The name of the error, if the value could not be read.
+        """The types of the objects in the value that cannot be sent to donors.
 
-        The digest then equals no other.
+        The digest covers only the type of such an object, not its contents.
+        """
+        self.failure = ""
+        """The name of the exception raised while digesting the value, or "" if there was none.
+
+        After such a failure the digest is random, so that it equals no other.
         """
         try:
             self.dump(value)
@@ -77,8 +81,8 @@ class Fingerprint(pickle.Pickler):
     def obstacle(self, is_local: bool) -> str:
         """Describes a part of the value that the digest does not cover, or returns "".
 
-        A part that cannot be sent counts only if the call `is_local`, since a donor gets a
-        placeholder for it.
+        An object that cannot be sent is reported only if `is_local`: a local call can use the real
+        object, whereas a donor gets only a placeholder.
         """
         if self.failure:
             return f"a value that cannot be read ({self.failure})"
@@ -86,7 +90,10 @@ class Fingerprint(pickle.Pickler):
         return with_article(kinds[0].__name__) if kinds else ""
 
     def has_data_of(self, other: Fingerprint) -> bool:
-        """Whether both values have equal data and the same code, ignoring generators' states."""
+        """Whether two fingerprinted values have equal data, and the same functions and classes.
+
+        The states of random generators are ignored.
+        """
         return self.digest == other.digest and all(
             a is b for a, b in zip(self.references, other.references)
         )
@@ -99,7 +106,7 @@ class Fingerprint(pickle.Pickler):
     def parts(self) -> dict[int, object]:
         """The objects in the value whose identity matters, such as lists and instances, by id.
 
-        Reading this property frees everything else in the pickler's memo.
+        They are taken from the pickler's memo, which is then cleared to free memory.
         """
         parts = [*self._substituted, *(part for _, part in self.memo.copy().values())]
         self.clear_memo()
@@ -131,9 +138,9 @@ class Fingerprint(pickle.Pickler):
 
     @staticmethod
     def _condense(data: memoryview) -> bytes | memoryview:
-        """Shortens data before SHA-256 digests it.
+        """Shrinks data with Python's `hash`, so that SHA-256 has less to digest.
 
-        Python's own hash is several times faster than SHA-256, but differs in each process.
+        `hash` is several times faster than SHA-256, but its results differ between processes.
         """
         starts = range(0, len(data), _BLOCK_BYTES)
         return b"%a" % [hash(data[at : at + _BLOCK_BYTES].tobytes()) for at in starts]
@@ -160,7 +167,7 @@ class Fingerprint(pickle.Pickler):
 
 
 class StableFingerprint(Fingerprint):
-    """A digest of a value that is the same in every process, and after the project has moved."""
+    """A value's digest that is the same in every process, even if the project's folder moves."""
 
     def __init__(
         self,
@@ -170,10 +177,13 @@ class StableFingerprint(Fingerprint):
         sends_file: Callable[[pathlib.Path], bool] = lambda _: False,
         reads_iterators: bool = False,
     ) -> None:
-        """Digests `value`. With `reads_iterators`, an iterator counts by its remaining items."""
+        """Digests `value`. With `reads_iterators`, the digest covers iterators' remaining items."""
         self._reads_iterators, self.has_iterators = reads_iterators, False
         self.constructors: set[int] = set()
-        """The ids of the functions and classes that pickle names only to rebuild some data."""
+        """The ids of the functions and classes that the pickle uses to rebuild objects.
+
+        An example is the class of an instance, as opposed to a class that is passed as a value.
+        """
         self.modules: set[str] = set()
         """The modules that define the value's functions, classes and objects."""
         self._sets, self._folder, self._sends_file = SortedSets(), os.getcwd(), sends_file
@@ -216,7 +226,7 @@ class StableFingerprint(Fingerprint):
     def persistent_id(self, value: Any) -> object:
         kind = type(value)
         if kind is str:
-            # Pickle tells equal strings from identical ones.
+            # Interning makes equal strings pickle alike, whether or not they are one object.
             return sys.intern(without_working_folder(value, self._folder))
         if kind is set or kind is frozenset:
             self._substituted.append(value)

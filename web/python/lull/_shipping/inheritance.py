@@ -1,4 +1,4 @@
-"""Lets calls keep the globals of a pool's first call, where a forked process pool would too."""
+"""Makes calls see globals as they were at a pool's first call, as forked workers would."""
 
 from __future__ import annotations
 
@@ -39,9 +39,10 @@ class Inheritance:
         return not self._has_ended and all(self._has_name(root) for root in roots if callable(root))
 
     def note_redefinitions(self) -> None:
-        """Stops keeping the old globals if the script has redefined a top-level function or class.
+        """Checks whether the script has redefined a top-level function or class since the fork.
 
-        Unlike `capture`, this reads no other variables.
+        If so, later calls see the current globals instead of those that forked workers would have
+        inherited. Unlike `capture`, this reads no other variables.
         """
         main = vars(sys.modules["__main__"])
         changed = ((main.get(name, old), old) for name, old in self._names.items())
@@ -50,11 +51,11 @@ class Inheritance:
     def capture(
         self, key: object, roots: list[object], take: Callable[[], Capture]
     ) -> Capture | None:
-        """Returns the code and the old globals that a call would see in a forked pool.
+        """Returns the code and the globals that a call would see in a forked worker.
 
-        `take` collects them, unless a recent result is cached under `key`. Returns None if a
-        process pool would refuse the call, since it sends the functions and classes in `roots` only
-        by name.
+        The function `take` collects them, unless a recent result is cached under `key`. Returns
+        None if the script has redefined code, or if a forked worker could not find the functions
+        and classes in `roots` by name, as with a lambda.
         """
         if not self.has_code(roots):
             return None
@@ -67,7 +68,10 @@ class Inheritance:
         return capture if self._survives(capture) else None
 
     def report(self, name: str, verb: str, advice: str, version: str = "") -> None:
-        """Warns that donors miss a change to a variable, unless this version was just reported."""
+        """Warns that the script has changed a variable, but donors keep its first value.
+
+        `version` identifies the new value, so that the same change is not reported twice in a row.
+        """
         if self._reported.get(name) != version:
             self._reported[name] = version
             # The warning applies to local forks too, so it is not held back.
@@ -78,9 +82,10 @@ class Inheritance:
                 )
 
     def _survives(self, capture: Capture) -> bool:
-        """Warns of changes that donors miss, and returns whether calls keep the old globals.
+        """Returns whether calls should still see the globals as a forked worker inherited them.
 
-        They no longer do once code was redefined, as happens in a notebook.
+        They should not once the script has redefined a function or class, as happens in a notebook.
+        Otherwise this warns of each changed variable whose new value donors will not see.
         """
         compared = [(slot, now, sent) for slot, now, sent, _ in capture.variables if sent]
         stale = [(slot, now, sent) for slot, now, sent in compared if _is_stale(now, sent)]
@@ -110,9 +115,10 @@ def _is_still_bound(capture: Capture) -> bool:
 
 
 def _is_stale(now: Fingerprint, sent: Fingerprint) -> bool:
-    """Whether donors miss a change to a variable.
+    """Whether a variable has changed since it was sent to donors, so that their copy is outdated.
 
-    The state of a lone generator does not count, since it reaches donors as the call's seed.
+    The state of a single random generator is ignored, because it reaches donors through each call's
+    seed. Replacing a list of generators does count as a change.
     """
     is_replaced = now.value is not sent.value and len(now.generators) > 1
     return is_replaced or not now.has_data_of(sent)
@@ -121,7 +127,8 @@ def _is_stale(now: Fingerprint, sent: Fingerprint) -> bool:
 def _redefines(new: Any, old: Any) -> bool:
     """Whether `new` is a new definition of the function or class `old`.
 
-    A switch between two functions, or between two closures of one function, is no redefinition.
+    Assigning a different function to the name does not count, nor does another closure of the same
+    function.
     """
     if not all(issubclass(type(one), DEFINITION_TYPES) and callable(one) for one in (new, old)):
         return False

@@ -1,4 +1,4 @@
-"""Reads back the options of NumPy and pandas, which many scripts set only for printing."""
+"""Reads the current options of NumPy and pandas, such as print formats, to repeat on donors."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from lull._shipping.steps import Step
 
 
 def options_step(setter: str) -> Step | None:
-    """Returns an object that, when a donor unpickles it, repeats the options set by `setter`.
+    """Returns an object that, when a donor unpickles it, gives a library its local options.
 
-    `setter` is a name such as "numpy.set_printoptions". Returns None unless all of the options are
-    plain data.
+    `setter` names the library's function for that, such as "numpy.set_printoptions". Returns None
+    unless all of the options are plain data.
     """
     # Another version of the library may have other internals.
     with contextlib.suppress(AttributeError, KeyError):

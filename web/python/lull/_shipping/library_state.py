@@ -1,4 +1,4 @@
-"""Finds the changes to libraries that a script's source alone does not show."""
+"""Detects changes that a script makes to libraries, such as monkey patches and calls to setters."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _DERIVED_STATE = re.compile(r"cache|memo|count|init", re.IGNORECASE)
 
 
 def patched_names(libraries: set[str]) -> Iterator[str]:
-    """Yields the libraries' variables and methods that now hold a mock or a user's function."""
+    """Yields the dotted names in libraries that were patched with a mock or a user's function."""
     mock = getattr(sys.modules.get("unittest.mock"), "NonCallableMock", ())
     is_own = functools.cache(lambda module: module in sys.modules and is_own_module(module))
     owners: list[tuple[str, object]] = [
@@ -44,7 +44,7 @@ def patched_names(libraries: set[str]) -> Iterator[str]:
 def changes_its_library(name: str) -> bool:
     """Whether the library function with this dotted name changes the library's state.
 
-    This goes by the function's source, so it also finds setters that are not named as such.
+    This inspects the function's source, so it also finds setters whose names do not reveal them.
     """
     library, *attributes = name.split(".")
     owner = value = sys.modules.get(library)
@@ -60,7 +60,7 @@ def changes_its_library(name: str) -> bool:
 
 @functools.lru_cache(1024)
 def _writes_state(function: types.FunctionType, is_bound: bool) -> bool:
-    """Whether a function's source writes to a global of its module, or to its bound object."""
+    """Whether a function's source writes to a global of its module or, if `is_bound`, to `self`."""
     try:
         source = inspect.getsource(code := function.__code__)
     except OSError:

@@ -1,4 +1,4 @@
-"""Finds values that could be pickled, but for which `local=True` runs a function only locally."""
+"""Finds values that could be pickled, but keep a function off donors in a `local=True` pool."""
 
 from __future__ import annotations
 
@@ -17,14 +17,17 @@ _TOO_LARGE_TO_SEND = "brings its variables above 100 MB. Read such data from a f
 class LocalLimits:
     """Rejects shared memory, and variables that are too large to send to donors.
 
-    Without forks there is no limit on size, since local processes may need the pickles themselves.
+    There is no size limit if local workers are not forked, since they may need the same pickles.
     """
 
     def __init__(self, can_fork: bool) -> None:
         self._bytes_max = _CAPTURED_BYTES_MAX if can_fork else math.inf
 
     def check(self, value: Any, pickled_bytes: int) -> None:
-        """Raises `StaysLocal` if the value must not be added to a pickle of this size."""
+        """Raises `StaysLocal` if the value is shared memory, or would make the pickle too large.
+
+        `pickled_bytes` is the size of the pickle so far.
+        """
         try:
             refuse_shared_state(value)
         except UnsupportedValue as error:

@@ -26,9 +26,9 @@ _generator_uses: dict[int, tuple[object, int]] = {}
 
 
 class MapSeeds:
-    """Derives the seeds of one map's job from the script's random generators.
+    """Derives the random seeds of one `lull.map` from the script's random generators.
 
-    A plain loop would advance the generators, so the next job must not repeat this one's numbers.
+    A plain loop would advance the generators, so the next map must get different numbers.
     """
 
     def __init__(self, job: JobPickler) -> None:
@@ -38,9 +38,9 @@ class MapSeeds:
         self.undo: Undo = []
 
     def draw(self, has_own_seed: bool) -> Step:
-        """Chooses the job's seeds for the random generators that the code names.
+        """Chooses the job's seeds for the random generators that its code refers to.
 
-        Returns an object for the job's pickle, which applies them when a donor unpickles it.
+        Returns an object to add to the job's pickle. Unpickling it on a donor applies the seeds.
         """
         job = self._job
         for module, generator in default_generators().items():
@@ -64,9 +64,9 @@ class MapSeeds:
         return Step("randomness", self.drawn, None if has_own_seed else self._reuse)
 
     def add_unnamed(self, function: object) -> None:
-        """Adds seeds for `random` and `numpy.random` where the code does not name them.
+        """Adds seeds for `random` and `numpy.random` even if the job's code does not mention them.
 
-        A library that the code calls may draw from them.
+        A library that the code calls may still draw from them.
         """
         label = ascii(plain_outline(function)).encode()
         others = {

@@ -1,8 +1,8 @@
-"""Chooses between this environment's version of each package and the site's.
+"""Chooses whether donors get the locally installed version of each package, or the site's.
 
-This environment's version wins if it runs without compiled code, unless it conflicts with a package
-that must come from the site. The choice follows from versions alone: a stalled download is an
-error.
+The local version wins if it runs without compiled code, unless it conflicts with a package that
+must come from the site. The choice never depends on timing: if the site's download of a package
+stalls, that is an error, not a reason to use the other version.
 """
 
 from __future__ import annotations
@@ -55,10 +55,10 @@ _announced: set[tuple[str, str]] = set()
 
 
 class _Selection:
-    """Decides whether each package that `modules` need comes from this environment or the site.
+    """Decides whether donors get each package from the local environment or from the site.
 
-    That includes indirect requirements. `overruled` has the packages that must come from the site,
-    each with the reason.
+    It covers the packages that provide `modules`, and their direct and indirect requirements.
+    `overruled` maps the packages that must come from the site to the reason.
     """
 
     def __init__(
@@ -69,7 +69,7 @@ class _Selection:
         self.from_site: dict[str, str] = {}
         """The version of each package that comes from the site."""
         self.unsent: dict[str, str] = {}
-        """The compiled requirements that donors cannot get, each with a package that needs it."""
+        """Maps each compiled dependency that donors cannot get to a package that requires it."""
         self.has_zones = False
         self._requirements: dict[str, list[Requirement]] = {}
         self._seen: set[tuple[str, frozenset[str]]] = set()
@@ -94,7 +94,7 @@ class _Selection:
         elif (found := self._choose_source(wanted, local, release)) is not None:
             required = found
         else:
-            # The site names a missing import.
+            # The site itself reports an import that it cannot supply.
             if local is not None and needed_by in self.own:
                 self.unsent.setdefault(name, needed_by)
             return
@@ -115,9 +115,9 @@ class _Selection:
     def _choose_source(
         self, wanted: Requirement, local: LocalPackage | None, release: SiteRelease | None
     ) -> list[Requirement] | None:
-        """Chooses a package's source, and returns what that version requires.
+        """Chooses the local or the site's version of a package, and returns its requirements.
 
-        Returns None if no source has the package.
+        Returns None if donors can get neither version.
         """
         prefers_local = local is not None and self._prefers(local)
         if release is not None and not prefers_local and self._is_on_site(wanted.name):
@@ -141,7 +141,7 @@ class _Selection:
         return self._site.requirements(name) is not None
 
     def conflict(self, uses: Set[str]) -> tuple[str, str] | None:
-        """Returns a package of this environment that the site's should replace, and the reason."""
+        """Returns a local package that donors must get from the site instead, and why, or None."""
         conflicts = self._conflicts(uses)
         return next((one for one in conflicts if self._is_on_site(one[0])), None)
 
@@ -175,7 +175,8 @@ class _Selection:
     def _unsent_below(self, name: str) -> set[str]:
         """Returns the direct and indirect requirements of a package that donors cannot get.
 
-        The search follows only the packages that come from this environment.
+        The search follows the requirements only of packages that are sent from the local
+        environment.
         """
         found = [name]
         for one in found:
@@ -187,10 +188,10 @@ class _Selection:
         return {one.name for one in self._site.requirements(name) or ()}
 
     def _is_later_major(self, name: str) -> bool:
-        """Whether this environment has a later major version of the package than the site.
+        """Whether the locally installed package has a later major version than the site's.
 
-        A build cannot declare a conflict with what came after it: pandas 3.0 miscomputes with
-        dateutil 4.
+        The site's packages cannot declare conflicts with releases newer than themselves. For
+        example, pandas 3.0 gives wrong results with dateutil 4.
         """
         release = self._site.release(name)
         if release is None or not release.version:
@@ -210,10 +211,10 @@ class _Selection:
         )
 
     def _follows_zoneinfo(self, name: str) -> tuple[bool, ...]:
-        """Returns whether the local and the site's version of a package use `zoneinfo`'s zones.
+        """Returns whether a package takes its time zones from `zoneinfo`, locally and on the site.
 
-        pandas and dateutil both do from version 3. The result is empty unless the site's version
-        replaces a local one.
+        pandas and dateutil both do from version 3. The result is a pair, or is empty unless the
+        site's version replaces a local one.
         """
         local, theirs = package_named(name), self.from_site.get(name)
         versions = [local.version, theirs] if local and theirs else []
@@ -227,9 +228,9 @@ class _Selection:
 
 
 def _fits(version: str, specifiers: list[str]) -> bool:
-    """Whether a version satisfies any of the specifiers.
+    """Whether a version satisfies any of the specifiers, such as ">=1.2".
 
-    A package that is required several times has one specifier for each kind of system.
+    One match is enough, because a requirement is listed several times only for different platforms.
     """
     return any(satisfies(version, specifier) for specifier in specifiers)
 
@@ -249,10 +250,10 @@ def _compiled_names(modules: tuple[str, ...]) -> list[str]:
 def local_wheels(
     modules: Iterable[str], requested: Iterable[str], site: SiteIndex, uses: Set[str] = frozenset()
 ) -> dict[str, bytes]:
-    """Returns the wheels to send from this environment for `modules`, by file name.
+    """Returns the wheels of local packages that donors need to import `modules`, by file name.
 
-    `requested` names the job's other wheels. `uses` has the names in the code that need compiled
-    modules, such as "CLoader".
+    `requested` has the file names of the wheels that the user passed in `packages=`. `uses` has the
+    names in the code that need compiled modules, such as PyYAML's "CLoader".
     """
     # Donors have their own part of Lull.
     libraries = sorted(one for one in set(modules) - {"lull"} if not is_standard_module(one))
@@ -273,7 +274,10 @@ def local_wheels(
 
 
 def is_unavailable(module: str, wheels: Iterable[str], site: SiteIndex) -> bool:
-    """Whether neither the site nor these wheels have the installed package of `module`."""
+    """Whether `module` comes from a locally installed package that donors cannot get.
+
+    Donors can get a package if the site has it, or if it is among `wheels`.
+    """
     names, sent = [package.name for package in packages_providing(module)], _packages_in(wheels)
     return bool(names) and not any(
         name in sent or site.requirements(name) is not None

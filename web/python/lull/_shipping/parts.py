@@ -1,4 +1,4 @@
-"""Names the parts of a value, in the same way on this machine and on donors."""
+"""Lists the attributes and elements inside a value, by paths that are the same on donors."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _BUILTIN_MEMBERS = (
 
 
 def parts_of(value: Any) -> Iterator[tuple[str, object]]:
-    """Yields the accessor, such as `.lock` or `['pool']`, and the value of each direct part."""
+    """Yields each attribute or element of a value, with its accessor, such as ".lock" or "[0]"."""
     kind = type(value)
     if issubclass(kind, (str, bytes, int, float, types.ModuleType)):
         return
@@ -32,7 +32,10 @@ def parts_of(value: Any) -> Iterator[tuple[str, object]]:
 
 
 def walk_parts(root: object) -> Iterator[tuple[tuple[str, ...], object]]:
-    """Yields the shortest path of accessors and the value for `root` and everything in it."""
+    """Yields `root` and each object nested in it, with the shortest path to that object.
+
+    A path is a tuple of accessors, such as `(".jobs", "[0]")`.
+    """
     queue: list[tuple[tuple[str, ...], object]] = [((), root)]
     seen = {id(root)}
     for path, value in queue:

@@ -36,7 +36,8 @@ def leading_imports(function: ast.AST) -> Iterator[str]:
 def preload_declaration(modules: Iterable[str], sources: Iterable[str]) -> str:
     """Returns a line for a job's code that tells donors which libraries to import early, or "".
 
-    The job has these `sources`, and is certain to import `modules`. preloads.ts reads the line.
+    `modules` are those that the job is certain to import, and `sources` is its source code. On a
+    donor, preloads.ts reads the line.
     """
     names = sorted({found[0] for module in modules if (found := _PRELOADED.match(module))})
     if not names or any(_IMPORT_SETTINGS.search(source) for source in sources):

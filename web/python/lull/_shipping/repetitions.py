@@ -1,11 +1,12 @@
-"""Keeps calls that may use the same random generator in a list from drawing the same numbers.
+"""Keeps calls that use the same random generator in a list from drawing the same numbers.
 
-Each call gets a number, its "repetition". With 0, `generators[n]` draws what it would in a loop,
-and with any other it is reseeded. The script cannot see which generator a call picks, so it goes by
-the calls alone. The result then depends neither on chunks nor on where they run.
+Each call gets a number, its "repetition". If that is 0, `generators[n]` draws what it would in a
+plain loop. Any other number reseeds the generator. Lull cannot see in advance which generator a
+call picks, so the number depends only on the calls made so far, not on how they are chunked or
+where they run.
 
-A call's repetition is not 0 if an equal call came before it, if another function has had the same
-first argument, or if an earlier map has made a call for each generator of the collection.
+A call's repetition is not 0 if an equal call came before it, if another function was called with
+the same first argument, or if an earlier map made as many calls as the list has generators.
 """
 
 from __future__ import annotations
@@ -23,9 +24,10 @@ from lull._shipping.captures import Capture, SentVariables
 from lull._shipping.fingerprint import Fingerprint
 
 DERIVED_REPETITION_MIN = 2**52
-"""The lower bound of the reseeding numbers that are digests of a call's predecessors.
+"""The boundary between two kinds of number with which a call reseeds a list of random generators.
 
-Smaller ones simply count the equal calls that came before.
+A smaller number counts the equal calls that came before. A number from here up is a hash, used when
+another function or an earlier map may have drawn from the same generators.
 """
 
 
@@ -34,15 +36,19 @@ class _History:
 
     def __init__(self, *_identity: object) -> None:
         self.turns = 0
-        """The count of maps and single calls, from the first with a call for each generator."""
+        """How many maps or single calls have used this list of random generators.
+
+        The count stays 0 until one map has made as many calls as the list has generators.
+        """
         self._functions: dict[str, list[str]] = {}
         self._places: dict[str, tuple[int, int]] = {}
 
     def place(self, call: str, function: str, item: str, turn: int) -> tuple[int, int]:
-        """Records a call, and returns two numbers that tell it from other users of the generators.
+        """Records a call that can use a list of random generators, and returns two seed inputs.
 
-        They are how many other functions had the first argument `item` before this one, and the
-        `turn` (the count of maps) in which an equal call first came.
+        The first is how many other functions were called with the first argument `item` before this
+        function was. The second is the number of the map (`turn`) in which this call, or an equal
+        one, was first made.
         """
         if len(self._places) >= CALLS_COUNTED_MAX:
             self._functions, self._places = {}, {}
@@ -55,9 +61,10 @@ _history_of = functools.lru_cache(1024)(_History)
 
 
 class Repetitions:
-    """Numbers the calls of one map, so that generators in a list do not repeat earlier draws.
+    """Gives each call of a map a number that keeps it from repeating another's random draws.
 
-    Donors reseed those generators with any number but 0. `seed` is from the pool's `seed=` option.
+    This concerns random generators in a list or dictionary, which donors reseed with the number
+    unless it is 0. `seed` comes from the pool's `seed=` option.
     """
 
     def __init__(self, seed: Seed | None) -> None:
@@ -69,9 +76,10 @@ class Repetitions:
     def take(
         self, chunk: Invocation, capture: Capture, sent: SentVariables, undo: Undo | None
     ) -> list[int]:
-        """Returns for each call in `chunk` a number that reseeds the generators in lists.
+        """Returns a number for each call in `chunk`, to reseed random generators in lists with.
 
-        0 leaves them as they are. Returns [] if the calls can reach no collection of generators.
+        The number 0 leaves the generators unchanged. Returns [] if the calls use no list or
+        dictionary of generators.
         """
         values = [variable.seen for variable in capture.variables]
         if not (groups := [value.generators for value in values if len(value.generators) > 1]):
@@ -95,10 +103,10 @@ class Repetitions:
         return repetitions
 
     def _collections_in(self, values: list[Fingerprint]) -> Iterator[tuple[_History, int]]:
-        """Yields the record of calls and the size of each collection of generators in `values`.
+        """Yields the call history and size of each list or dict of random generators in `values`.
 
-        The generators in an object's own attributes are no collection, since each call reseeds
-        them.
+        Generators that are plain attributes of an object are skipped, since every call reseeds
+        those anyway.
         """
         for value in values:
             if len(value.generators) > 1 and find_generators([value.value], ())[1]:
@@ -107,9 +115,10 @@ class Repetitions:
                 yield history, len(value.generators)
 
     def _turn(self, history: _History, size: int) -> int:
-        """Counts a call that can reach a list of `size` generators. Returns this map's number.
+        """Counts a call that can use a list of `size` random generators, and numbers its map.
 
-        It is 0 until an earlier map has made a call for each generator.
+        Returns 0 until an earlier map has made `size` calls, and so may have used every generator.
+        Later maps get 1, 2 and so on.
         """
         if history not in self._turns:
             self._turns[history] = history.turns
@@ -121,9 +130,10 @@ class Repetitions:
 
 
 def _parts_of(function: object) -> object:
-    """Returns the function and the arguments of a partial, and any other callable as it is.
+    """Unpacks a `functools.partial` into its function and arguments, to get a stable digest.
 
-    Equal partials have different pickles once somebody has looked at the attributes of one.
+    Equal partials can have different pickles once the `__dict__` of one has been read. Any other
+    callable is returned unchanged.
     """
     if type(function) is functools.partial:
         return function.func, function.args, function.keywords

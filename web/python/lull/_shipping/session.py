@@ -27,10 +27,10 @@ class JobNeeds(NamedTuple):
 
     libraries: tuple[str, ...]
     uncertain: set[str]
-    """The libraries that the code requires, but may never use."""
+    """The libraries that the job's code imports, but that its calls may never use."""
     files: dict[str, bytes]
     imported: tuple[str, ...]
-    """The dotted names of the imported modules. Some occur only in pickles, not in the source."""
+    """The dotted names of the modules that the job imports, in its source or through pickles."""
 
     @staticmethod
     def of(bundle: Bundle) -> JobNeeds:
@@ -46,10 +46,10 @@ class Session:
     def __init__(self, options: Options, gateway: Gateway) -> None:
         self.options, self.gateway = options, gateway
         self.trusts_donors = gateway.is_private if options.unpickles else None
-        """With `unpickle=True`, the function that checks whether the network is private.
+        """With `unpickle=True`, a function that returns whether the network is private, or None.
 
-        It is called for each result, since the local server that reaches the network may be
-        replaced.
+        It is called again for each result, because the helper process that connects the script to
+        the network may have been replaced by one on another network.
         """
         if not options.is_local:
             self.check_trust()
@@ -69,7 +69,7 @@ class Session:
 
     @functools.cached_property
     def files(self) -> FileSession:
-        """The shared files and the outputs, which are listed on first use.
+        """The `shared=` and `outputs=` files of the pool or map, which are listed on first use.
 
         A plain `lull.map` never uses this property, and streams its files instead.
         """
@@ -84,18 +84,17 @@ class Session:
             )
 
     def may_send_file(self, path: pathlib.Path) -> bool:
-        """Whether a path in a call may be sent together with its file.
+        """Whether a `Path` in a call's arguments may be sent together with the file's contents.
 
-        A donor must not be able to choose a file, so the paths in results do not qualify.
-
-        With `local=True` no path does: the program may never have heard of Lull.
+        Paths that came from donors' results may not, or a donor could choose which files it gets.
+        With `local=True` no path may, since the program may not have been written for Lull.
         """
         if id(path) not in self.received_paths and not self.options.is_local:
             self._own_paths.add(path)
         return path in self._own_paths and not path.is_dir() and not self.files.covers(path)
 
     def wheels_for(self, libraries: tuple[str, ...], code: str = "") -> dict[str, Any]:
-        """Returns the wheels of `packages=`, and this environment's wheels for `libraries`."""
+        """Returns the wheels to send: those in `packages=`, and local ones for `libraries`."""
         uses = compiled_uses(libraries, code)
         if (key := (libraries, uses)) not in self._wheels:
             local = local_wheels(libraries, self.wheel_names, self._site, uses) if libraries else {}
@@ -103,7 +102,11 @@ class Session:
         return self._wheels[key]
 
     def result_code(self) -> str:
-        """Returns the code that tells donors what to put in their results."""
+        """Returns the setup code that tells donors what to return besides each call's value.
+
+        For example, `resume=` needs to know which random generators a call used. With
+        `unpickle=True`, the code also tells donors to pickle their results.
+        """
         code, is_checked = (
             PICKLING_CODE if self.trusts_donors else "",
             self.options.files.is_checked,
@@ -112,7 +115,7 @@ class Session:
             code += revision_check(10)
             if self.files.workspace.outputs:
                 code += worker_call("track_uses", is_checked)
-            # An import may draw, so the donors of a checked job would disagree.
+            # An import may draw random numbers, so donors whose results are compared would differ.
             if not is_checked:
                 code += worker_call("track_draws")
         return code

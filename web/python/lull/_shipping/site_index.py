@@ -34,9 +34,9 @@ class SiteRelease(NamedTuple):
 
 
 class SiteIndex:
-    """The Python packages that the site offers.
+    """The Python packages that the site offers to donors.
 
-    `listing` is the answer to GET /python-packages, and `ask` requests
+    `listing` is the response to GET /python-packages, and `ask` is a function that fetches
     /python-packages/{id}/requirements.
     """
 
@@ -74,16 +74,19 @@ class SiteIndex:
         return self._requirements.get(name)
 
     def forget_missing(self) -> None:
-        """Forgets which packages were missing, as the site's mirror may be back by the next job."""
+        """Forgets which packages the site could not supply, so that the next job asks again.
+
+        The mirror from which the site downloads packages may have been down only briefly.
+        """
         for name, found in list(self._requirements.items()):
             if found is None:
                 self._requirements.pop(name, None)
 
 
 class OpaqueSiteIndex(SiteIndex):
-    """The site's packages, if they are asked for through an older Lull that cannot list them.
+    """A fallback index of the site's Python packages, for an older Lull that cannot list them.
 
-    It says only whether the site has a package, and knows no versions or requirements.
+    It can only tell whether the site has a given package, and knows no versions or requirements.
     """
 
     def __init__(self, has: Callable[[str], bool]) -> None:

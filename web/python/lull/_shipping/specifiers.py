@@ -1,4 +1,7 @@
-"""Parses requirements and compares versions (PEP 508, PEP 440). The client has no dependencies."""
+"""Parses requirements and compares versions, as PEP 508 and PEP 440 define them.
+
+It replaces the `packaging` library, because Lull's client has no dependencies.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,10 @@ class Requirement(NamedTuple):
     extras: frozenset[str] = frozenset()
     """The extras of the required package that are asked for, as in `dask[array]`."""
     only_for: frozenset[str] = frozenset()
-    """The requiring package's extras that need this requirement. If empty, it always applies."""
+    """The extras that activate this requirement, as in the marker `extra == "test"`.
+
+    If the set is empty, the requirement always applies.
+    """
 
     @staticmethod
     def parse(text: str) -> Requirement:
@@ -39,7 +45,8 @@ def canonical_name(name: str) -> str:
 def satisfies(version: str, specifier: str) -> bool:
     """Whether a version meets all clauses of a specifier, such as ">=1.2,<2".
 
-    A release's pre-releases count as one version, and so do its post-releases.
+    All pre-releases of one release, such as 1.2a1 and 1.2rc1, compare as equal. So do its
+    post-releases.
     """
     return all(_clause_holds(version, *clause) for clause in _CLAUSE.findall(specifier))
 

@@ -1,4 +1,4 @@
-"""Builds the files of a tzdata package that gives each library the same rules as it finds here."""
+"""Builds the files of a tzdata package that gives donors this machine's time zone rules."""
 
 from __future__ import annotations
 
@@ -43,7 +43,10 @@ def system_files(folders: Iterable[str]) -> dict[str, bytes]:
 
 
 def as_system_files(package: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Returns a tzdata package's zones for donors' /usr/share/zoneinfo, in dateutil 2's format."""
+    """Converts a tzdata package's zones into files for /usr/share/zoneinfo on donors.
+
+    The files are in version 1 of the TZif format, which is the only one that dateutil 2 reads.
+    """
     # Many zones have several names.
     convert = functools.cache(_as_tzif_version_1)
     return {
@@ -60,9 +63,10 @@ def _read_zones(folders: Iterable[str]) -> dict[str, bytes]:
 
 
 def _as_tzif_version_1(data: bytes) -> bytes:
-    """Converts a zone's file to version 1 of the TZif format (RFC 8536).
+    """Converts a time zone file to version 1 of the TZif format (RFC 8536).
 
-    dateutil 2 reads only the block of that version. Slim files leave it empty, which means UTC.
+    dateutil 2 reads only a file's version 1 data. Files in the newer "slim" layout leave that data
+    empty, so dateutil would treat the zone as UTC.
     """
     if data[4] == 0:
         return data

@@ -29,9 +29,9 @@ _SHARED_STATE = {
 
 
 class StaysLocal(UnsupportedValue):
-    """Raised with `local=True` for a value that makes its function run only on this machine.
+    """Raised with `local=True` for a value that keeps the function that uses it off donors.
 
-    Donors get no placeholder for the value, since local processes can run the function.
+    The function then runs only in local processes, so donors need no placeholder for the value.
     """
 
 
@@ -50,7 +50,11 @@ def refuse_shared_state(value: object) -> None:
 
 
 def default_reduction(value: Any) -> Any:
-    """Returns a value's `__reduce__` result as pickle would, but where a failure can be caught."""
+    """Returns a value's `__reduce__` result, obtained in the same way as pickle does.
+
+    A value that cannot be reduced raises here, where the caller can catch the error, rather than in
+    the middle of pickling.
+    """
     reducer = copyreg.dispatch_table.get(type(value))
     reduced = reducer(value) if reducer else value.__reduce_ex__(PICKLE_PROTOCOL)
     if isinstance(reduced, str):
@@ -60,7 +64,10 @@ def default_reduction(value: Any) -> Any:
 
 
 def needs_processes(value: object) -> bool:
-    """Whether the value is a pool or the like, which donors cannot create either."""
+    """Whether a value belongs to Lull, `multiprocessing` or `concurrent.futures`, as a pool does.
+
+    Such an object can neither be sent to donors nor be created there.
+    """
     module = str(type(value.__self__ if type(value) is types.MethodType else value).__module__)
     return is_lull_module(module) or module.partition(".")[0] in ("multiprocessing", "concurrent")
 
@@ -68,8 +75,8 @@ def needs_processes(value: object) -> bool:
 def placeholder_step(name: str, value: object, error: Exception, is_passive: bool) -> Step:
     """Returns an object that donors unpickle as a placeholder for a value that cannot be sent.
 
-    The placeholder raises when it is used. Its message omits the text of errors that are not
-    Lull's, which may have secrets, or addresses that vary by run.
+    Using the placeholder raises an error that explains why. The message quotes `error` only if Lull
+    raised it, since other errors may contain secrets, or memory addresses that vary between runs.
     """
     if isinstance(error, (Warning, RecursionError, MemoryError, StaysLocal)):
         raise error
@@ -91,8 +98,9 @@ def placeholder_step(name: str, value: object, error: Exception, is_passive: boo
 class TrialPickler(pickle.Pickler):
     """Pickles a library's object without keeping the bytes, to find out whether it can be sent.
 
-    Such an object travels whole or not at all: the rest of a connection is of no use, and may hold
-    a password. Containers, code and whatever `is_separate` accepts can have placeholders inside.
+    Such an object is sent whole or not at all: a database connection without its socket is useless,
+    and may hold a password. Containers, code and objects for which `is_separate` is true are not
+    tested, because their unsendable parts can be replaced one by one with placeholders.
     """
 
     def __init__(self, is_separate: Callable[[object], bool]) -> None:

@@ -1,7 +1,7 @@
 """Finds the variables, attributes and entries that code may write to, as when it fills a cache.
 
-The analysis ignores the order of statements, and follows aliases by name. A local variable is
-"function:name", an argument "function:position", and a result "function:return".
+The analysis ignores the order of statements, and follows aliases by name. Within a function `f`, it
+calls a local variable `x` "f:x", the first argument "f:0", and the result "f:return".
 """
 
 from __future__ import annotations
@@ -25,9 +25,10 @@ _WRITE = ""
 
 @functools.lru_cache(64)
 def written_names(*functions: tuple[types.CodeType, str, bool]) -> frozenset[str]:
-    """Returns the names that the functions may write to.
+    """Returns the names of the variables, attributes and entries that functions may write to.
 
-    Each function is given as its code, its source, and whether its own writes count.
+    Each function is a tuple of its code object, its source, and whether to include its own writes.
+    If that is false, the function is used only to follow aliases.
     """
     flows = [
         (alias, names)
@@ -48,9 +49,10 @@ class _AliasFinder:
         self._code, self._scope = code, f"{code.co_name}:"
 
     def flows(self, source: str) -> Iterator[tuple[str, list[str]]]:
-        """Yields pairs of a name and the names that a write to it may change too.
+        """Yields the aliases in a function's source, each as a name and the names it may refer to.
 
-        A write itself is yielded under the name `_WRITE`.
+        For example, `a = b` means that a write to `a` may change `b` too. An actual write is
+        yielded as the marker `_WRITE` and the names written to.
         """
         tree = parse_if_valid(f"if 1:\n{source}" if source[:1].isspace() else source)
         declared = (one for one in ast.walk(tree) if isinstance(one, (ast.Global, ast.Nonlocal)))
@@ -97,7 +99,10 @@ class _AliasFinder:
             yield _WRITE if is_written else f"{callee}:{key}", self._path(value)
 
     def _path(self, node: ast.AST | None) -> list[str]:
-        """Returns the names through which an expression may reach its object."""
+        """Returns the variable, attribute and key names through which an expression gets its value.
+
+        For example, `cache.rows["a"]` gives "cache", "rows" and "a", if `cache` is a global.
+        """
         if isinstance(node, ast.Name):
             is_local = node.id in self._code.co_varnames + self._code.co_cellvars
             return [self._scope * is_local + node.id]
