@@ -23,7 +23,10 @@ class ItemStream:
         self.needs_donors = True
         self._plain = Expected("", decoder)
         self._expected: dict[int, Expected] = {}
-        """How to receive each item that `resume=` saves or `cross_check=` recomputes, by index."""
+        """The decoding and checking details of each item, by index.
+
+        Only items that `resume=` saves or `cross_check=` recomputes have an entry.
+        """
         self.arrived: dict[int, Outcome] = {}
         """The values and errors received so far with `resume=`, by index.
 
@@ -76,7 +79,10 @@ class ItemStream:
                 return
 
     def _reordered(self, job: str) -> Iterator[Outcome]:
-        """Saves results as they finish, but yields them by index, to write files in order."""
+        """Yields a job's results in input order, but saves each for `resume=` as it arrives.
+
+        The order matters because the items' output files are written in it.
+        """
         query = "form=encoded&order=completed&acknowledge=off&attached=on"
         arrived, turn, ending = self.arrived, 0, None
         try:

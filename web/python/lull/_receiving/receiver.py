@@ -33,16 +33,16 @@ class Expected:
     compare: Callable[[object], Exception | None] | None = None
     """The function that checks a donor's value, if this machine computes the call too."""
     workspace: Workspace = dataclasses.field(init=False)
-    """The snapshot of the shared files that the call was sent with."""
+    """The snapshot of the `shared=` files that donors were given for this call."""
 
     @property
     def is_saved(self) -> bool:
         return bool(self.saved and self.saved.is_saved)
 
     def compared(self, outcome: Outcome) -> Outcome:
-        """Returns the outcome, with an error if `cross_check=` has computed another value here.
+        """Returns a donor's outcome, with an error if `cross_check=` got another value locally.
 
-        Of a batch of calls, only the last is recomputed.
+        In a chunk of calls, only the last call is recomputed and compared.
         """
         # The files that a saved call has read may be its own outputs by now.
         is_unrepeatable = self.is_saved and outcome.effects.read and outcome.effects.written
@@ -76,7 +76,8 @@ class Receiver:
     def look_up(self, calls: Sequence[Expected], workspace: Workspace) -> None:
         """Finds out which calls have a result that `resume=` has saved.
 
-        All are looked up before any is reused, so that no file is written if resuming is refused.
+        All calls are looked up before any result is reused, so that no file has been written yet if
+        Lull must refuse to resume.
         """
         for call in calls:
             call.workspace = workspace
@@ -92,14 +93,15 @@ class Receiver:
         return outcome
 
     def replay_order(self, call: Expected) -> tuple[object, ...]:
-        """Returns a sort key that puts saved results in the order in which they arrived.
+        """Returns a sort key that puts the results saved by `resume=` in their order of arrival.
 
-        Their files are restored in that order, since each call may have updated another's file.
+        Their output files are restored in that order, since one call may have updated a file that
+        another wrote.
         """
         return (0, call.saved.position) if call.saved and call.is_saved else (1,)
 
     def replay(self, call: Expected) -> Outcome | None:
-        """Returns a call's saved outcome, or None if the call must be computed."""
+        """Returns the outcome that `resume=` has saved for a call, or None if the call must run."""
         if not call.is_saved:
             return None
         outcome, files = self.reload(call), self.session.files
@@ -124,7 +126,8 @@ class Receiver:
     def write(self, call: Expected, outcome: Outcome) -> None:
         """Writes the output files that came with a call's result.
 
-        If another process may get this result too, a log on disk keeps it from appending again.
+        If another process may receive the same result, a log on disk ensures that data is appended
+        to a file only once.
         """
         subject = f"{call.name}()" if call.name else "The code"
         if call.saved:
@@ -135,7 +138,10 @@ class Receiver:
             self.session.files.effects.apply(outcome.effects, call.workspace, subject)
 
     def abandon(self, calls: list[CallIdentity] | None = None) -> None:
-        """Marks calls as lost to Ctrl-C or an error, so that a retry gets their saved results."""
+        """Marks calls as abandoned after Ctrl-C or an error.
+
+        With `resume=`, repeating those calls then reuses their saved results.
+        """
         if self.saved:
             self.saved.rewind(calls)
 
@@ -149,7 +155,7 @@ class Receiver:
 
 
 def _obstacle(options: Options) -> str | None:
-    """Returns the reason why this machine cannot repeat what donors do, or None if it can."""
+    """Returns why `cross_check=` cannot rerun a job's calls on this machine, or None if it can."""
     if isinstance(shared := options.files.shared, dict) and any(
         isinstance(source, bytes) or os.path.abspath(name) != os.path.abspath(source)
         for name, source in shared.items()

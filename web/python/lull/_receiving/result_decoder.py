@@ -1,4 +1,4 @@
-"""Reads the lines of a result stream. Donors write them, so nothing in them is trusted."""
+"""Decodes the records of a job's results. They come from donors, so nothing in them is trusted."""
 
 from __future__ import annotations
 
@@ -12,11 +12,14 @@ from lull._values.decoder import ENCODED_VALUE, Decoder
 
 
 class Outcome(NamedTuple):
-    """The value or error of one call or item, with its job's id, printed text and file uses."""
+    """The value or error of one call or item, with its job's id and its side effects.
+
+    The side effects include the text that it printed, and the files that it read and wrote.
+    """
 
     job: str
     line: dict[str, Any]
-    """The job's record of this outcome, with fields such as "index", but without the value."""
+    """The raw record of this result, with fields such as "index", but without the value."""
     value: Any = None
     error: BaseException | None = None
     effects: Effects = NO_EFFECTS
@@ -37,7 +40,8 @@ class ResultDecoder(Decoder):
     def outcome(self, job: str, line: dict[str, Any], name: str, chunk_size: int | None) -> Outcome:
         """Decodes one record of a job's results into the value or error of an item of `lull.map`.
 
-        If the error is an ImportError, the result may still be readable as lists and dicts.
+        An ImportError means that the value needs a module that is not installed here. The caller
+        may then request the result again as plain lists and dicts.
         """
         outcome = Outcome(job, {**line, "value": None})
         if "error" in line:

@@ -1,8 +1,9 @@
-"""Implements `resume=` for one call: reuses its saved result, or observes the call and saves it.
+"""Implements `resume=` for one call: reuses its saved result, or saves the result of a new run.
 
-A local process writes the user's files itself, so each write is permitted and logged before it
-happens, and is undone if the call does not end. Without `local=True`, a donor's result brings its
-files along. It is saved first, so that the next run can finish writing them after a kill.
+A call in a local process writes the user's files directly, so each write is checked and logged
+before it happens, and is undone if the call never finishes. Without `local=True`, files arrive with
+a donor's result. The result is saved before they are written, so that the next run can finish
+writing them if this one is killed.
 """
 
 from __future__ import annotations
@@ -43,7 +44,7 @@ class ResumableCall(Protocol):
 class SavedCall:
     """Looks up, restores and saves one call's result for `resume=`, wherever the call runs.
 
-    `workspace` has the files that donors get. With `local=True` it is None.
+    `workspace` is the snapshot of the files that donors get, or None with `local=True`.
     """
 
     def __init__(
@@ -62,18 +63,21 @@ class SavedCall:
         self._trace, self._inputs = entry.trace, entry.inputs
         self._author = self._refusal = ""
         self._changes: dict[str, str] | None = None
-        """The id of the logged write to each file, if a local call's saved result was loaded."""
+        """Maps each file that the saved call changed to the id of that change in the write log.
+
+        It is None unless the saved result of a call with `local=True` has been loaded.
+        """
         self.printed: list[tuple[str, bytes]] = []
-        """The output of the call, as pairs of a stream's name and the data written to it."""
+        """What the call printed, as pairs of "stdout" or "stderr" and the bytes written there."""
         self.drawn: Collection[str] = ()
         self.is_saved = False
         self.position: tuple[str | int, ...] = ()
-        """Where the result is stored in the `resume=` folder, which sorts saved results by age."""
+        """The saved result's position in the `resume=` folder. Older results sort first."""
 
     def look_up(self) -> None:
-        """Looks for a valid saved result, and sets `is_saved`.
+        """Checks whether `resume=` has a valid saved result for the call, and sets `is_saved`.
 
-        Raises if resuming must be refused, as when running the call would append to a file twice.
+        Raises if it is unsafe to resume, as when running the call would append to a file twice.
         """
         call, entry, folder, reason = self._call, self._entry, self._folder, ""
         with folder.lock:
@@ -96,7 +100,10 @@ class SavedCall:
             folder.history.begin_stage(call, self._trace.context, ingredients, bool(record), reason)
 
     def load(self) -> Outcome:
-        """Returns the saved result, and sets `printed`. `write` then restores its files."""
+        """Returns the result that `resume=` saved, and puts what the call printed in `printed`.
+
+        The call's output files are not restored until `write` is called.
+        """
         journal = self._folder.journal
         if (record := self._entry.record()) is None:
             message = f"A result has vanished from {journal.folder}. Run the script again."
@@ -112,7 +119,7 @@ class SavedCall:
         )
 
     def write(self, effects: Effects, subject: str) -> None:
-        """Writes the files of a result that has arrived or was loaded, but repeats no append."""
+        """Writes the output files of a new or saved result, without appending any data twice."""
         files, workspace = self._saved.session.files.effects, self._workspace
         with self._folder.lock:
             if self._changes is not None:
@@ -133,9 +140,9 @@ class SavedCall:
                 raise
 
     def receive(self, outcome: Outcome, line: dict[str, Any], is_valid: bool) -> None:
-        """Notes the files and generators that a donor's call used, and saves its result if valid.
+        """Records which files and random generators a donor's call used, and saves a valid result.
 
-        It must get failures too, since a failed call may have cached a file for later calls.
+        Call this for failed calls too, since one may have cached a file's contents for later calls.
         """
         assert self._files
         call, entry, effects, files = self._call, self._entry, outcome.effects, self._files
@@ -157,7 +164,10 @@ class SavedCall:
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:
-        """Surrounds a local call, and undoes its writes unless it gets to return or raise."""
+        """Wraps a call in a local process, and undoes its file writes if it is cut short.
+
+        A call that returns or raises an exception keeps its writes.
+        """
         try:
             with self._folder.lock:
                 self._ledger.begin(self._trace)
@@ -175,7 +185,10 @@ class SavedCall:
                 self._ledger.end(self._trace)
 
     def replay(self) -> Outcome:
-        """With `local=True`, returns the saved result, restores its files and sets `printed`."""
+        """Returns a call's saved result and restores its output files, in a `local=True` pool.
+
+        It also puts what the call printed in `printed`.
+        """
         self.write((outcome := self.load()).effects, f"{self._name}()")
         return outcome._replace(effects=NO_EFFECTS)
 
@@ -184,9 +197,9 @@ class SavedCall:
             self._inputs.begin_in(process)
 
     def permit(self, use: tuple[str, str]) -> str:
-        """Records something that a local call is about to use, such as `("append", path)`.
+        """Records an access that a local call is about to make, such as `("append", path)`.
 
-        Returns the reason if `resume=` must refuse that, or else "".
+        Returns the reason if `resume=` cannot allow the access, or else "".
         """
         kind, name = use
         try:
@@ -203,9 +216,9 @@ class SavedCall:
         return self._refusal
 
     def note_donated(self, job: str, effects: Effects, workspace: Workspace) -> None:
-        """Notes what a donor has read, drawn and written for a call with `local=True`.
+        """Records the files and random generators that a donor used for a `local=True` call.
 
-        It must run before the call's files are written.
+        Call this before the call's output files are written.
         """
         drawn = RANDOM_SOURCES if workspace.rules.is_checked else effects.drawn
         self.drawn = {*self.drawn, *drawn}
@@ -237,10 +250,10 @@ class SavedCall:
         return self._files.workspace if self._files else self._saved.workspace
 
     def _prepare_to_run(self, stale: ResultRecord | None, reason: str) -> str:
-        """Checks that a call without a usable saved result may run. Returns why it must, or "".
+        """Checks that a call without a usable saved result can safely run.
 
-        Raises if running it would repeat a change to a file. `stale` is its outdated result, if
-        any.
+        Returns the reason why no earlier result is reused, or "". Raises if running the call would
+        repeat a change to a file. `stale` is the call's outdated saved result, if it has one.
         """
         call, entry, folder, changes = self._call, self._entry, self._folder, list[str]()
         if call.obstacle:
@@ -267,8 +280,8 @@ class SavedCall:
     def _why_invalid(self, record: ResultRecord) -> str:
         """Returns the reason why a saved result is invalid, or "" if it is valid.
 
-        With `local=True`, a donor's result is decoded and checked now. Otherwise that happens
-        later.
+        With `local=True`, a saved result from a donor is decoded and checked here. Other pools do
+        so later, when they reuse the result.
         """
         is_valid = record.line is None or record.numbers in self._folder.journal
         if is_valid and record.line and not self._files:
@@ -278,9 +291,10 @@ class SavedCall:
         return "" if is_valid else "a saved result is no longer valid"
 
     def _for_replay(self, effects: Effects) -> Effects:
-        """Returns a saved call's file uses, without those that calls' outputs have made untrue.
+        """Returns a saved call's record of file accesses, without entries that no longer hold.
 
-        A file that the call found missing, or a folder that it listed, may have been written since.
+        For example, a file that the call found missing may since have been written by another call,
+        and a folder that it listed may have gained output files.
         """
         ledger, former, workspace = self._ledger, self._folder.former, self._workspace
 
@@ -300,9 +314,9 @@ class SavedCall:
         self._ledger.note_write(self._trace, self._ledger.name_of(path), is_append)
 
     def _plan(self, effects: Effects) -> BeginAppend:
-        """Logs the files that a donor's result will replace, so that the next run knows of them.
+        """Logs which files a donor's result is about to replace, for the next run with `resume=`.
 
-        Returns the function that logs each append as it begins.
+        Returns a function to call before each append to a file, which logs that append.
         """
         workspace, former = self._workspace, self._folder.former
         plan = functools.partial(self._ledger.plan, self._trace, self._entry.key, self._author)
