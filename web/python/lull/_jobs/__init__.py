@@ -1,1 +1,1 @@
-"""Sends calls to donors: all at once, or one batch after another to a job that stays open."""
+"""Sends calls to donors, either as one complete job, or in batches added to a running job."""

@@ -1,4 +1,4 @@
-"""Defines a call that is on its way to donors, its future, and the group that it belongs to."""
+"""Defines the objects that track a call sent to donors: the call, its future and its group."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lull._shipping.call_bundle import CallBundle, Invocation
 
 
 class CallGroup:
-    """The calls of one map or submission, which are given up together after Ctrl-C or an error."""
+    """The calls of one `map` or `submit`, which are abandoned together on Ctrl-C or an error."""
 
     def __init__(self, abandon: Callable[[list[CallIdentity]], None]) -> None:
         self._abandon = abandon
@@ -26,12 +26,15 @@ class CallGroup:
         self.identities: list[CallIdentity] = []
         self.is_interrupted = False
         self.has_just_raised = False
-        """Whether the last result that the script took from the group's iterator was an error."""
+        """Whether the last result that the script took from this map's iterator was an error."""
         self.cancel: Callable[[], None] = lambda: cancel_futures(list(unfinished))
 
     @contextlib.contextmanager
     def blocking(self) -> Iterator[None]:
-        """Cancels the calls if Ctrl-C ends the block, as the pool may live on in a notebook."""
+        """Cancels the group's calls if Ctrl-C interrupts the `with` block.
+
+        In a notebook the pool outlives the interrupt, so the calls would otherwise keep running.
+        """
         try:
             yield
         except KeyboardInterrupt:
@@ -44,9 +47,9 @@ class CallGroup:
         self._abandon(self.identities)
 
     def on_raise(self) -> None:
-        """Handles an error in one of several calls, which costs the script all their results.
+        """Prepares for a retry when one call of a map raises, and so the whole map is lost.
 
-        With `resume=`, a retry then counts as the same calls, and finds what they have saved.
+        With `resume=`, running the map again then reuses the results that its other calls saved.
         """
         if len(self.identities) > 1:
             self._abandon(self.identities)
@@ -92,7 +95,7 @@ class CallFuture(concurrent.futures.Future[Any]):
             self.resolve(None, error)
 
     def resolve(self, value: object, error: BaseException | None) -> None:
-        """Sets the future's result or error. The caller must have got True from `claim`."""
+        """Sets the future's result or error. `claim` must have returned True beforehand."""
         try:
             if error is None:
                 self.set_result(value)
@@ -116,15 +119,18 @@ def fail_all(futures: Iterable[CallFuture], error: BaseException) -> None:
 
 
 class CallThread(threading.Thread):
-    """A thread that runs the callbacks of futures, and so must never wait for all futures."""
+    """A thread that runs the callbacks of futures.
+
+    It must never wait for all of a pool's calls to finish, since it would be waiting for itself.
+    """
 
 
 class JobCall:
-    """A call in a job that accepts calls as they come. If the job ends early, `future` fails."""
+    """A call that is added to a running job. Its `future` fails if the job ends early."""
 
     future: CallFuture
     item: SplitItem
-    """The call as encoded for donors. A large one is emptied once it has been sent."""
+    """The call as encoded for donors. If it is large, its data is freed once it has been sent."""
     on_result: Callable[[Any, str, dict[str, Any]], None]
     sent_bytes = 0
 

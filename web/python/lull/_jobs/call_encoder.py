@@ -23,7 +23,7 @@ class WorkerSetup(NamedTuple):
     initializer: Callable[..., Any] | None = None
     initargs: Iterable[object] = ()
     calls_max: int | None = None
-    """The number of calls or chunks after which a donor starts a fresh Python interpreter."""
+    """How many calls or chunks a donor runs before it restarts Python, like `maxtasksperchild`."""
     processes: int | None = None
     context: Any = None
     """The `multiprocessing` context that starts local workers, if the user has chosen one."""
@@ -33,7 +33,7 @@ NO_SETUP = WorkerSetup()
 
 
 class CallEncoder:
-    """Encodes a pool's calls for donors, and collects their code and variables in a bundle."""
+    """Encodes a pool's calls for donors, and collects the code and variables that they need."""
 
     def __init__(self, options: Options, setup: WorkerSetup) -> None:
         if (start := setup.initializer) is not None and not callable(start):
@@ -52,10 +52,10 @@ class CallEncoder:
         self.splitter = ItemSplitter(lambda: options.is_local or gateway.has("itemPieces"))
 
     def inherit(self) -> Inheritance | None:
-        """Returns a record of the globals that a standard pool's forked workers would keep.
+        """Returns the record of the globals that a standard pool's forked workers would inherit.
 
-        It is None for interfaces that do not stand in for such workers. The first call creates it,
-        and so must come when a process pool would fork.
+        Returns None for interfaces that do not imitate forked workers, such as joblib's backend.
+        The record is created on first use, so call this method when a standard pool would fork.
         """
         if self._inheritance is None and self.options.front_end.inherits_globals:
             # With local processes, time spent on warnings delays calls that could already run.

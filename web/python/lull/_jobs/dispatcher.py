@@ -1,4 +1,4 @@
-"""Collects calls into batches, and sends each batch to a job that has its code."""
+"""Collects a pool's calls into batches, and sends each batch to a job with the code it needs."""
 
 from __future__ import annotations
 
@@ -47,7 +47,8 @@ _INTERRUPT_POLL_SECONDS = 0.5
 class Dispatcher(CallEncoder):
     """Sends a pool's calls to donors in batches, and completes their futures as results arrive.
 
-    Its thread lives only while calls are unfinished, and may keep the script from exiting.
+    It runs a background thread only while calls are unfinished. Unless that is a daemon thread, the
+    script waits for it before exiting.
     """
 
     def __init__(self, options: Options, setup: WorkerSetup = NO_SETUP) -> None:
@@ -107,7 +108,7 @@ class Dispatcher(CallEncoder):
 
     @contextlib.contextmanager
     def batching(self) -> Iterator[None]:
-        """Holds back the calls made in the block to send them together, unless that takes long."""
+        """Delays the calls made in the `with` block briefly, so that they are sent as one batch."""
         with self._changed:
             self._holds += 1
         try:
@@ -128,8 +129,8 @@ class Dispatcher(CallEncoder):
     def leave(self) -> None:
         """Prepares for a retry if the script is leaving the pool by Ctrl-C or an exception.
 
-        With `resume=`, the retry counts as the same calls. Without it, Lull may suggest that
-        option.
+        With `resume=`, repeating the calls then reuses their saved results. Without `resume=`, Lull
+        may suggest that option to the user.
         """
         if is_interrupted() or isinstance(sys.exc_info()[1], Exception):
             resume_suggestion.on_interruption()
@@ -138,7 +139,7 @@ class Dispatcher(CallEncoder):
 
     @contextlib.contextmanager
     def blocking(self) -> Iterator[None]:
-        """Cancels all calls if Ctrl-C ends the block, in which the script waits for them."""
+        """Cancels all of the pool's calls if Ctrl-C interrupts a `with` block that awaits them."""
         try:
             yield
         except KeyboardInterrupt:
@@ -158,7 +159,7 @@ class Dispatcher(CallEncoder):
         self._close_idle_jobs()
 
     def end(self) -> None:
-        """Cancels what is left of a joblib loop or a Dask graph, however that has ended."""
+        """Cancels the unfinished calls when a joblib loop or a Dask graph ends, for any reason."""
         self.cancel_all()
         self.wait()
 
@@ -176,7 +177,7 @@ class Dispatcher(CallEncoder):
         if call.bundle is self._bundle and is_load_failure(line):
             # Later calls must not inherit the function that donors cannot load.
             self.renew()
-        # After an interrupt, a retry may have taken this call's place in the journal.
+        # After an interrupt, a retry may have taken this call's place among the saved results.
         if not call.future.cancelled():
             self._settle(activity, call, self.receiver.receive(call, job_id, line))
 
@@ -247,7 +248,7 @@ class Dispatcher(CallEncoder):
 
     def _run(self, activity: Activity, previous: threading.Event | None) -> None:
         if previous is not None:
-            # The last thread may still be parking the job that this one is about to need.
+            # The previous thread may still be setting aside the job that this one will reuse.
             previous.wait()
         try:
             with activity.display:
@@ -375,9 +376,9 @@ class Dispatcher(CallEncoder):
 
 
 def _weight(call: Call) -> int:
-    """Returns the bytes that a queued call adds to a batch.
+    """Returns the number of bytes that a queued call adds to a batch.
 
-    Large values that calls share are sent only once, and normally left out. They do count for a
-    call that is so large that the job may refuse it.
+    Large values that several calls share are sent only once, so they are not counted. The exception
+    is a call so large that the job may refuse it, which is counted in full.
     """
     return call.item.size if call.item.size > BATCH_BYTES_MAX else call.item.weight

@@ -1,4 +1,4 @@
-"""Submits the calls of a map or submission to donors, for pools without `local=True`."""
+"""Submits the calls of one `map` or `submit` to donors, for pools without `local=True`."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ if TYPE_CHECKING:
 
 
 class DonorRequest(Request):
-    """One map, Dask graph or single submission, whose calls all go to donors."""
+    """The calls of one `map`, `submit` or Dask graph, in a pool that runs them only on donors."""
 
     def __init__(self, dispatcher: Dispatcher, *inputs: Iterable[object]) -> None:
         super().__init__(dispatcher, *inputs)
         self._dispatcher = dispatcher
 
     def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
-        """Records a function's code and the variables it uses now, for calls that come later.
+        """Records a function's code and the current values of its variables, for later calls.
 
-        `is_only` promises that these calls use no other function.
+        With `is_only`, the caller promises that all calls of this request are to this function.
         """
         with contextlib.suppress(LullError), self._dispatcher.encoding:
             bundle, _, capture = self._dispatcher.encode(Invocation(function, (), {}), self._moment)
@@ -37,15 +37,16 @@ class DonorRequest(Request):
 
     @contextlib.contextmanager
     def mapping(self) -> Iterator[None]:
-        """Batches the calls of a map that the block submits, and cancels them on Ctrl-C.
-
-        The script takes the results of these calls in order.
-        """
+        """Batches the calls that a map submits in the `with` block, and cancels them on Ctrl-C."""
         with self._dispatcher.batching(), self.calls.blocking():
             yield
 
     def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
-        """Encodes and queues a call. `position` tells equal calls apart if their order may vary."""
+        """Encodes a call, queues it for donors, and returns its future.
+
+        `position` gives equal calls distinct, reproducible seeds where their order may vary, as in
+        a Dask graph.
+        """
         if self.calls.is_interrupted:
             raise LullError("The calls were cancelled by an interrupt.", "job-ended")
         dispatcher = self._dispatcher
@@ -61,9 +62,9 @@ class DonorRequest(Request):
         return future
 
     def copies_generator(self, function: Callable[..., Any]) -> bool:
-        """Whether `function` holds a random generator of which each chunk would get a copy.
+        """Whether each chunk of a map would get its own copy of a random generator in `function`.
 
-        That can happen to a partial or a bound method, with `streams=False`.
+        This happens with `streams=False`, if a partial or a bound method holds a generator.
         """
         is_plain = self._encoder.options.has_streams or type(function) is types.FunctionType
         return not is_plain and bool(generators_in(function))

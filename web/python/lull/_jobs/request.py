@@ -1,4 +1,4 @@
-"""Gives the calls of one map or submission their variables, seeds and keys for `resume=`."""
+"""Prepares the calls of one `map` or `submit`: their variables, seeds and `resume=` keys."""
 
 from __future__ import annotations
 
@@ -41,15 +41,15 @@ from lull._values.msgpack import pack
 
 _GENERATORS_NAMED_MAX = 32
 _CALLS_GUESSED = 1000
-# Changes are certain to repeat, so even small ones travel as pieces.
+# Many calls carry the same changed variables, so even small ones are sent once and shared.
 _SHARED_BYTES_MIN = 256
 
 
 class Request:
     """The calls that a script makes in one step: a map, a Dask graph, or a single call.
 
-    They see the script's variables and seeds as these are when the request is created. `inputs` are
-    the iterables of a map, and are empty otherwise.
+    The calls see the script's variables and seeds as they were when the request was created.
+    `inputs` are the iterables of a map, and are empty otherwise.
     """
 
     def __init__(self, encoder: CallEncoder, *inputs: Iterable[object]) -> None:
@@ -67,7 +67,7 @@ class Request:
     ) -> StreamKeys:
         undo: Undo | None = [] if self._receiver.saved else None
         keys, on_draws = _stream_keys(call, position, seeds, undo), None
-        # Even an unseeded call draws the same numbers wherever it runs again.
+        # Even an unseeded call gets a seed, so that it draws the same numbers if it is rerun.
         all_keys = {ENTROPY: os.urandom(STREAM_KEY_BYTES), **keys}
         if (source := CAPTURED if CAPTURED in keys else ENTROPY) in keys:
             on_draws = functools.partial(seeds[source].note_draws, keys[source])
@@ -141,7 +141,7 @@ class Request:
 
 
 class Prepared(NamedTuple):
-    """The code, variables, seeds and result decoder that calls of one map or graph share."""
+    """The code, variables, seeds and result decoder shared by the calls of a map or Dask graph."""
 
     bundle: CallBundle
     capture: Capture
@@ -164,7 +164,7 @@ class StreamKeys(NamedTuple):
 
     for_context: PackedKeys
     seeded: dict[str, bytes]
-    """The keys of only those sources of randomness, such as "random", that have a seed."""
+    """Maps each seeded source of random numbers, such as "numpy.random", to the calls' seeds."""
     undo: Undo
     on_draws: Callable[[Sequence[str]], None] | None
 

@@ -45,10 +45,10 @@ def post_job(
 
 
 def with_uploads(gateway: Gateway, spec: dict[str, Any], inline: bool = False) -> dict[str, Any]:
-    """Uploads the files that a job's description names, and returns it with references to them.
+    """Uploads the files named in a job's description, and returns a copy that refers to them.
 
-    With `inline`, the files are put into the description instead. They then belong to the job, and
-    are freed with it.
+    With `inline`, the files' contents are embedded in the description instead. They then belong to
+    the job, and are freed with it.
     """
 
     def store(name: str, file: Any) -> Any:

@@ -1,6 +1,6 @@
 """Describes how `lull.map`, the pools, joblib and Dask differ in their behaviour.
 
-Released programs depend on all of it.
+Users' programs rely on each of these differences, so they must not change.
 """
 
 from __future__ import annotations
@@ -12,32 +12,35 @@ class FrontEnd(NamedTuple):
     """The defaults and traits of one interface, such as `lull.map`, `Pool` or joblib's backend."""
 
     is_pool: bool = True
-    """Whether calls behave as in a process pool.
+    """Whether calls behave as in a process pool, rather than as the items of `lull.map` do.
 
-    Such calls may take a day, print on this machine, raise their own exceptions, and show a
-    progress bar only on request.
+    A pool's calls have a time limit of one day, print on this machine, raise their original
+    exceptions, and show a progress bar only on request.
     """
     implies_outputs: bool = False
-    """Whether files are treated as if `outputs=` had been given."""
+    """Whether calls' files are handled as with the `outputs=` option, even if it is omitted."""
     inherits_globals: bool = False
-    """Whether this interface stands in for forked workers, which keep their first globals."""
+    """Whether calls see the globals as they were at the first call, as forked workers do."""
     shares_jobs: bool = False
-    """Whether later loops or graphs reuse the same jobs, and so the same interpreters on donors."""
+    """Whether successive maps, joblib loops or Dask graphs reuse the same jobs.
+
+    Their calls then run in the same Python interpreters on donors.
+    """
     is_daemon: bool = False
     """Whether the script may exit without waiting for the results of its calls."""
     shares_memory_maps: bool = True
     """Whether a call shares a memory-mapped array with the script, instead of getting a copy."""
     watches_arguments: bool = False
-    """Whether calls are watched for changes to their arguments.
+    """Whether Lull checks if a call modifies its arguments.
 
-    The script may expect threads, which would share those arguments with it.
+    A script written for threads, as with Dask, may expect to see such changes.
     """
     catches_errors: bool = False
-    """Whether each item has its own result or error, even within a chunk."""
+    """Whether the other calls of a chunk still return their results when one call raises."""
     maps_large_arrays: bool = False
     """Whether local workers share large arguments with the script, through memory maps."""
     seed_remedy: str = " With --seed, each call has numbers of its own, and donors can help."
-    """The advice for a user of `python -m lull` whose seeded generator keeps calls from donors."""
+    """The advice that `python -m lull` prints when a seeded random generator keeps calls local."""
 
 
 MAP = FrontEnd(is_pool=False)

@@ -33,7 +33,8 @@ _CALL_MS_DEFAULT = 24 * 3_600_000
 class Options:
     """The validated options of one pool or map.
 
-    `owner` is the class that was given them. Its parameters are suggested for a misspelt name too.
+    `owner` is the class that received the options, such as `Pool`. The error for a misspelt option
+    may suggest one of that class's parameters too.
     """
 
     is_launched = False
@@ -53,7 +54,7 @@ class Options:
         self.resume: str | os.PathLike[str] | None = raw.get("resume")
         self.seed = None if raw.get("seed") is None else str(raw["seed"])
         self.has_streams: bool = raw.get("streams", True)
-        """Whether Lull seeds each random generator that a call reaches, anew for each call."""
+        """Whether Lull reseeds the random generators for each call. This is `streams=`."""
         self.unpickles = bool(raw.get("unpickle"))
         self.has_bar = bool(raw.get("progress"))
         self.shows_links = self.has_bar or raw.get("progress") is None
@@ -62,9 +63,9 @@ class Options:
         self.fails_on_mismatch = bool(raw.get("strict"))
         self.cross_checks: bool = raw.get("cross_check", self.fails_on_mismatch)
         self.verifies_donors: bool = raw.get("cross_check", True)
-        """Whether `local=True` checks a sample of donors' results.
+        """Whether a pool with `local=True` compares a sample of donors' results with its own.
 
-        That check is on by default, because it runs no call twice on this machine.
+        The check is on by default, because it runs no call twice on this machine.
         """
         own = (*_CLIENT_OPTIONS, "args", "packages", "shared", "streams")
         self.forwarded = {name: value for name, value in raw.items() if name not in own}
@@ -75,7 +76,7 @@ class Options:
         self.limits: dict[str, int] = raw.get("limits") or {}
         if front_end.is_pool:
             self.forwarded["limits"] = {"itemMs": _CALL_MS_DEFAULT, **self.limits}
-            # A job's seed goes by an item's index, which depends on how calls are batched.
+            # A job derives seeds from each item's index, which depends on how calls are batched.
             self.forwarded.pop("seed", None)
         self.semantics = sorted(p for p in self.forwarded.items() if p[0] not in SCHEDULING_OPTIONS)
         """The job's options that may change a result, as pairs of a name and a value."""
@@ -85,23 +86,23 @@ class Options:
 
     @property
     def is_explicit(self) -> bool:
-        """Whether a local pool gets all that `local=True` adds, such as recovery from crashes.
+        """Whether a local pool gets every feature of `local=True`, such as recovery from crashes.
 
-        An unchanged program under `python -m lull` gets only a few of these additions.
+        An unchanged program under `python -m lull` normally gets only a few of these features.
         """
         return self.has_streams or not self.is_launched
 
     @functools.cached_property
     def donor_view(self) -> str:
-        """A key that is equal for two pools if donors would treat their calls alike."""
+        """A key that is equal for two pools if their options make no difference to donors."""
         files = self.files.shared, self.files.outputs, self.files.mirrors
         wheels = list(self.packages) if isinstance(self.packages, dict) else self.packages
         return ascii([files, self.semantics, self.limits, self.unpickles, wheels])
 
     def for_worker(self) -> Options:
-        """Returns the options with which a local worker encodes calls for donors.
+        """Returns the options with which a local worker process encodes calls for donors.
 
-        They name no files, so the worker has none to read or to list.
+        The options name no shared or output files, so the worker need not read or list any.
         """
         raw = {"local": True, "mirror": self.files.mirrors, "streams": self.has_streams}
         return Options(self.front_end, raw)
