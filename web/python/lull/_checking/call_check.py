@@ -1,6 +1,6 @@
-"""Compares all that a call produced on a donor with what it produced in a local worker.
+"""Compares the result and files of a call on a donor with those of the same call run locally.
 
-Only the local run chooses which files are read. The donor's names and bytes are merely compared.
+Only files that the local run wrote are opened, so a donor cannot choose which files are read.
 """
 
 from __future__ import annotations
@@ -31,10 +31,11 @@ class Verdict(NamedTuple):
 def compare_call(
     donated_value: object, effects: Effects, value: object, watch: Watch, outputs: Sequence[str]
 ) -> Verdict:
-    """Compares a donor's result and files, or else its printed text, with those of a local run.
+    """Compares a call's result and output files on a donor with those of a local run.
 
-    `effects` holds what the donor wrote and printed. `value` is the result of the local run, which
-    must just have ended, and `watch` has recorded what that run wrote and printed.
+    If there are neither, the printed text is compared instead. `effects` holds what the donor wrote
+    and printed. `value` is the result of the local run, which must have just ended, and `watch` has
+    recorded what the local run wrote and printed.
     """
     try:
         result = Comparison(donated_value, value, tolerance=ORDERED)

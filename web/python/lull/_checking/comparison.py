@@ -1,4 +1,4 @@
-"""Compares a donor's result with this machine's."""
+"""Compares the result of a call on a donor with the result of the same call on this machine."""
 
 from __future__ import annotations
 
@@ -27,17 +27,20 @@ class Tolerance(NamedTuple):
     relative: float
     absolute: float
     is_lenient: bool
-    """Whether to skip parts that are large or often differ harmlessly, such as a list's order."""
+    """Whether to skip very large parts of a result, and allow for harmless differences.
+
+    An example of a harmless difference is a memory address in a string.
+    """
     ignores_order: bool = True
-    """Whether a lenient comparison accepts the same elements in another order."""
+    """Whether the same elements in a different order are accepted, if `is_lenient` is set."""
     omits_blobs: bool = True
-    """Whether a lenient comparison omits bytes and long text."""
+    """Whether bytes and long strings are left out of the comparison, if `is_lenient` is set."""
 
 
 # Both tolerances are wide enough for float32, and LENIENT for solvers that stop one step sooner.
 THOROUGH = Tolerance(1e-5, 1e-12, is_lenient=False)
 LENIENT = Tolerance(1e-4, 1e-7, is_lenient=True)
-# This tolerance is used where a false alarm costs only the help of donors.
+# This tolerance is used where a false alarm only keeps calls on this machine.
 ORDERED = Tolerance(1e-5, 1e-12, is_lenient=True, ignores_order=False, omits_blobs=False)
 
 
@@ -56,9 +59,12 @@ class Comparison:
         self._seen: dict[tuple[int, int], object] = {}
         values = [remote, local, local if again is ... else again]
         self.omissions: dict[str, str] = {}
-        """Maps each reason for skipping a part to the first such part, as in `result[2]`."""
+        """Maps each reason for not comparing part of a result to the first part it applied to.
+
+        A part is given by its path, such as "result[2]".
+        """
         self.has_compared = False
-        """Whether the result holds anything besides None and the parts that were skipped."""
+        """Whether any part of the result was really compared, not counting None."""
         if tolerance.is_lenient:
             values = [snapshot(one, omits_blobs=tolerance.omits_blobs) for one in values]
         self.difference = self._walk(values)
@@ -94,7 +100,10 @@ class Comparison:
         return difference
 
     def _why_harmless(self, remote: Any, local: Any) -> str | None:
-        """Returns the reason why a difference may be harmless, or None if there is none."""
+        """Returns why a donor's value may differ harmlessly from the local one, or else None.
+
+        The usual reason is that both have the same elements in a different order.
+        """
         kind = type(local) if type(local) is type(remote) else None
         # Sets, ties and the files of a folder come in another order on donors.
         is_reordered = False
@@ -150,7 +159,10 @@ class Comparison:
 
 
 def _is_alike(one: Any, other: Any) -> bool:
-    """Whether two values are equal, ignoring the elements of a list and a dictionary's values."""
+    """Whether two values are equal at the top level.
+
+    Lists need only have the same length, and dictionaries the same keys.
+    """
     if type(one) is type(other) is dict:
         return bool(one.keys() == other.keys())
     if type(one) is type(other) is list:

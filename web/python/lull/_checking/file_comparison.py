@@ -1,4 +1,4 @@
-"""Compares the content of a donor's file with this machine's, which alone is trusted."""
+"""Compares a file that a donor wrote, which is untrusted, with the same file written locally."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _PNG_METADATA_CHUNKS = (b"tEXt", b"iTXt", b"zTXt", b"tIME")
 def content_difference(name: str, remote: bytes, local: bytes) -> str:
     """Returns a sentence about how a donor's file differs from the local one, or "" if they agree.
 
-    Numbers in text and in NumPy's files may differ by rounding, and a PNG in its compression.
+    Rounding errors in text and NumPy files are ignored, and so is the way a PNG is compressed.
     """
     if remote == local:
         return ""
@@ -104,7 +104,7 @@ def _pictures_agree(remote: bytes, local: bytes) -> bool:
 
 
 def _png_parts(data: bytes) -> tuple[list[bytes], bytes]:
-    """Splits a PNG into the chunks that say how to show its pixels, and the compressed pixels."""
+    """Splits a PNG file into its chunks of display settings and its compressed pixel data."""
     start = len(_PNG_SIGNATURE)
     layout, pixels = [data[:start]], []
     while start < len(data):

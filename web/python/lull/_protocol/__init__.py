@@ -1,1 +1,1 @@
-"""Defines the formats and rules that the client and the worker on donors must agree on."""
+"""Defines the data formats and rules that this client shares with Lull's code on donors."""

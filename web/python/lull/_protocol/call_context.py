@@ -1,4 +1,4 @@
-"""Defines what a pool's call brings to a donor besides its function and arguments."""
+"""Defines the data that is sent to a donor with a pool's call, besides function and arguments."""
 
 from __future__ import annotations
 
@@ -11,35 +11,37 @@ from lull._protocol.effects import has_only
 
 ENTROPY, CAPTURED = "entropy", "captured"
 RANDOM_SOURCES = ("random", "numpy.random", ENTROPY, CAPTURED)
-"""The sources of a call's random numbers.
+"""The names of the sources from which a call can get random numbers.
 
-They are the two default generators, the system's entropy, and the generators in the code's
-variables.
+They are the global generators of `random` and `numpy.random`, the system's entropy, and the
+generator objects in the script's variables.
 """
 STREAM_KEY_BYTES = 8
 UNNAMED_FOLLOW = "unnamed"
-"""A separator in the list of random generators that a local worker sends with a call.
+"""A separator in the list of random generators that a local worker sends to a donor with a call.
 
-A donor seeds the generators after it from the call's general key, the one for unseeded numbers. If
-a list has this separator, a donor leaves alone every generator that is not listed.
+The donor seeds the generators before it with the call's seed for the script's variables, and those
+after it with the call's seed for unseeded generators. When the separator is present, generators
+that are not in the list are not reseeded.
 """
 UNKNOWN_REPETITION = -1
-"""Marks a call for which a donor cannot get the states of generators in lists or dictionaries.
+"""A value for `RowKeys.repetition` that makes a call fail on the donor.
 
-It takes the place of `RowKeys.repetition`, and makes the call fail on the donor.
+A local worker sends it when the call uses a list or dictionary of random generators whose correct
+states the donor could not reproduce.
 """
 ITEM_TASK = "lull:task"
-"""The only key of a dictionary that stands for the `task` argument of an item of `lull.map`.
+"""The key of a one-entry dictionary that is sent in place of a `lull.map` item's `task` argument.
 
-Its value holds the task's `index` and `args`.
+The entry's value holds the `index` and `args` from which the real `task` object is built.
 """
 
 PackedKeys = tuple[list[bytes], int]
-"""The keys that seed the random generators for a chunk of calls, and a `RowKeys.repetition`.
+"""The random seeds of a chunk of calls in compact form, as a pair of a list and a number.
 
-The list has an entry for each of `RANDOM_SOURCES`, which joins the keys of the chunk's calls. A
-source whose entry is empty uses the keys of `ENTROPY`. If a further entry follows the sources, it
-has a repetition for each call.
+The list has an entry for each of `RANDOM_SOURCES`, with the calls' seeds concatenated. An empty
+entry means that the seeds of `ENTROPY` apply. The number is the `RowKeys.repetition` of all the
+calls, unless an extra entry at the end of the list gives one for each call.
 """
 
 
@@ -47,13 +49,19 @@ class RowKeys(NamedTuple):
     """The bytes from which the random generators of one call in a chunk are seeded."""
 
     own: dict[str, bytes]
-    """The key of each source of randomness that the script has seeded, such as "numpy.random"."""
-    entropy: bytes
-    """The key for all unseeded random generators. If it is empty, they go on from the last call."""
-    repetition: int
-    """Tells the call from earlier ones that may have used the same generator in a collection.
+    """Maps each source of random numbers that the script has seeded to this call's seed for it.
 
-    Two calls that draw from `generators[3]`, say, then get different numbers.
+    A source is a name such as "numpy.random".
+    """
+    entropy: bytes
+    """The call's seed for all random generators that the script has not seeded.
+
+    If it is empty, those generators continue from where the previous call left them.
+    """
+    repetition: int
+    """A number with which the call reseeds random generators in lists or dictionaries, or 0.
+
+    It keeps two calls that both draw from `generators[3]`, say, from getting the same numbers.
     """
 
     def of(self, source: str) -> bytes:
@@ -61,9 +69,9 @@ class RowKeys(NamedTuple):
 
 
 def keyed_rows(packed: PackedKeys) -> int:
-    """Returns how many calls of a chunk have keys of their own to seed random generators with.
+    """Returns how many calls of a chunk have their own random seeds in `packed`.
 
-    Unseeded calls need none, and go on drawing where the previous call stopped.
+    Any further calls need no seeds, and continue drawing where the previous call stopped.
     """
     return max(len(keys) for keys in packed[0]) // STREAM_KEY_BYTES
 
@@ -79,20 +87,20 @@ def row_keys(packed: PackedKeys, row: int) -> RowKeys:
 
 
 class CallContext(NamedTuple):
-    """The code, variables and random keys that travel with a pool's call."""
+    """The extra code, changed variables and random seeds that are sent with a pool's call."""
 
     code: bytes
-    """The code that this call needs and the job does not have yet, as an encoded list of parts."""
+    """The code that this call needs and that was not sent with the job, in encoded form."""
     changes: list[bytes]
-    """The variables whose values have changed since they were sent with the job.
+    """The script's variables whose values have changed since they were sent with the job.
 
-    Each entry is a pickled list of values, followed by the variables that they belong in and the
-    caches that they make stale.
+    Each entry is a pickled list: the new values, then the addresses of their variables, and then
+    the cached functions whose caches must be cleared.
     """
     generators: list[str]
-    """Digests that identify the random generators in the code's variables.
+    """Digests that identify the random generators in the variables that the call uses.
 
-    Each generator's position in this list gives it numbers of its own.
+    A generator's position in this list goes into its seed, so that each draws different numbers.
     """
     streams: PackedKeys
 
@@ -100,7 +108,7 @@ class CallContext(NamedTuple):
 def lacks_task(
     function: Callable[..., object], args: Sequence[object], kwargs: Collection[str] = ()
 ) -> bool:
-    """Whether `task` is a required parameter, and the only one that the call leaves out."""
+    """Whether `function` has a required `task` parameter, and the call omits only that argument."""
     inner = function
     while isinstance(inner, functools.partial):
         inner = inner.func
@@ -122,9 +130,10 @@ def has_item_task(args: Sequence[object]) -> bool:
 def with_item_task(
     function: Callable[..., Any], args: Sequence[object], create: Callable[[int, Any], object]
 ) -> Callable[..., Any]:
-    """Wraps an item's function so that it gets a real `task` argument, made by `create`.
+    """Wraps the function of a `lull.map` item so that it receives a real `task` object.
 
-    That replaces the dictionary which stands for it in `args`. Without one, nothing is wrapped.
+    `create` builds that object from the placeholder dictionary in `args`. If `args` has no such
+    placeholder, the function is returned unchanged.
     """
     if has_item_task(args):
         return lambda item, task: function(item, create(*task[ITEM_TASK]))

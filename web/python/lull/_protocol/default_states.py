@@ -26,9 +26,10 @@ def pack_default_state(state: GeneratorState) -> bytes:
 
 
 def unpack_default_state(source: str, data: bytes) -> tuple[object, ...]:
-    """Decodes a generator's state into the form that `source`, "random" or "numpy.random", takes.
+    """Decodes a random generator's state for `random.setstate` or `numpy.random.set_state`.
 
-    Raises a ValueError for a state that could crash a generator, or make it loop forever.
+    `source` is "random" or "numpy.random". Raises a ValueError for a state that could crash the
+    generator, or make it loop forever.
     """
     if len(data) != _TWISTER_STATE.size:
         raise ValueError("A generator's state is malformed.")
@@ -42,7 +43,10 @@ def unpack_default_state(source: str, data: bytes) -> tuple[object, ...]:
 
 
 def check_default_states(pairs: object) -> None:
-    """Raises unless a donor's `pairs` each hold "random" or "numpy.random", and a valid state."""
+    """Validates the random generator states that a donor has sent, and raises if one is invalid.
+
+    Each pair must hold the name "random" or "numpy.random", and an encoded state.
+    """
     if len(checked := require_type(pairs, tuple, list)) > len(DEFAULT_SOURCES):
         raise ValueError("There are too many generators.")
     for pair in checked:

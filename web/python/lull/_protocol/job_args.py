@@ -1,4 +1,4 @@
-"""Gives each item its own copy of `args`, so that no item sees what another has done to them."""
+"""Gives each item of `lull.map` its own copy of `args=`, so that no item sees another's changes."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from typing import Any, Callable
 
 _IMMUTABLE_ARGS = (type(None), bool, int, float, str, bytes)
 _CODE_TYPES = (type, types.FunctionType, types.ModuleType)
-# A generator gets a stream for each item by its identity. The others' objects cannot be pickled.
+# Random generators are found by identity to be reseeded. Pyodide's objects cannot be pickled.
 _SHARED_FROM = ("random.", "numpy.random.", "pyodide.", "_pyodide.")
 
 _being_copied: list[object] = []
-"""The objects that the copy which is being unpickled shares with the original `args`."""
+"""The objects that `JobArgs.copy` shares rather than copies, kept here while it unpickles."""
 
 
 def _shared_object(index: int) -> object:
@@ -22,10 +22,10 @@ def _shared_object(index: int) -> object:
 
 
 class _ArgsPickler(pickle.Pickler):
-    """Pickles a job's `args`, with references in place of the objects that all copies share.
+    """Pickles a job's `args=` value to copy it, but leaves out objects that all copies must share.
 
-    It uses `reducer_override`, which unlike `persistent_id` is not called for numbers, lists and
-    the like.
+    It replaces those with references in `reducer_override`, which unlike `persistent_id` is not
+    called for every number, list and the like.
     """
 
     def __init__(self, file: io.BytesIO, is_kept: Callable[[object], bool]) -> None:
@@ -47,9 +47,10 @@ class _ArgsPickler(pickle.Pickler):
 
 
 class JobArgs:
-    """Makes deep copies of a job's `args`.
+    """Makes a deep copy of a job's `args=` value for each item.
 
-    The objects that were `loaded` with the code keep their identity, as do instances of `kept`.
+    The objects in `loaded`, which came with the job's code, are shared rather than copied. So are
+    instances of the classes in `kept`.
     """
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Defines how a chunk reports the error of one of its calls."""
+"""Defines how the error of one call is reported among the results of a chunk of calls."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 
 class RowFailure(NamedTuple):
-    """The error that takes the place of a call's value, in a chunk that goes on after errors."""
+    """The error of one failed call, which takes the place of its value in a chunk's results."""
 
     name: str
     message: str

@@ -1,4 +1,4 @@
-"""Names a variable of the job's code, so that a call can bring a newer value for it."""
+"""Defines picklable addresses of variables, so that a call can update a variable on a donor."""
 
 from __future__ import annotations
 
@@ -13,7 +13,9 @@ class Slot(NamedTuple):
     """The address of a global, a closure's cell or an attribute, in a form that can be pickled."""
 
     holder: Any
-    """The function, class or enum member that has the variable, or the name of a global's module.
+    """The function, class or enum member through which the variable is found.
+
+    For a global, this may be the name of its module instead.
     """
     kind: Literal["global", "cell", "attribute"]
     name: str

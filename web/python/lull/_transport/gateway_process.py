@@ -1,6 +1,6 @@
 """Finds or starts a gateway, the helper process that connects Python to Lull's site.
 
-It is either one that the user has started, or one that belongs to this process alone.
+A script uses either a gateway that the user has started, or a private one that it starts itself.
 """
 
 from __future__ import annotations
@@ -32,10 +32,10 @@ def advertised_gateway(folder: pathlib.Path | None = None) -> str | None:
 
 
 def start_gateway(site: str, is_named: bool, is_local: bool, certificate: str | None = None) -> str:
-    """Starts the helper process that connects this script to the site, and returns its address.
+    """Starts a gateway, the helper process that connects to the site, and returns its address.
 
-    That gateway exits when this process closes its standard input. Unless the user has named the
-    site, it computes on this machine if no site is running.
+    The gateway exits when this process closes the gateway's standard input. If the user has not
+    named a site and none is running, the gateway runs jobs on this machine.
     """
     if not (command := find_command()):
         raise _start_failure(_missing_command_advice(site))

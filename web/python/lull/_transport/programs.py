@@ -1,4 +1,4 @@
-"""Finds programs, but never in the working folder, where donors' files may lie."""
+"""Finds executables, but never in the working folder, which may hold files written by donors."""
 
 from __future__ import annotations
 
@@ -14,7 +14,8 @@ def path_folders() -> list[str]:
 def find_programs(name: str, folders: Sequence[str]) -> Iterator[str]:
     """Yields each executable with this name in the folders.
 
-    On Windows, `shutil.which` would try the working folder first, and accept a lull.py.
+    `shutil.which` is unsafe here: on Windows it searches the working folder first, and would accept
+    a file such as lull.py.
     """
     names = (f"{name}.exe", f"{name}.cmd") if sys.platform == "win32" else (name,)
     paths = (os.path.join(folder, file) for file in names for folder in folders)

@@ -1,4 +1,4 @@
-"""Finds a JavaScript runtime for the command line, or names the command that installs one."""
+"""Finds Node or Deno to run the `lull` command, or suggests a command that installs one."""
 
 from __future__ import annotations
 
@@ -61,9 +61,9 @@ def runtime_install_command() -> str:
 
 
 def _runtime_folders() -> list[str]:
-    """Returns the folders of the PATH, and those where conda and pip put programs.
+    """Returns the folders to search for Node and Deno: the PATH, and conda's and pip's folders.
 
-    The latter are needed because an environment may not be activated.
+    The latter are missing from the PATH if the Python environment has not been activated.
     """
     user_scheme = f"{os.name}_user"
     if sys.platform == "darwin" and sysconfig.get_config_var("PYTHONFRAMEWORK"):

@@ -24,7 +24,8 @@ class SharedSite(NamedTuple):
 def find_shared_site() -> SharedSite | None:
     """Returns the site that this user's `lull share` is serving, or None.
 
-    A killed `lull share` leaves its file, so the file counts only while its port is open.
+    `lull share` records its address in a file, which stays behind if the process is killed. The
+    address is therefore used only if its port accepts a connection.
     """
     try:
         site = json.loads((config_folder() / "shared-site.json").read_bytes())
