@@ -67,3 +67,15 @@ test('it also computes a job that has already been offered to other groups', asy
   await force(net, net.tabs[0]!, job);
   expect(await net.settle(job.values())).toEqual(tripled(30));
 });
+
+test('its results are not delayed when only one other member stores data', async () => {
+  const net = await TestNetwork.open('one store', { groups: 0, size: 2, script: tripleIn(100) });
+  const donor = await net.join('donor', true);
+  await net.setLimits([donor], { idleAfterSeconds: 600, whenBusy: 'yield' });
+  donor.input();
+  const user = await net.join('user', false);
+  const job = await net.map(30, {}, user);
+  await force(net, user, job);
+  await net.clock.advance(8_000);
+  expect(job.state).toBe('done');
+});

@@ -35,8 +35,10 @@ export class ResultPolicy {
     const deadline = scope.now() + repairWaitMsMax;
     const isOtherDonor = (member: Member) =>
       member.identity !== self.identity && storesForOthers(member) && !isStoreNode(member.offer);
-    const accepts = (member: Member) =>
-      storesForOthers(member) || (member.store !== null && member.identity === result.submitter);
+    // A submitter who does not donate is sent its results, but only caches those that it computes.
+    const isSubmitter = (member: Member) =>
+      member.store !== null && member.identity === result.submitter && member.peer !== self.peer;
+    const accepts = (member: Member) => storesForOthers(member) || isSubmitter(member);
     for (;;) {
       const found = await blocksClient.getHealth(this.bus, { id: result.id });
       const { copies, held, k, heldHereBytes } = found.ok
