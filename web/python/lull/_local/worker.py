@@ -248,7 +248,7 @@ class PoolWorker:
         try:
             encoded = encode_order(order, self._code, self._streams, self._state_reader())
         except Exception as error:
-            self._script.report_trace(self._task, str(error))
+            self._script.keep_local(self._task, str(error))
         else:
             self._script.offer(encoded)
 

@@ -146,7 +146,7 @@ class AnswerJudge:
         changed = changed_name(state_digests(before)[0], state_digests(after)[0])
         changed = changed or "the state of its function" * (before.function != after.function)
         if trace := watch.trace or (changed and f"changed {changed}"):
-            self._script.report_trace(self._task, f"A call {trace}.")
+            self._script.keep_local(self._task, f"A call {trace}.")
             return values
         local = values if part.is_chunk else values[0]
         verdict = compare_call(donated.value, donated.effects, local, watch, answer.outputs)

@@ -155,14 +155,14 @@ class WorkerSession:
             used = f" {workload.used_rows:,} of theirs were already used." * bool(
                 workload.used_rows
             )
-            self.report_trace(id, f"Donors give other results: {difference}{used}")
+            self.keep_local(id, f"Donors give other results: {difference}{used}")
         elif has_compared:
             workload.note_check()
         else:
             reason = "Its calls return, write and print nothing by which donors could be checked."
             self._offers.note_failure(self._tracker, workload, reason)
 
-    def report_trace(self, id: int, reason: str) -> None:
+    def keep_local(self, id: int, reason: str) -> None:
         """Keeps calls of task `id`'s function local for a while, and shows the user `reason`.
 
         A worker calls this if it finds that a call has a side effect or cannot be encoded.

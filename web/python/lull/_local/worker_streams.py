@@ -137,8 +137,8 @@ class LocalStreams:
             self._watch.catch_up()
             self._is_first_call, calls.seeded_tests = False, dict(self._watch.tests)
         calls.notes_draws = notes_draws
-        calls.keys_entropy = streams is not None and self._scope.has_seed
-        self._entropy.only_seeds = not calls.keys_entropy
+        calls.seeds_entropy = streams is not None and self._scope.has_seed
+        self._entropy.only_seeds = not calls.seeds_entropy
         if notes_draws:
             # Only this replacement shows a use of `os.urandom`. Without a seed, it still returns
             # the system's bytes.
@@ -258,7 +258,7 @@ class LocalStreams:
             yield
         finally:
             self._checked_keys = None
-            if not self._calls.keys_entropy:
+            if not self._calls.seeds_entropy:
                 self._entropy.key = None
                 self._reseed(keys._replace(entropy=self._entropy.system(STREAM_KEY_BYTES)))
 

@@ -47,7 +47,7 @@ class CallStreams:
         self._entropy, self.announce = entropy, announce
         self.indexed, self.draws = IndexedGenerators(), Draws(entropy)
         self.notes_draws = False
-        self.keys_entropy = True
+        self.seeds_entropy = True
         """Whether the seed sent with a call also seeds new generators, such as `default_rng()`.
 
         If it is false, a generator that is created without a seed uses the system's entropy.
@@ -148,7 +148,7 @@ class CallStreams:
         self.end_row()
         self.keys = keys
         if keys.entropy:
-            self._entropy.begin(keys.entropy if self.keys_entropy else None)
+            self._entropy.begin(keys.entropy if self.seeds_entropy else None)
         for source, position, generator in self.generators:
             if key := keys.of(source):
                 seed_from_key(generator, source, position, key)

@@ -69,7 +69,7 @@ class Moment:
         """
 
 
-class _CallEncoder(ItemEncoder):
+class _ArgumentEncoder(ItemEncoder):
     """Encodes a call so that it gets copies of its arguments, as in a process pool.
 
     The objects whose ids are in `uncopied` are the exception. Donors already have them, so only a
@@ -269,7 +269,7 @@ class CallBundle(Bundle):
         for memo in (part for one in changed for part in one.written_parts(memo_names)):
             is_list = unchanged and type(memo) in (list, tuple)
             unchanged -= {id(one) for one in (memo if is_list else [memo])}
-        encoder = _CallEncoder(self.job, self._session, unchanged)
+        encoder = _ArgumentEncoder(self.job, self._session, unchanged)
         values = [variable.now.value for variable in changed]
         slots = [tuple(variable.slot) for variable in changed]
         data = encoder.pickle_captured([*values, slots, caches], [name for *_, name in slots])
@@ -289,7 +289,7 @@ class CallBundle(Bundle):
                 self._define(start)
             except Exception:
                 # Unlike the pickler, an encoder can say which argument is at fault.
-                encode_input(_CallEncoder(job, self._session, ()), start.args, "initargs")
+                encode_input(_ArgumentEncoder(job, self._session, ()), start.args, "initargs")
                 raise
         self.items = [self._encode(self._first)]
         self._define(self._first)
@@ -318,7 +318,7 @@ class CallBundle(Bundle):
         return super()._module(job, function) + epilogue
 
     def _encode(self, call: Invocation, uncopied: Collection[int] = ()) -> bytes:
-        self.encoder = _CallEncoder(self.job, self._session, uncopied)
+        self.encoder = _ArgumentEncoder(self.job, self._session, uncopied)
         try:
             return self.encoder.encode(tuple(call))
         except UnsupportedValue as error:
