@@ -19,7 +19,7 @@ const periodsMax = 500;
 interface RateFiles {
   readonly file: string;
   /** The file whose history is continued if `file` does not exist yet. */
-  readonly earlier?: string;
+  readonly fallback?: string;
 }
 
 /**
@@ -35,7 +35,7 @@ export function rateFiles(
   const file = join(data, 'lull', 'rates', `${port}.json`);
   return storeFolder === undefined
     ? { file }
-    : { file: join(storeFolder, 'rates.json'), earlier: file };
+    : { file: join(storeFolder, 'rates.json'), fallback: file };
 }
 
 /**
@@ -43,7 +43,7 @@ export function rateFiles(
  * read-only disk. A damaged file is left as it is.
  */
 export async function recordRates(
-  { file, earlier }: RateFiles,
+  { file, fallback }: RateFiles,
   rates: Rates | null,
   nowMs: number,
   warn: (message: string) => void,
@@ -52,10 +52,10 @@ export async function recordRates(
   let history: RateHistory = [{ since: 0, rates }];
   try {
     const own = await readFileIfExists(file);
-    const text = own ?? (earlier === undefined ? undefined : await readFileIfExists(earlier));
+    const text = own ?? (fallback === undefined ? undefined : await readFileIfExists(fallback));
     if (text !== undefined) history = v.parse(rateHistorySchema, JSON.parse(text));
     const stored = history;
-    const copy = earlier && (await copyFileOf(file, dirname(earlier)));
+    const copy = fallback && (await copyFileOf(file, dirname(fallback)));
     if (copy) history = await continuedBy(copy, history).catch(() => history);
     const last = history.at(-1);
     if (!isDeepStrictEqual(last?.rates, rates))

@@ -22,7 +22,7 @@ import { stderrReporter, untilInterrupted, type CommandContext } from '../comman
 import type { ShareCommand } from '../commands/share.ts';
 import { superviseStore } from '../handlers/store.ts';
 import { probeTunnel } from './probe-tunnel.ts';
-import { Roster } from './roster.ts';
+import { VisitorLog } from './visitor-log.ts';
 import { outsideServices, shareEnvironment } from './share-settings.ts';
 import { keepTunnel } from './tunnel-keeper.ts';
 import { runTunnelProcess } from './tunnel-process.ts';
@@ -49,7 +49,7 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
   const invite = await fingerprintOf(key);
   const operator = env['OPERATOR_DIRECTORY'] || operatorFolderIn(folder);
   const environment = { ...shareEnvironment(command, env), OPERATOR_DIRECTORY: operator };
-  const roster = new Roster(console.log);
+  const visitors = new VisitorLog(console.log);
   const storeStates = { private: 'starting' };
   const storeIdentities = new Set<string>();
   let tunnelOrigin: string | undefined;
@@ -60,7 +60,7 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
       invite: Promise.resolve(invite),
       onlyNetwork: networkOf({ networkKey: key }),
       tunnelOrigin: () => tunnelOrigin,
-      onVisit: (visitor) => roster.onVisit(visitor),
+      onVisit: (visitor) => visitors.onVisit(visitor),
       storeStates: () => storeStates,
       storeIdentities,
       folderAt: async () => folder,
@@ -84,7 +84,7 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
         isQuiet: true,
         onLocked: () => recordOperatorFolder(folder, operator),
         onJoined: (identity) => storeIdentities.add(identity),
-        onNames: (names) => roster.onNames(names),
+        onNames: (names) => visitors.onNames(names),
         onState: (state) => (storeStates.private = state),
       },
       { ...context, signal },
@@ -135,7 +135,7 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
             fixedOrigin: command.publicUrl,
             run: (onLine, stop) => runTunnelProcess(words, env, onLine, stop),
             probe: (origin) => probeTunnel(origin, invite.key, env),
-            hasVisitors: () => roster.hasVisitors,
+            hasVisitors: () => visitors.hasVisitors,
             onAddress,
             report,
           },

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeModules } from './polyfills.ts';
 import { refusalsOf } from './shims/node/refusals.ts';
 import { bundle, runInNode } from './testing/bundle-project.ts';
-import { moduleCases, ofTheSandbox, prelude } from './testing/module-cases.ts';
+import { moduleCases, sandboxExports, prelude } from './testing/module-cases.ts';
 
 const names = Object.keys(nodeModules).filter((name) => !/\/(?:posix|strict)$/.test(name));
 const inNode = (name: string) => createRequire(import.meta.url)(`node:${name}`) as object;
@@ -14,7 +14,7 @@ const imports = `${names.map((name, at) => `import module${at} from 'node:${name
 test.each(names)('every export of %s is compared with Node, or refused', (name) => {
   const known = new Set([
     ...(moduleCases[name] ?? []).flatMap(([exports]) => exports.split(' ')),
-    ...(ofTheSandbox[name]?.split(' ') ?? []),
+    ...(sandboxExports[name]?.split(' ') ?? []),
     ...refusalsOf(name).map((refusal) => refusal.name),
   ]);
   const isPublic = (key: string) => !key.startsWith('_');

@@ -198,7 +198,7 @@ export const moduleCases: Readonly<Record<string, Cases>> = {
  * Exports that describe the sandbox rather than the submitter's machine, or that polyfills.test.ts
  * tries on files.
  */
-export const ofTheSandbox: Readonly<Record<string, string>> = {
+export const sandboxExports: Readonly<Record<string, string>> = {
   buffer: 'constants kMaxLength',
   fs: 'F_OK R_OK W_OK X_OK access accessSync close closeSync constants createReadStream existsSync fstat fstatSync lstat lstatSync open openSync promises read readFile readFileSync readSync readdir readdirSync stat statSync',
   'fs/promises': 'access constants lstat open readFile readdir stat',

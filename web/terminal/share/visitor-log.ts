@@ -29,7 +29,7 @@ interface Presence {
   leaving?: NodeJS.Timeout;
 }
 
-export class Roster {
+export class VisitorLog {
   /** The visitors who are present, by identity. */
   readonly #present = new Map<string, Presence>();
   #names = new Map<string, string>();

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Visitor } from '../../../signaling/directory/directory.ts';
 import { testPeer } from '../../../signaling/testing/client.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { Roster } from './roster.ts';
+import { VisitorLog } from './visitor-log.ts';
 
 const android = 'Mozilla/5.0 (Linux; Android 10; K) Chrome/140.0.0.0 Mobile Safari/537.36';
 const visitorWith = (headers: Visitor['headers']) => ({ identity: testPeer().identity, headers });
@@ -11,18 +11,18 @@ function open() {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const lines: string[] = [];
-  return { lines, roster: new Roster((line) => lines.push(line.replace(/^\d\d:\d\d /, ''))) };
+  return { lines, visitors: new VisitorLog((line) => lines.push(line.replace(/^\d\d:\d\d /, ''))) };
 }
 
 test('names who joins and leaves, but not who reloads', () => {
-  const { lines, roster } = open();
+  const { lines, visitors } = open();
   const friend = visitorWith({ host: 'a.test', origin: 'https://a.test', 'user-agent': android });
-  roster.onVisit(friend)();
-  expect(roster.hasVisitors).toBe(false);
+  visitors.onVisit(friend)();
+  expect(visitors.hasVisitors).toBe(false);
   vi.advanceTimersByTime(5_000);
-  const leave = roster.onVisit(friend);
+  const leave = visitors.onVisit(friend);
   vi.advanceTimersByTime(60_000);
-  expect(roster.hasVisitors).toBe(true);
+  expect(visitors.hasVisitors).toBe(true);
   leave();
   vi.advanceTimersByTime(20_000);
   const name = nameOf(friend.identity);
@@ -33,15 +33,15 @@ test('names who joins and leaves, but not who reloads', () => {
 });
 
 test('uses a chosen name once it is known, without its control characters', () => {
-  const { lines, roster } = open();
+  const { lines, visitors } = open();
   const friend = visitorWith({ host: 'a.test', origin: 'https://a.test', 'user-agent': android });
   const names = [{ identity: friend.identity, name: 'Ada\u001B[2J\u009B\u202E\nL' }];
-  const leave = roster.onVisit(friend);
-  roster.onNames(names);
-  roster.onNames(names);
+  const leave = visitors.onVisit(friend);
+  visitors.onNames(names);
+  visitors.onNames(names);
   leave();
   vi.advanceTimersByTime(20_000);
-  roster.onVisit(friend);
+  visitors.onVisit(friend);
   expect(lines.slice(1)).toEqual([
     `${nameOf(friend.identity)} is now called “Ada [2J L”.`,
     '“Ada [2J L” left. Nobody is here.',
@@ -56,7 +56,7 @@ test.each([
   [{ host: '127.0.0.1:18787', 'x-forwarded-for': '198.51.100.7' }, 1],
   [{ host: 'localhost.a.test' }, 1],
 ])('counts %o as %i from other machines', (headers, count) => {
-  const { lines, roster } = open();
-  roster.onVisit(visitorWith(headers));
+  const { lines, visitors } = open();
+  visitors.onVisit(visitorWith(headers));
   expect(lines).toHaveLength(count);
 });
