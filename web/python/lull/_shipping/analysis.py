@@ -1,4 +1,4 @@
-"""What a piece of code reaches outside itself, read from its syntax and bytecode."""
+"""Finds the outside names and modules that a piece of code uses, from its syntax and bytecode."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def global_names(code: types.CodeType) -> list[str]:
 
 
 def words_in(value: Any) -> set[str]:
-    """The words of all strings inside built-in containers."""
+    """Returns the words in a string, or in all the strings inside nested built-in containers."""
     words: set[str] = set()
     pending, seen = [value], set()
     while pending:
@@ -45,7 +45,10 @@ def words_in(value: Any) -> set[str]:
 
 
 def called_in_formulas(usage: Usage, values: Iterable[Any]) -> list[str]:
-    """`f` and `np` in "y ~ f(x) + np.log(z)". Other names are usually columns, not globals."""
+    """Returns the names that model formulas call, such as `f` and `np` in "y ~ f(x) + np.log(z)".
+
+    The other names in a patsy or formulaic formula are usually columns, not globals.
+    """
     if sys.modules.keys().isdisjoint(("patsy", "formulaic")):
         return []
     texts = sorted({*usage.strings, *(value for value in values if type(value) is str)})
@@ -55,7 +58,10 @@ def called_in_formulas(usage: Usage, values: Iterable[Any]) -> list[str]:
 
 
 def imported_modules(source: str | bytes) -> set[str]:
-    """The top-level names of its absolute imports; none if this Python cannot parse it."""
+    """Returns the top-level names of the modules that the source imports by absolute name.
+
+    The result is empty if this version of Python cannot parse the source.
+    """
     return {module.partition(".")[0] for module in Usage(parse_if_valid(source), None).imports}
 
 
@@ -66,11 +72,11 @@ def callee_of(call: ast.Call) -> str:
 class Usage:
     def __init__(self, tree: ast.AST, package: str | None) -> None:
         self.chains: dict[tuple[str, ...], None] = {}
-        """Dotted names at their full length, such as ("os", "path", "join")."""
+        """The dotted names that the code uses, in full, such as ("os", "path", "join")."""
         self.imports: dict[str, bool] = {}
-        """Imported modules, each with whether the code can do without it."""
+        """Maps each module that the code imports to whether the code can do without it."""
         self.aliases: list[tuple[str, tuple[str, ...]]] = []
-        """The names that those imports bind, each with the module and attribute it stands for."""
+        """The names bound by the code's imports, each with the module or attribute it refers to."""
         self.attributes: set[str] = set()
         self.called: set[str] = set()
         self.has_error_number = self.has_native_long = self.computes_import = False
@@ -92,7 +98,7 @@ class Usage:
         self.accumulators &= declared
 
     def hazards(self, mirrors_folders: bool) -> Iterator[str]:
-        """What may give another answer on a donor without raising an error."""
+        """Describes what the code does that may silently give a different result on a donor."""
         roots = {chain[0] for chain in self.chains}
         for name in sorted(self.called & _PROCESS_STATE):
             yield f"calls {name}(), but donors have other arguments, variables and folders"
@@ -108,7 +114,7 @@ class Usage:
             yield "uses error numbers, which differ on donors. Use subclasses of OSError instead"
 
     def _visit(self, node: ast.AST, optional: bool) -> Iterator[ast.AST]:
-        """Records the node, and yields the children that remain to be visited."""
+        """Records what a syntax node uses, and yields the children that remain to be visited."""
         if isinstance(node, (ast.Name, ast.Attribute)):
             path: list[str] = []
             while isinstance(node, ast.Attribute):
@@ -140,7 +146,7 @@ class Usage:
         if name in _BINARY_FORMATS and node.args and isinstance(node.args[0], ast.Constant):
             self.has_native_long |= bool(re.match(r"[^<>=!]*[lL]", texts[0]))
         if name == "import_module" and len(arguments) == 1 and texts and texts[0][:1] != ".":
-            # As for `from module import *`, any of its attributes may be needed.
+            # Any attribute of the module may be needed, as with `from module import *`.
             self._add_import(ast.ImportFrom(texts[0], [ast.alias("*")], 0), optional)
         elif name in ("import_module", "__import__"):
             self.computes_import = True

@@ -33,7 +33,7 @@ PICKLE_FILE = ".lull/function.pickle"
 
 
 class JobContents(NamedTuple):
-    """What another process on this machine needs to load the job."""
+    """The data that another process on this machine needs in order to load a job."""
 
     data: bytes
     sources: list[str]
@@ -41,14 +41,15 @@ class JobContents(NamedTuple):
     file_names: list[str]
     modules: list[str]
     has_generators: bool
-    """Donors give each item its own stream from these."""
+    """Whether the job captures random generators. Donors derive each item's stream from them."""
 
 
 class Bundle:
-    """`function` may also be the text of a module. `seeded` says that the job has a seed.
+    """A function and its items, converted into a job's code, shared files and encoded input.
 
-    A path that `files` covers travels without its file. If the bundle `is_stable`, the same
-    code and values have the same `digest` in every run.
+    `function` may also be the source text of a module, and `seeded` says that the job has a seed. A
+    path that `files` covers is sent without its file. With `is_stable`, the same code and values
+    have the same `digest` in every run.
     """
 
     def __init__(
@@ -98,7 +99,7 @@ class Bundle:
         self.local_function, self.local_args = function, args
 
     def digest(self) -> str:
-        """Of the code, and of the values that it has captured so far."""
+        """Returns a hash of the job's code and of the values that the code has captured so far."""
         job = self.job
         streams = job.output.getvalue(), "".join(ascii(text) for text in job.sources).encode()
         digests = [hashlib.sha256(stream).digest() for stream in streams]
@@ -107,7 +108,10 @@ class Bundle:
         )
 
     def settings_digest(self) -> str:
-        """Of all that belongs to no function or class."""
+        """Returns a hash of the parts of the job that belong to no function or class.
+
+        These are the settings of Python and of libraries, the sources of whole modules, and files.
+        """
         job, (_, context, *limits) = self.job, self._interpreter.call
         (context := context.copy()).clear_flags()
         logs = job.namespaces.mirrors_folders and "logging" in job.requirements.modules
@@ -121,7 +125,7 @@ class Bundle:
         return self._library_settings.unsent()
 
     def changed_settings(self) -> list[str]:
-        """Names those that the script has changed since they were sent."""
+        """Returns the names of the settings that the script has changed since they were sent."""
         sent = _settings_by_name(self._interpreter, self.filters)
         now = _settings_by_name(interpreter_settings(), export_filters())
         libraries = [f"The setting of {target}" for target in self._library_settings.changed()]
@@ -147,7 +151,10 @@ class Bundle:
             self._revision_check = revision_check(5)
 
     def _module(self, job: JobPickler, function: Any) -> str:
-        """Sources stay readable, since donors may look at what they run."""
+        """Returns the text of the module that donors run to load the job.
+
+        The sources of functions stay readable, since donors may want to inspect what they run.
+        """
         data = job.output.getvalue()
         text = function if isinstance(function, str) else ""
         modules = [*job.requirements.modules | imported_modules(text)]
@@ -163,7 +170,9 @@ class Bundle:
         sources = "".join(f'"""\n{_escaped(source)}\n""",\n' for source in job.sources)
         load = f'__import__("lull_worker").load([\n{sources}], {state})\n'
         declaration = job.requirements.declaration() + self._revision_check
-        # Text runs before any import, a wheel may replace the site's, and imports add filters.
+        # Preloading libraries is unsafe if a module's text must run before any import, if a wheel
+        # may replace one of the site's packages, or if imports could add to the script's warning
+        # filters.
         if not (text or self._has_own_wheels or self.filters):
             declaration += preload_declaration(job.requirements.imported, job.sources)
         if not isinstance(function, str):
@@ -194,7 +203,7 @@ def _refusal(trail: list[Variable], error: Exception) -> str:
 
 
 def needs_task(function: Callable[..., Any]) -> bool:
-    """Whether the function needs a second argument."""
+    """Whether the function must be called with the task as a second argument, after the item."""
     if not callable(function):
         raise LullError(f"Expected a function or a module's text, not {type(function).__name__}.")
     required = _required_parameters(function, follow_wrapped=False)
@@ -229,6 +238,6 @@ def _settings_by_name(interpreter: Step, filters: list[tuple[Any, ...]]) -> dict
         "The recursion limit": recursion_limit,
         "The limit on an integer's digits": digits,
         "A warning filter": [one for one in filters if one[0] == "error"],
-        # Imports add other filters all the time, which is not worth a warning.
+        # Imports often add other filters, so this entry has no name to show in a warning.
         "": filters,
     }

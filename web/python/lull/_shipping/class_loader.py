@@ -12,7 +12,10 @@ from typing import Any
 
 
 class ClassLoader:
-    """Pickle may ask twice for a class that its bases refer to, so classes are kept by number."""
+    """Rebuilds the classes that were pickled by value.
+
+    Pickle may ask twice for a class that its own bases refer to, so classes are cached by number.
+    """
 
     def __init__(self) -> None:
         self.objects: dict[int, Any] = {}
@@ -100,7 +103,10 @@ class ClassLoader:
     def dataclass(
         self, cls: Any, options: dict[str, bool], fields: list[Any], has_post_init: bool
     ) -> None:
-        """Runs before the class has its own attributes, which then replace generated ones."""
+        """Turns a rebuilt class into a dataclass with the given options and fields.
+
+        This runs before the class's own attributes are set, so they replace the generated ones.
+        """
         placeholders = {name: dataclasses.field(**given) for name, _, _, given in fields}
         if has_post_init:
             placeholders["__post_init__"] = None
@@ -116,7 +122,7 @@ class ClassLoader:
         dataclasses.dataclass(cls, **options)
         cls.__module__ = module
         if options["frozen"] and slots and "_dataclass_getstate" in vars(dataclasses):
-            # `slots=True` adds these, but it would also create another class.
+            # `slots=True` would add these two methods, but would also create another class.
             for hook in ("getstate", "setstate"):
                 setattr(cls, f"__{hook}__", vars(dataclasses)[f"_dataclass_{hook}"])
         for name in placeholders:

@@ -1,4 +1,7 @@
-"""Describes a class by value. Methods that the standard library generated are generated anew."""
+"""Describes a class so that a donor can rebuild it without importing it.
+
+Methods that the standard library generated are not sent, because the donor generates them again.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +38,7 @@ _STANDARD_ABCS = [
 
 
 def check_class(cls: type, is_own: Callable[[str], bool]) -> None:
-    """Raises unless donors can rebuild it from its attributes."""
+    """Raises `UnsupportedValue` unless donors can rebuild the class from its attributes."""
     if any(
         type(one) in _COMPILED_METHODS and one.__objclass__ is cls for one in vars(cls).values()
     ):
@@ -51,7 +54,7 @@ def check_class(cls: type, is_own: Callable[[str], bool]) -> None:
 
 
 def class_skeleton(cls: Any, number: int) -> Step:
-    """Creates the class without its attributes, which may refer back to it."""
+    """Returns the step that creates a class without its attributes, which may refer back to it."""
     own = vars(cls)
     header = {name: own[name] for name in _SKELETON_NAMES if name in own}
     header["__qualname__"] = cls.__qualname__
@@ -109,7 +112,10 @@ def _is_generated(cls: Any, name: str, value: Any) -> bool:
 
 
 def registration_steps(cls: type) -> list[Step]:
-    """Repeats `ABC.register`, for this ABC, or for this class with a standard ABC."""
+    """Returns the steps that repeat the `ABC.register` calls that involve a class.
+
+    They cover the class's own virtual subclasses, and its registrations with standard ABCs.
+    """
     pairs = [(cls, subclass) for subclass in _virtual_subclasses(cls)]
     pairs += [(base, cls) for base in _STANDARD_ABCS if cls in _virtual_subclasses(base)]
     return [Step("virtual_subclass", *pair) for pair in pairs]
@@ -134,7 +140,7 @@ def dataclass_step(cls: Any, is_own: Callable[[str], bool]) -> Step | None:
     fields = []
     for field in cls.__dataclass_fields__.values():
         field_options = {name: getattr(field, name, dataclasses.MISSING) for name in names}
-        # In a class that cloudpickle has rebuilt, the marker is a copy.
+        # In a class that cloudpickle has rebuilt, `MISSING` is a copy, so compare types.
         missing = type(dataclasses.MISSING)
         field_options = {k: one for k, one in field_options.items() if type(one) is not missing}
         role = field._field_type.name
@@ -145,7 +151,10 @@ def dataclass_step(cls: Any, is_own: Callable[[str], bool]) -> Step | None:
 
 
 def enum_text_step(cls: type) -> Step | None:
-    """Python 3.11 changed what str() and format() give for enums of ints and strings."""
+    """Returns a step that preserves what str() and format() give for an enum's members, if needed.
+
+    Python 3.11 changed both for enums of ints and strings, so only older clients need the step.
+    """
     if sys.version_info >= (3, 11) or not issubclass(cls, enum.Enum):
         return None
     texts = {member.name: (str(member), format(member)) for member in cls}
@@ -165,7 +174,7 @@ def annotations_of(owner: Any, is_own: Callable[[str], bool]) -> dict[str, Any]:
 
 
 def _portable(annotation: Any, is_own: Callable[[str], bool]) -> Any:
-    """An annotation becomes text if donors would need a library only to rebuild it."""
+    """Returns the annotation, or its text if donors might need a library just to rebuild it."""
 
     def is_available(part: Any) -> bool:
         if origin := typing.get_origin(part):

@@ -1,7 +1,7 @@
-"""What the pickle of a compiled type may hold, given that pointers and indexes shrink on donors.
+"""Pickles instances of compiled types for donors, whose pointers and indexes have only 32 bits.
 
-Its state may have arrays of numbers and records, whose types Cython checks when it loads them, so
-that a donor can narrow the indexes among them. Raw memory has no type to check, and is refused.
+An instance's state may contain arrays of numbers and records. Cython checks their types on loading,
+so a donor can detect and narrow the indexes. Raw memory has no type to check, and is refused.
 """
 
 from __future__ import annotations
@@ -24,12 +24,18 @@ from lull._values.scipy_values import reduce_function_object
 
 
 def import_name(module: str) -> str:
-    """A Cython module may call itself `_loss` although only `sklearn._loss._loss` imports it."""
+    """Returns the name by which a module can be imported.
+
+    A Cython module may call itself `_loss` although only `sklearn._loss._loss` imports it.
+    """
     return str(vars(sys.modules[module])["__spec__"].name) if _is_compiled(module) else module
 
 
 def reduce_compiled(value: Any, requirements: Requirements) -> tuple[Any, ...] | None:
-    """None if its class has no such state."""
+    """Returns a reduce tuple for a library object whose state may not load on a 32-bit donor.
+
+    Returns None if the object needs no special handling.
+    """
     cls: type = type(value)
     if str(cls.__module__).startswith("pandas.") and "_cache" in getattr(value, "__dict__", ()):
         return _without_cache(value)
@@ -68,7 +74,10 @@ def _is_compiled(module: str) -> bool:
 
 @functools.lru_cache(256)
 def _compiled_base(cls: type) -> type | None:
-    """The base whose compiled code restores the state. NumPy's and pandas' values are portable."""
+    """Returns the class or base class whose compiled `__setstate__` restores an instance, or None.
+
+    Classes of NumPy and pandas give None, because their values are sent in a portable form.
+    """
     for base in cls.__mro__:
         module = str(base.__module__)
         if "__setstate__" in vars(base) and _is_compiled(module):
@@ -82,7 +91,10 @@ def _arrays_in(state: Any) -> Iterator[Any]:
 
 
 def _without_cache(value: Any) -> tuple[Any, ...]:
-    """A groupby that has been used keeps this machine's indexes there."""
+    """Returns a reduce tuple for a pandas object that leaves out its `_cache` attribute.
+
+    A groupby that has been used caches index arrays of this machine's width there.
+    """
     create, arguments, state = (*value.__reduce_ex__(PICKLE_PROTOCOL), None)[:3]
     if type(state) is dict:
         state = {name: part for name, part in state.items() if name != "_cache"}
@@ -90,7 +102,10 @@ def _without_cache(value: Any) -> tuple[Any, ...]:
 
 
 def _reduce_spline(value: Any) -> Reduced | None:
-    """From its data, because its pickle does not load in another release of SciPy."""
+    """Reduces a SciPy spline to the data that defines it, or returns None for other values.
+
+    A spline's ordinary pickle does not load in another release of SciPy.
+    """
     if not hasattr(type(value), "construct_fast"):
         return None
     added = {name for name in getattr(value, "__dict__", ()) if not name.startswith("_")}
@@ -102,11 +117,14 @@ def _reduce_spline(value: Any) -> Reduced | None:
 
 
 def _kd_tree_step(tree: Any, state: Any) -> Step | None:
-    """Sends the nodes, because a tree that is built anew would break ties in another way."""
+    """Returns the step that restores a `cKDTree` from its nodes, or None for an unknown layout.
+
+    The nodes are sent because a tree rebuilt from its points would break ties differently.
+    """
     layout = kd_node_layout()
     if type(state) is not tuple or len(state) != 10 or len(state[0]) != tree.size * layout.itemsize:
         return None
     nodes = state[0].view(layout)
-    # Loading sets these pointers from the indexes after them.
+    # Loading sets the pointers `less` and `greater` from the indexes `_less` and `_greater`.
     columns = {name: nodes[name] for name in layout.names if name not in ("less", "greater")}
     return Step("kd_tree_state", tree, columns, state[1:])

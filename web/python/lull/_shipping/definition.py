@@ -1,4 +1,4 @@
-"""Compiles the source of one function outside its file. Client and donors share this."""
+"""Compiles the source of one function apart from its file, both in the client and on donors."""
 
 from __future__ import annotations
 import __future__
@@ -14,19 +14,22 @@ from typing import Any, NamedTuple
 
 class Definition(NamedTuple):
     text: str
-    """A `def` without its decorators, or a lambda in parentheses."""
+    """The function's source: a `def` without its decorators, or a lambda in parentheses."""
     file: str
     line: int
     name: str
     qualname: str
     free_variables: tuple[str, ...]
     enclosing_class: str | None
-    """Determines how `__private` names are mangled."""
+    """The name of the enclosing class, which determines how `__private` names are mangled."""
     postponed_annotations: bool
 
 
 def parse_definition(definition: Definition) -> Any:
-    """The function's node without what is evaluated when it is defined, such as defaults."""
+    """Returns a function's syntax tree, without the parts that are evaluated at definition time.
+
+    These parts are the defaults, annotations and type parameters.
+    """
     # Dedenting would change strings that span several lines.
     is_indented = definition.text[0].isspace()
     node: Any = parse_quietly("if 1:\n" * is_indented + definition.text).body[0]
@@ -48,7 +51,10 @@ _filters_lock = threading.RLock()
 
 @contextlib.contextmanager
 def _without_syntax_warnings() -> Iterator[None]:
-    """Python reported them when it first read the source. All threads share these filters."""
+    """Suppresses the compiler's warnings, which Python showed when it first read the source.
+
+    It holds a lock, because all threads share the warning filters.
+    """
     with _filters_lock, warnings.catch_warnings():
         warnings.simplefilter("ignore", SyntaxWarning)
         warnings.simplefilter("ignore", DeprecationWarning)
@@ -61,7 +67,7 @@ def parse_quietly(source: str | bytes) -> ast.Module:
 
 
 def parse_if_valid(source: str | bytes) -> ast.Module:
-    """An empty module if this Python cannot parse it."""
+    """Returns the syntax tree of the source, or an empty module if this Python cannot parse it."""
     try:
         return parse_quietly(source)
     except (SyntaxError, ValueError):
@@ -69,7 +75,11 @@ def parse_if_valid(source: str | bytes) -> ast.Module:
 
 
 def compile_definition(definition: Definition, imported: Iterable[str] = ()) -> types.CodeType:
-    """`imported` are names that the file imports; calls on them compile to other instructions."""
+    """Compiles a function's definition, and returns the function's code object.
+
+    `imported` lists the names that the function's file imports, because method calls on imported
+    names compile to different instructions.
+    """
     node = parse_definition(definition)
     scope: Any = ast.parse(f"def scope({', '.join(definition.free_variables)}): pass").body[0]
     if isinstance(node, ast.Lambda):

@@ -1,4 +1,7 @@
-"""Encodes items. Donors run the submitter's code anyway, so items may fall back on pickle."""
+"""Encodes a job's items, and falls back on pickle for values that have no other encoding.
+
+Pickle adds no risk here, because donors run the submitter's code anyway.
+"""
 
 from __future__ import annotations
 
@@ -30,13 +33,13 @@ from lull._values.result_pickles import PICKLE_PROTOCOL
 
 class ItemEncoder(Encoder):
     shares_memory_maps = True
-    """Whether the script expects to see what the function writes to a mapped file."""
+    """Whether the script expects to see what the function writes to a memory-mapped file."""
 
     def __init__(self, job: JobPickler, may_send_file: Callable[[pathlib.Path], bool]) -> None:
         super().__init__(job.numbers)
         self.job, self._may_send_file = job, may_send_file
         self.generators: dict[int, Any] = {}
-        """Those of earlier items, by id."""
+        """The random generators found in earlier items, by id."""
         self._generators_of_item: dict[int, Any] = {}
 
     def encode(self, value: Any) -> bytes:
@@ -46,7 +49,11 @@ class ItemEncoder(Encoder):
         return data
 
     def tree(self, value: Any) -> Any:
-        """One pickle, if separate ones would copy an object twice, as with `self.f = self.g`."""
+        """Converts a value to the tree of nodes that is encoded.
+
+        The whole value becomes one pickle if pickling its parts separately would copy an object
+        twice, as with `self.f = self.g`.
+        """
         self._pickled_parts: list[dict[int, Any]] = []
         self._has_files = False
         tree = super().tree(value)
@@ -57,7 +64,7 @@ class ItemEncoder(Encoder):
         return ["pickle", self._pickle(value, {"item": value}), label_of(value)]
 
     def pickle_captured(self, values: list[Any], names: list[str]) -> bytes:
-        """Pickles the list, with placeholders for what cannot travel."""
+        """Pickles a list of captured values, with placeholders for those that cannot be sent."""
         output = io.BytesIO()
         _ItemPickler(output, self, dict(zip(names, values))).dump(values)
         return output.getvalue()
@@ -88,7 +95,7 @@ class ItemEncoder(Encoder):
             if aliased_dict(value) is not None:
                 self.job.requirements.add_revision(2)
             return None
-        # A method of the user's captures its object, as a closure would.
+        # A bound method of the user's class captures its object, as a closure would.
         is_method = cls is types.MethodType and self.job.namespaces.is_own(value.__module__)
         return (
             "pickle",
@@ -97,7 +104,10 @@ class ItemEncoder(Encoder):
         )
 
     def has_identity(self, value: Any) -> bool:
-        """Whether a copy would not equal the object that the function compares it with."""
+        """Whether a value must be sent as a reference to the job's single copy of it.
+
+        A separate copy would not equal the object that the function compares it with.
+        """
         if has_type(value, DEFINITION_TYPES) or type(value) is object:
             return True
         cls: Any = type(value)
@@ -137,7 +147,10 @@ class ItemEncoder(Encoder):
 
 
 def _reduce_path(value: Any) -> Reduced | None:
-    """A path travels with its file. A pure path names none."""
+    """Reduces a path to its name and its file's content, or to its name alone if there is no file.
+
+    Returns None for other values, including a pure path, which refers to no file.
+    """
     is_pure = isinstance(value, pathlib.PurePath) and not isinstance(value, pathlib.Path)
     if is_pure or not isinstance(value, os.PathLike):
         return None
@@ -154,13 +167,17 @@ def _reduce_path(value: Any) -> Reduced | None:
 
 
 class _ItemPickler(pickle.Pickler):
-    """Given the `captured` variables that it pickles, it makes placeholders instead of raising."""
+    """Pickles an item, or a part of one, with references to the objects that the job has already.
+
+    If it is given the `captured` variables that it pickles, a value that cannot be sent becomes a
+    placeholder instead of raising an error.
+    """
 
     def __init__(self, output: io.BytesIO, encoder: ItemEncoder, captured: dict[str, Any]) -> None:
         super().__init__(output, PICKLE_PROTOCOL)
         self._encoder, self._captured, self._sets = encoder, captured, SortedSets()
         self.mutable: dict[int, Any] = {}
-        """The containers and instances that it has copied, by id."""
+        """The containers and the user's own objects that this pickler has copied, by id."""
 
     def persistent_id(self, value: Any) -> object:
         if type(value) in (list, dict, set):

@@ -1,7 +1,7 @@
-"""Finds what a script has changed in libraries, which donors import afresh.
+"""Finds the settings that a script has changed in libraries, which donors import afresh.
 
-The source shows assignments, some of which are safe to repeat, and setters. What cannot be
-repeated causes a warning.
+It searches the script's source for assignments and for calls of setters. Donors repeat the changes
+that are safe to repeat, and the others cause a warning.
 """
 
 from __future__ import annotations
@@ -30,13 +30,13 @@ from lull._shipping.steps import Step
 
 _LOSSES_NAMED_MAX = 6
 _SETTER = re.compile(r"(set|register|enable|disable|config|install)\w*|add_type|pickle")
-# These return the previous setting, which scripts often keep.
+# These setters return the previous setting, so scripts often call them in an assignment.
 _EXCHANGER = re.compile(r"seterr\w*|setlocale")
 _SETTING_CONTEXT = re.compile(r"(\w+_)?context|\w*options|evaluate|assuming")
-# They are about this machine's screen, programs and folders.
+# These Matplotlib settings concern this machine's screen, programs and folders.
 _LOCAL_PLOT_SETTINGS = re.compile(r"(animation|backend|interactive|webagg)|savefig\.directory")
 _ALWAYS_USED = {"builtins", "codecs", "copyreg", "gettext", "locale"}
-# Sent in another way, or about the script's own process.
+# These settings are sent in another way, or concern only the script's own process.
 _IGNORED_SETTINGS = re.compile(
     r"(asyncio|atexit|dask$|faulthandler|gc|joblib|multiprocessing|signal|sys|threading"
     r"|logging\.(captureWarnings|config|getLogger|root)|socket|ssl|tqdm"
@@ -48,14 +48,14 @@ _IGNORED_SETTINGS = re.compile(
 
 class _Change(NamedTuple):
     target: str
-    """A dotted name that starts with the library."""
+    """The dotted name of what is changed, starting with the name of the library."""
     kind: str
-    """An "assignment", another "change", or the "mention" of what may be a setter."""
+    """The kind: "assignment", "change" for any other change, or "mention" of a possible setter."""
     line: str
 
 
 class LibrarySettings:
-    """Those of the libraries that a job uses, by target."""
+    """Tracks the settings that the script has changed in the libraries that a job uses."""
 
     def __init__(self, job: JobPickler) -> None:
         self._job, self._cells = job, 0
@@ -68,25 +68,33 @@ class LibrarySettings:
         self._lost_targets: set[str] = set()
 
     def steps(self) -> list[Step]:
-        """Omits those that have changed, because they would reach the job's earlier calls too."""
+        """Returns the steps that repeat the script's library settings on donors.
+
+        A setting that has changed since it was sent is omitted, because its new value would also
+        affect the job's earlier calls.
+        """
         changed = self.changed() if self._used else []
         steps = {target: step for target, step in self._search().items() if target not in changed}
         self.sent.update((target, repr(step.call)) for target, step in steps.items())
         return list(steps.values())
 
     def changed(self) -> list[str]:
-        """Reads only the settings that a search has found, so that each call can afford it."""
+        """Returns the names of the settings whose values differ from those that were sent.
+
+        To be cheap enough for every call, it reads only the settings that the last search found. It
+        searches again only after another notebook cell has run.
+        """
         if self._cells != _notebook_cells():
             self._search()
         steps = {one: options_step(one) or _assignment_step(one) for one in self._assigned}
-        # The search has warned of such a failure.
+        # If reading the settings fails, `_search` has already warned of it.
         with contextlib.suppress(Exception):
             steps.update(_known_settings(self._job, self._used))
         now = {target: repr(step.call) for target, step in steps.items() if step}
         return sorted({target for target, _ in now.items() ^ self.sent.items()})
 
     def unsent(self) -> list[Any]:
-        """Returns the descriptions of the lost changes, and the present values of their targets."""
+        """Lists the changes that donors lack, followed by the changed settings' current values."""
         found: list[Any] = sorted(self.lost)
         for target in sorted(self._lost_targets):
             with contextlib.suppress(Exception):
@@ -94,7 +102,10 @@ class LibrarySettings:
         return found
 
     def _search(self) -> dict[str, Step]:
-        """Warns of the changes that no step repeats."""
+        """Searches for changed settings, and returns the steps that repeat them, by setting.
+
+        It warns of the changes that no step can repeat.
+        """
         self._cells = _notebook_cells()
         steps: dict[str, Step] = {}
         losses: dict[str, list[str]] = collections.defaultdict(list)
@@ -106,7 +117,7 @@ class LibrarySettings:
                     self._reported.add(setting)
                     self._lost_targets.add(target)
                     losses[target.partition(".")[0]].append(setting)
-                    # The source need not be trusted for a setting that can be read back.
+                    # The effect of `numpy.seterr` is read from NumPy below, not from the source.
                     self.lost += [setting] if target != "numpy.seterr" else []
         except Exception as error:
             losses["libraries"].append(f"any changes that Lull failed to find ({error!r:.200})")
@@ -118,7 +129,7 @@ class LibrarySettings:
         return steps
 
     def _settings(self) -> Iterator[tuple[str, Step | str]]:
-        """Each with the step that repeats it, or else a description."""
+        """Yields each changed setting's name, with a step that repeats it or else a description."""
         job = self._job
         sources = list(script_sources(job.file_aliases, job.namespaces.is_own))
         for source in sources:
@@ -149,12 +160,16 @@ class LibrarySettings:
     def _repeating_step(self, target: str, kind: str) -> Step | None:
         if kind == "assignment":
             return _assignment_step(target)
-        # Other jobs only warn of a lost setting, and their saved results must keep their keys.
+        # Without `is_passive`, a job only warns of a lost setting. Sending the setting would change
+        # the keys of the job's saved results.
         return options_step(target) if self._job.is_passive else None
 
 
 def _acts_on_float_errors() -> bool:
-    """WebAssembly has no floating-point flags, so donors could not repeat this setting."""
+    """Whether NumPy is set to do more than warn of floating-point errors, such as raise.
+
+    WebAssembly has no floating-point flags, so donors cannot repeat this setting.
+    """
     return not {"ignore", "warn"}.issuperset(sys.modules["numpy"].geterr().values())
 
 
@@ -163,7 +178,10 @@ def _notebook_cells() -> int:
 
 
 def _known_settings(job: JobPickler, used: set[str]) -> Iterator[tuple[str, Step]]:
-    """These can be read back, however the script has made them."""
+    """Yields the name and step of each setting of mpmath, csv and Matplotlib that the job needs.
+
+    These settings are read from the libraries, so it does not matter how the script made them.
+    """
     if "mpmath" in used and (precision := _assignment_step("mpmath.mp.prec")):
         yield "mpmath", precision
     if "csv" in used:
@@ -180,9 +198,9 @@ def _known_settings(job: JobPickler, used: set[str]) -> Iterator[tuple[str, Step
 
 
 def _plot_style() -> dict[str, Any]:
-    """Matplotlib's settings that differ from its defaults."""
+    """Returns the Matplotlib settings that differ from the defaults."""
     current, defaults = (
-        # Their own methods would select a backend.
+        # The methods of `RcParams` would select a backend, so use those of `dict`.
         dict(dict.items(getattr(sys.modules.get("matplotlib"), name, {})))
         for name in ("rcParams", "rcParamsDefault")
     )
@@ -204,7 +222,11 @@ def _warn_of_losses(library: str, losses: list[str]) -> None:
 
 
 def _used_libraries(job: JobPickler, sources: list[str]) -> set[str]:
-    """With those that the script imports and the job uses indirectly, as pandas uses NumPy."""
+    """Returns the libraries that a job uses.
+
+    A library that the script imports also counts if the job uses it indirectly, as pandas uses
+    NumPy.
+    """
     named = job.requirements.modules
     imported = {path.partition(".")[0] for text in sources for path in _imports_in(text).values()}
     libraries = {
@@ -217,13 +239,17 @@ def _used_libraries(job: JobPickler, sources: list[str]) -> set[str]:
 
 
 def _reachable_from(libraries: set[str]) -> set[str]:
-    """Follows the globals of loaded modules, because no metadata names the standard library."""
-    # strptime imports it only when it is called.
+    """Returns the given libraries and all the top-level modules that they use, even indirectly.
+
+    It follows the globals of loaded modules, because package metadata does not list dependencies on
+    the standard library.
+    """
+    # `strptime` imports `calendar` only when it is called.
     found = libraries | ({"calendar"} if libraries & {"datetime", "time"} else set())
     pending, modules = list(found), list(sys.modules.items())
     while pending:
         library = pending.pop()
-        # These lead to everything, through hooks and patches.
+        # These modules lead to all others, through hooks and patches.
         if library in ("", "builtins", "sys") or is_own_module(library):
             continue
         for name, module in modules:
@@ -242,7 +268,11 @@ def _library_of(value: Any) -> str:
 
 
 def _assignment_step(target: str) -> Step | None:
-    """For numbers and library functions. Text may be a password."""
+    """Returns the step that repeats an assignment to a library's attribute, or None.
+
+    The value must be None, a number, or a function or class of the same library. A string is never
+    sent, because it may be a password.
+    """
     with contextlib.suppress(Exception):
         value = _loaded_value(target)
         if value is None or type(value) in (bool, int, float):

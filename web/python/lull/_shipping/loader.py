@@ -1,6 +1,7 @@
-"""Rebuilds what the client has pickled. Each public method is a `Step` of lull/_shipping.
+"""Rebuilds what the client has pickled. A `Step` in a pickle calls a public method of `Loader`.
 
-Copies of lull.py and stored jobs name these methods, so their names and arguments must stay.
+Copies of lull.py and stored jobs refer to these methods, so their names and arguments must not
+change.
 """
 
 from __future__ import annotations
@@ -60,10 +61,14 @@ class Loader(ClassLoader):
         self.sources: list[str] = []
         self.first_lines: Sequence[int] = ()
         self.skipped = b""
-        """A flag for each index."""
+        """One byte for each item's index, which is nonzero if the client has the result already."""
         self.entry_point: Any = None
         self.uses_getstate = False
-        """A local pool pickles its results, whereas a loop does not."""
+        """Whether results are encoded through their `__getstate__` methods.
+
+        This is true for a pool's calls, because a local pool pickles its results and a loop does
+        not.
+        """
         self.pickles_results = False
         self.default_seeds: dict[str, int] = {}
         self.salt: int | None = 0
@@ -73,7 +78,7 @@ class Loader(ClassLoader):
         self._keeps_globals = False
 
     def extend(self, sources: Sequence[str], data: bytes, first_lines: Sequence[int]) -> None:
-        """Loads a pool's pickles, which may refer to anything in its earlier ones."""
+        """Loads more of a pool's pickles, which may refer to any object in the earlier ones."""
         self.sources += sources
         self.first_lines = [*self.first_lines, *first_lines]
         self._keeps_globals = self._job_stream is not None
@@ -115,7 +120,7 @@ class Loader(ClassLoader):
     def interpreter(self, context: decimal.Context, recursion_limit: int, digits: int) -> None:
         decimal.setcontext(context)
         sys.setrecursionlimit(max(recursion_limit, sys.getrecursionlimit()))
-        # A local process may have a Python from before that limit.
+        # A local process may run a Python that predates the limit on an integer's digits.
         getattr(sys, "set_int_max_str_digits", int)(digits)
 
     def randomness(self, default_seeds: dict[str, int], salt: int | None) -> None:
@@ -188,7 +193,7 @@ class Loader(ClassLoader):
         self.library("csv").register_dialect(name, **options)
 
     def client_module(self, name: str) -> types.ModuleType:
-        """The part of `lull` that makes sense inside a job."""
+        """Returns a stand-in for a `lull` module, with only the classes that a job can use."""
         module = sys.modules.setdefault(name, types.ModuleType(name))
         for cls in CLIENT_CLASSES:
             setattr(module, cls.__name__, cls)
@@ -234,16 +239,24 @@ class Loader(ClassLoader):
     # What cannot be sent
 
     def placeholder(self, message: str, is_callable: bool) -> Any:
-        """Only donors detect its use. This machine repeats calls that passed there."""
+        """Returns a stand-in for a value that could not be sent.
+
+        On donors, the stand-in detects any use. A simple one is enough here, because this class
+        only repeats calls that have succeeded on a donor.
+        """
         return (lambda *_: sys.exit(message)) if is_callable else object()
 
     def withhold(self, name: str, message: str) -> None:
-        """Makes donors refuse to read `sys.argv`, or an environment variable."""
+        """Makes reading `sys.argv` or an environment variable fail. Only donors implement this."""
 
     def recreate(
         self, variable: tuple[Any, int, str], path: Any, kind: str, message: str, is_callable: bool
     ) -> Any:
-        """A part of a global as its module creates it, unless the script has put it there."""
+        """Recreates a global, or a part of one, that could not be sent, by running its module.
+
+        Returns a placeholder if the module does not create such a value, as when the script
+        assigned it later.
+        """
         try:
             value = self.reimport(None, *variable)
             for accessor in path:

@@ -1,4 +1,4 @@
-"""The packages of this environment, and their wheels for donors."""
+"""Finds the packages installed in this environment, and provides wheels of them for donors."""
 
 from __future__ import annotations
 
@@ -42,18 +42,24 @@ class LocalPackage:
         self._packed: dict[frozenset[str], tuple[object, tuple[str, bytes]]] = {}
         self._published: tuple[str, bytes] | None = None
         self._is_unpublished = False
-        # An editable installation has only a finder.
+        # An editable installation contains only an import finder, not the package's files.
         self.has_files = any(not re.match("_+editable", name) for name in self._files)
         self.is_pure = not any(COMPILED_FILE.search(name) for name in self._files)
 
     @functools.cached_property
     def compiled_names(self) -> set[str] | None:
-        """The modules and classes that its own wheel lacks. None if it needs its compiled code."""
+        """The names of the modules and classes that the package loses without its compiled code.
+
+        It is None if the package cannot work without that code.
+        """
         return set() if self.is_pure else accelerated_names(self._root, self._files)
 
     @functools.cached_property
     def uses_outside_library(self) -> bool:
-        """conda and Linux distributions install the library of such a wrapper separately."""
+        """Whether the package is pure Python, but loads a shared library that it does not contain.
+
+        conda and Linux distributions install such a library separately from its wrapper.
+        """
         return self.is_pure and loads_shared_library(self._root, self._files)
 
     @property
@@ -61,11 +67,15 @@ class LocalPackage:
         return self.compiled_names is not None
 
     def requirements(self, extras: frozenset[str] = frozenset()) -> list[Requirement]:
-        """For all systems."""
+        """Returns the package's requirements, with those of `extras`, for all platforms."""
         return [one for one in self._requirements if not one.only_for or one.only_for & extras]
 
     def wheel(self, lacking: frozenset[str] = frozenset()) -> tuple[str, bytes] | None:
-        """`lacking` are the packages that donors will not have."""
+        """Returns the file name and content of a wheel for donors, or None if there is none.
+
+        `lacking` names the packages that donors will not have. A wheel that is packed here does not
+        list them as requirements.
+        """
         if self.is_portable:
             return self._own_wheel(lacking & {one.name for one in self.requirements()})
         if self._published is None and not self._is_unpublished:
@@ -74,7 +84,7 @@ class LocalPackage:
                     self._published = published_wheel(self._distribution, self._files)
             except WheelError as error:
                 self._is_unpublished = error.is_final
-                # No error or warning, since the job may not need it.
+                # This is only a notice, since the job may not need the package.
                 _report_once(f"no wheel of {self.name} {self.version} is sent: {error}")
         return self._published
 
@@ -86,7 +96,10 @@ class LocalPackage:
         return {name: path for name in names if (path := self._root / name).is_file()}
 
     def _own_wheel(self, lacking: frozenset[str]) -> tuple[str, bytes]:
-        """Packed again after an edit, since a notebook may have reloaded it."""
+        """Returns a wheel packed from the package's installed files, without compiled code.
+
+        The wheel is cached until a file is edited, since a notebook may then reload the package.
+        """
         paths = self.portable_paths()
         stats = (path.stat() for path in paths.values())
         stamps = [(stat.st_size, stat.st_mtime_ns) for stat in stats]
@@ -119,9 +132,10 @@ def has_time_zones() -> bool:
 def time_zone_wheel(
     folders: Iterable[str], *, reads_system: bool, has_older_dateutil: bool
 ) -> tuple[str, bytes]:
-    """A tzdata with the rules in `folders`, and else with those of this environment's package.
+    """Returns the file name and content of a tzdata wheel with this machine's time zone rules.
 
-    `has_older_dateutil`: donors get dateutil 2, while this environment's follows `zoneinfo`.
+    The rules come from `folders`, or else from the installed tzdata package. `has_older_dateutil`
+    says that donors get dateutil 2, while the local dateutil takes its zones from `zoneinfo`.
     """
     system = SYSTEM_FOLDERS if reads_system else ()
     package = package_named("tzdata")
@@ -141,14 +155,17 @@ def _time_zone_wheel(
 
 
 def local_version(module: str) -> tuple[str, str] | None:
-    """The name and version of the package that provides a top-level module, if only one does."""
+    """Returns the name and version of the package that provides a top-level module.
+
+    Returns None unless exactly one package provides it.
+    """
     found = packages_providing(module)
     return (found[0].name.replace("_", "-"), found[0].version) if len(found) == 1 else None
 
 
 @functools.cache
 def depends_on(module: str, other: str) -> bool:
-    """Whether the package of one top-level module requires that of the other."""
+    """Whether the package that provides `module` requires the package that provides `other`."""
     if is_standard_module(module) or is_standard_module(other):
         return False
     required = {one.name for found in packages_providing(module) for one in found.requirements()}
@@ -168,7 +185,11 @@ def _package_at(name: str, _version: str) -> LocalPackage:
 
 
 def packages_providing(module: str) -> list[LocalPackage]:
-    """There are several for a namespace package. A miss is not cached: notebooks install more."""
+    """Returns the installed packages that provide a top-level module.
+
+    A namespace package may have several. An empty result is not cached, because a notebook may
+    install the package later.
+    """
     if not _providers.get(module):
         _providers[module] = _find_providers(module)
     return [package for name in _providers[module] if (package := package_named(name))]
@@ -185,7 +206,10 @@ def _find_providers(module: str) -> list[str]:
 
 
 def _top_level(distribution: importlib.metadata.Distribution) -> str:
-    """Its modules, one per line. Debian's packages have no list of their files."""
+    """Returns the names of a distribution's top-level modules, one per line.
+
+    This is the fallback for Debian's packages, which have no list of their files.
+    """
     return distribution.read_text("top_level.txt") or canonical_name(
         distribution.metadata["Name"] or ""
     )

@@ -12,8 +12,8 @@ from lull._base.errors import warn
 def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[str, object]:
     """Returns the configuration of `logging` in the schema of `logging.config.dictConfig`.
 
-    With `is_passive`, it changes no handler here, and a call fails if it logs to one that donors
-    lack. `has_folders` says that donors have this machine's paths.
+    With `is_passive`, no handler on this machine is changed, and a call fails if it logs to a
+    handler that donors lack. `has_folders` says that donors have this machine's paths.
     """
     config: dict[str, Any] = {"formatters": {}, "handlers": {}, "loggers": {}}
     for name, logger in {"": logging.root, **logging.root.manager.loggerDict}.items():
@@ -41,7 +41,7 @@ def _travels_unchanged(handler: logging.Handler, has_folders: bool) -> bool:
 
 
 def _add_failing_handler(config: dict[str, Any], handler: logging.Handler) -> str:
-    """Adds a stand-in for a handler that cannot be sent, which fails a call that logs to it."""
+    """Adds a stand-in for a handler that cannot be sent. A call that logs to the stand-in fails."""
     key = str(len(config["handlers"]))
     config["handlers"][key] = {
         "()": "lull_worker.unsent_handler",
@@ -81,7 +81,7 @@ def _target_of(handler: logging.Handler) -> dict[str, object] | None:
 
 
 def _switch_to_appending(handler: logging.FileHandler) -> None:
-    """Reopens a handler's file for appending, so that it does not overwrite the lines of calls."""
+    """Reopens a handler's file for appending, so it does not overwrite what remote calls log."""
     if "a" not in handler.mode:
         truncated = handler.stream or handler._open()
         handler.mode = "a"

@@ -1,7 +1,7 @@
-"""Decides which global variables travel: those that the code can reach, with their current values.
+"""Decides which global variables are sent: those that the code can reach, with current values.
 
-The user's modules are rebuilt from these rather than imported again, so assignments made since the
-import count, and unrelated variables such as credentials stay on this machine.
+The user's modules are rebuilt from these variables rather than imported again, so assignments made
+since the import count, and unrelated variables such as credentials stay on this machine.
 """
 
 from __future__ import annotations
@@ -37,7 +37,11 @@ _ZONE_KEY = re.compile(r"UTC|[A-Z][a-z]+(/[A-Z][\w+-]{1,30}){1,2}|US/[A-Z][a-z]+
 
 
 class Namespaces:
-    """`named(name, module, value)` wraps a value so that errors can say where it was found."""
+    """Creates the steps that rebuild the modules and global variables that a job's code uses.
+
+    The callback `named(name, module, value)` wraps a value so that errors can say where it was
+    found.
+    """
 
     def __init__(
         self,
@@ -47,20 +51,20 @@ class Namespaces:
         named: Callable[[str, str | None, Any], Any],
     ) -> None:
         self.default_generators: set[str] = set()
-        """Which of "random" and "numpy.random" the code draws from."""
+        """The modules, "random" or "numpy.random", whose global generator the code draws from."""
         self.dynamic: dict[int, dict[str, Any]] = {}
-        """Namespaces whose names are looked up at run time, as by `eval`."""
+        """The namespaces in which code looks up names at run time, as `eval` does, by id."""
         self.is_passive = False
-        """Whether the user's modules that are not loaded stay so."""
+        """Whether to avoid importing those of the user's modules that are not loaded yet."""
         self.mirrors_folders = False
         """Whether donors have the user's files at the same absolute paths."""
         self.reached: dict[object, dict[tuple[int, str], dict[str, Any]]] = {}
-        """The globals that each function names. Under None: those that any code may find."""
+        """Maps each function to the globals that it names, and None to those any code may reach."""
         self.whole_modules: dict[object, set[str]] = {}
-        """Those of which each function may read any variable."""
+        """Maps each function to the names of the modules in which it may read any variable."""
         self.reader: object = None
         self.hazards: list[str] = []
-        """What the user has yet to be warned of."""
+        """The warnings about the job's code that have not been shown to the user yet."""
         self._requirements = requirements
         self._wheels = {name.partition("-")[0].lower() for name in wheels}
         self._order = order
@@ -70,12 +74,18 @@ class Namespaces:
         self._bound: set[tuple[int, str]] = set()
 
     def is_own(self, module: str | None) -> bool:
-        """A package that is developed locally but given as a wheel counts as a library."""
+        """Whether a module is the user's own code rather than a library.
+
+        A package that is developed locally but given as a wheel counts as a library.
+        """
         name = module or "__main__"
         return is_own_module(name) and name.partition(".")[0].lower() not in self._wheels
 
     def module(self, module: types.ModuleType) -> Step:
-        """A library as an import; one of the user's modules empty, for `bind` to fill."""
+        """Returns the step that provides a module on a donor.
+
+        The step imports a library, but creates a user's module empty, for `bind` to fill.
+        """
         name = module.__name__
         if id(module) not in self._modules:
             if is_lull_module(name):
@@ -115,7 +125,8 @@ class Namespaces:
 
             return self._order.defer(variables[name], Lazy(steps))
 
-        # Otherwise a module's files are elsewhere on a donor, and the loader sets its __file__.
+        # Unless folders are mirrored, a module has another path on a donor, so the loader sets its
+        # `__file__`. Only the script always keeps its path.
         keeps_path = module in SCRIPT_MODULES or self.mirrors_folders
         skipped = _IMPORT_SYSTEM_NAMES | (set() if keeps_path else {"__file__"})
         named = [name for name in names if name not in skipped]
@@ -124,7 +135,7 @@ class Namespaces:
         return [once(name) for name in named if name in variables]
 
     def note_new_variables(self) -> None:
-        """Of the modules that travel whole."""
+        """Adds to `reached` the variables that are new in the modules that are sent whole."""
         for reader, names in self.whole_modules.items():
             self.reader = reader
             for scope in (vars(sys.modules[name]) for name in sorted(names & sys.modules.keys())):
@@ -149,7 +160,7 @@ class Namespaces:
     def follow(
         self, usage: Usage, roots: Mapping[str, Any], user: str, is_entry: bool = False
     ) -> list[Any]:
-        """The steps that supply what the code reaches through modules and its own imports."""
+        """Returns the steps that supply what the code reaches through modules and its imports."""
         steps: list[Any] = []
         for name, optional in usage.imports.items():
             module = self._import_own(name)
@@ -183,7 +194,7 @@ class Namespaces:
             if value is importlib.import_module:
                 steps += self._add_package_files()
             if has_type(value, type) and type(value) in copyreg.dispatch_table:
-                # Importing its library does not create it.
+                # The class was made at run time, so importing its library does not create it.
                 into.append(value)
             for problem, name in _process_state(value, usage):
                 message = f"{user} reads {problem}, which donors do not have. {_READ_OUTSIDE}"
@@ -197,7 +208,11 @@ class Namespaces:
         return steps
 
     def offer(self, path: str, file: pathlib.Path) -> list[Any]:
-        """Makes a module importable. One that is not imported yet must not run on this machine."""
+        """Returns the steps that let donors import one of the user's modules by a computed name.
+
+        A module that is not imported yet is sent as a file, because it must not run on this
+        machine.
+        """
         name = path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
         if path in self._requirements.files or not self.is_own(name):
             return []
@@ -210,7 +225,10 @@ class Namespaces:
         return [parent, *self.follow(usage, {}, name)]
 
     def _resolve(self, value: Any, path: list[str], steps: list[Any]) -> Any:
-        """Follows attributes for as long as they belong to modules."""
+        """Follows a path of attributes while they belong to modules, and returns the value reached.
+
+        It appends to `steps` whatever donors need to follow the same path.
+        """
         for name in path:
             if not has_type(value, types.ModuleType) or name == "__dict__":
                 break
@@ -256,7 +274,10 @@ class Namespaces:
             return None
 
     def _add_package_files(self) -> list[Any]:
-        """Code that imports by a computed name may need any module of the packages it uses."""
+        """Adds every source file of the user's packages in the job, and returns the packages.
+
+        Code that imports by a computed name may need any of their modules.
+        """
         tops = {step.call[1].partition(".")[0] for step in self._modules.values()}
         packages = [top for top in tops if self.is_own(top) and top in sys.modules]
         for top in packages:
@@ -274,7 +295,10 @@ class Namespaces:
 
 
 def _named_submodules(package: str, usage: Usage) -> list[Step]:
-    """Those that code may reach as in `getattr(xml, "dom").minidom`."""
+    """Returns steps that import a package's loaded submodules whose names appear in the code.
+
+    The code may reach them indirectly, as in `getattr(xml, "dom").minidom`.
+    """
     steps = []
     for word in sorted(usage.strings | usage.attributes):
         if (name := f"{package}.{word}") in sys.modules and not is_lull_module(name):
@@ -283,7 +307,10 @@ def _named_submodules(package: str, usage: Usage) -> list[Step]:
 
 
 def _process_state(value: Any, usage: Usage) -> list[tuple[str, str]]:
-    """Describes each thing that the code reads, and names it if possible."""
+    """Lists what the code reads from the environment or `sys.argv`, if `value` exposes either.
+
+    Each entry is a description and the variable's name, which is empty if it is unknown.
+    """
     if value is os.environ or value is os.getenv:
         names = sorted(usage.strings & set(os.environ))
         named = [(f"the environment variable {name}", name) for name in names]

@@ -9,7 +9,10 @@ from lull._base.errors import LullError
 
 
 def set_compiled_state(instance: Any, state: Any) -> None:
-    """Only the object knows whether an int64 is an index. If so, it refuses the type."""
+    """Calls `__setstate__`, and retries with 32-bit integers if the object rejects the state.
+
+    Only the object knows whether an int64 array holds indexes, in which case it rejects that type.
+    """
     try:
         instance.__setstate__(state)
     except (TypeError, ValueError):
@@ -20,7 +23,7 @@ def set_compiled_state(instance: Any, state: Any) -> None:
 
 
 def kd_node_layout() -> Any:
-    """SciPy's `ckdtreenode` on this machine."""
+    """Returns the NumPy dtype that matches SciPy's `ckdtreenode` struct on this machine."""
     numpy = sys.modules["numpy"]
     names = "split_dim children split start_idx end_idx less greater _less _greater"
     fields = [(name, float if name == "split" else numpy.intp) for name in names.split()]

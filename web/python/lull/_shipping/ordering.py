@@ -1,7 +1,8 @@
-"""The order in which a donor loads things: code before data.
+"""Orders a job's pickle so that a donor loads code before data.
 
 Loading an instance can run the user's code, such as `__hash__`, whose globals must be in place by
-then. So the outermost function or class collects the remaining work, and emits it in that order.
+then. So the outermost function or class collects the remaining steps, and emits those for code
+first.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ _CODE, _PLAIN_DATA, _INSTANCES = range(3)
 class Variable(NamedTuple):
     name: str
     module: str | None
-    """Set if the variable is a global of that module."""
+    """The name of the module in which the variable is a global, or None if it is not a global."""
     value: Any
 
 
@@ -41,7 +42,10 @@ class LoadOrder:
         return skeleton.then(*state, Lazy(self._drain))
 
     def defer(self, value: Any, step: Any) -> Lazy:
-        """Puts `step`, which stores or completes `value`, in the queue that suits the value."""
+        """Postpones `step`, which stores or completes `value`, until values of its kind are loaded.
+
+        Code is loaded first, then plain data, and then instances of the user's classes.
+        """
 
         def enqueue() -> list[Any]:
             if self._queues is None:

@@ -76,9 +76,10 @@ class _Code(NamedTuple):
 
 
 class JobPickler(pickle.Pickler):
-    """If it `is_stable`, its output depends neither on the order of sets nor on line numbers.
+    """Pickles a job's function with the code and data that it uses, and records its requirements.
 
-    If it `is_passive`, it neither imports the user's modules nor runs the user's methods.
+    With `is_stable`, the output depends neither on the order of sets nor on line numbers. With
+    `is_passive`, pickling neither imports the user's modules nor runs the user's methods.
     """
 
     def __init__(
@@ -100,18 +101,21 @@ class JobPickler(pickle.Pickler):
         self.sources: list[str] = []
         self.file_aliases: dict[str, str] = {}
         self.objects: dict[int, Any] = {}
-        """What items and results can refer to, by number."""
+        """The objects that items and results can refer to, by number."""
         self.numbers: dict[int, int] = {}
         self.visited: set[int] = set()
         self.sent_cells: set[int] = set()
-        """By earlier calls of a pool, which must keep the contents that they saw."""
+        """The ids of the closure cells that were sent for a pool's earlier calls.
+
+        They are not filled again, because those calls must keep the contents that they saw.
+        """
         self.generators: list[Any] = []
         self.entry_method: Any = None
-        """Set if the mapped function is a method, whose object all items share."""
+        """The method behind the mapped callable, if any. All items share that method's `self`."""
         self.introspects = False
-        """Whether some code may find classes or modules that it does not name."""
+        """Whether any of the job's code may find classes or modules without naming them."""
         self.substitutes: dict[int, Step] = {}
-        """What donors have for each value that cannot travel, by its id."""
+        """Maps the id of each value that cannot be sent to the step that creates its substitute."""
         self.local_limits: LocalLimits | None = None
         self._entry: Any = None
         self.trial = TrialPickler(self._is_separate)
@@ -129,7 +133,7 @@ class JobPickler(pickle.Pickler):
 
     @property
     def reads_arguments(self) -> bool:
-        """Whether a string in a call may name a variable or a module that the code then needs."""
+        """Whether a string in a call's arguments may name a variable or module to be sent."""
         return bool(self.namespaces.dynamic or self._computed_imports.patterns)
 
     def number(self, value: Any) -> int:
@@ -140,13 +144,13 @@ class JobPickler(pickle.Pickler):
         return self.numbers[id(value)]
 
     def has_copy_of(self, value: Any) -> bool:
-        """Whether it is a function or a class that was sent by value."""
+        """Whether the value is a function or a class that was sent by value."""
         return id(value) in self._filled or (
             type(value) is types.FunctionType and value in self.namespaces.reached
         )
 
     def bypasses_hooks(self, value: Any) -> bool:
-        """Whether it travels as its attributes, although its class may say otherwise."""
+        """Whether a value is sent as its attributes, ignoring its class's pickling methods."""
         cls: type = type(value)
         return self.is_passive and self._has_hooks(cls)
 
@@ -159,13 +163,19 @@ class JobPickler(pickle.Pickler):
         return [text for at, text in enumerate(self.sources) if at not in of_functions]
 
     def entry_variable(self, function: Any) -> Any:
-        """Pickles as `function`, which is then checked as code that is certain to run."""
+        """Marks `function` as the job's entry point, and returns an object that pickles as it.
+
+        The entry point is checked more strictly than other code, because it is certain to run.
+        """
         self._entry = function
         name, module, _ = _own_variable(function)
         return self.namespaces.variable(name, function, module)
 
     def finish(self, items: list[Any]) -> None:
-        """Adds what the items refer to, and what the code finds only by introspection."""
+        """Pickles what the items refer to, and what the code finds only by introspection.
+
+        It then shows the warnings that have been collected about the code.
+        """
         while True:
             steps = self._dynamic_globals(items) + self._dynamic_modules(items)
             if any("__subclasses__" in code.usage.attributes for code in self._code.values()):
@@ -185,7 +195,10 @@ class JobPickler(pickle.Pickler):
             warn("\n".join(hazards))
 
     def persistent_id(self, value: Any) -> object:
-        """The only hook that pickle calls for floats."""
+        """Returns a persistent id for a NaN, and with `is_stable` for a set, or else None.
+
+        This is the only hook that pickle calls for floats and sets.
+        """
         if self.is_stable and type(value) in (set, frozenset):
             return self._sets.substitute(value)
         return (nan_key(value, {}) or self.number(value)) if is_nan(value) else None
@@ -217,7 +230,7 @@ class JobPickler(pickle.Pickler):
         return self.reduce_captured(value)
 
     def reduce_captured(self, value: Any) -> Any:
-        """Like `reduce_data`, but raises now if pickling or loading would fail later."""
+        """Reduces a value like `reduce_data`, but raises now if pickling or loading would fail."""
         if self.local_limits:
             self.local_limits.check(value, self.output.tell())
         self.trial.check(value)
@@ -237,7 +250,7 @@ class JobPickler(pickle.Pickler):
         return reduced
 
     def check_definition(self, value: Any) -> None:
-        """Raises for a function or class that would arrive as a placeholder."""
+        """Raises if the value is a function or class that would arrive as a placeholder."""
         if id(value) in self._sendable or not has_type(value, (type, types.FunctionType)):
             return
         if self._is_sent_by_value(value) and not reduce_wrapper(value):
@@ -248,13 +261,16 @@ class JobPickler(pickle.Pickler):
         self._sendable[id(value)] = value
 
     def reduce_data(self, value: Any) -> Any:
-        """For everything but functions, classes and modules."""
+        """Returns the reduce tuple of a value that is not a function, class or module.
+
+        Returns `NotImplemented` if pickle's default behaviour is sufficient.
+        """
         module = str(type(value).__module__)
         refuse_shared_state(value)
         if self.bypasses_hooks(value):
             return reduce_passively(value)
         if is_lull_module(module) and isinstance(value, list):
-            # The results of an earlier job, without its connection.
+            # The results of an earlier job are sent as a plain list, without its connection.
             return list, (list(value),)
         is_unstable = module.partition(".")[0] in UNSTABLE_PICKLES
         if (is_unstable or is_lull_module(module)) and (
@@ -273,13 +289,17 @@ class JobPickler(pickle.Pickler):
             if found := [m for m in public if getattr(sys.modules.get(m), name, None) is value]:
                 self.requirements.add_library(found[0])
                 return Step("library_attribute", found[0], name).then()
-        # A tuple's class decides: those of DataFrame.itertuples() travel without pandas.
+        # A tuple needs a library only if its class does. The rows of `DataFrame.itertuples()` are
+        # sent without pandas.
         if not self.namespaces.is_own(module) and not isinstance(value, tuple):
             self._require(module, value)
         return reduce_wrapper(value) or reduce_compiled(value, self.requirements) or NotImplemented
 
     def reduce_singleton(self, value: Any) -> tuple[Any, ...] | None:
-        """Objects such as `scipy.stats.norm` and the generator behind `random.random`."""
+        """Reduces a library's global object to its name, or returns None for any other value.
+
+        Examples are `scipy.stats.norm` and the generator behind `random.random`.
+        """
         if place := self._singleton_place(value):
             self.requirements.add_library(place[0])
             return Step("library_attribute", *place).then()
@@ -290,7 +310,7 @@ class JobPickler(pickle.Pickler):
         if module == "builtins" or is_lull_module(module) or self.namespaces.is_own(module):
             return None
         if module.startswith("mpmath.ctx"):
-            # Its contexts, such as `mp`, are created in the package.
+            # mpmath creates its contexts, such as `mp`, in its top-level package.
             module = "mpmath"
         name = self._library_names(module).get(id(value))
         return None if name is None or module.startswith("pandas") else (module, name)
@@ -306,7 +326,7 @@ class JobPickler(pickle.Pickler):
                 "is a part of Lull that donors lack. Use it outside the function"
             )
         if meta in copyreg.dispatch_table and not self.namespaces.is_own(meta.__module__):
-            # A library that makes classes at run time, as DEAP does, says how to repeat that.
+            # A library that makes classes at run time, as DEAP does, registers how to pickle them.
             return False
         # Before Python 3.11, `list[str]` passes for a class.
         is_builtin = module == "builtins" and (
@@ -315,7 +335,10 @@ class JobPickler(pickle.Pickler):
         return self.namespaces.is_own(module) or not (is_builtin or is_importable(definition))
 
     def _require(self, module: str, value: Any) -> None:
-        """Code in a variable may never be called, but data needs its library to load."""
+        """Records that the job needs the library `module` for `value`, and whether that is certain.
+
+        A function or class in a variable may never be called, but data needs its library to load.
+        """
         is_code = isinstance(value, type) or inspect.isroutine(value)
         is_certain = value is self._entry or not (is_code and self.order.trail)
         self.requirements.add_library(import_name(module), is_certain=is_certain)
@@ -368,7 +391,10 @@ class JobPickler(pickle.Pickler):
         return Step("first_line", len(self.first_lines) - 1)
 
     def _alias(self, path: str) -> str:
-        """Donors can read the job, and need not learn the user's folders."""
+        """Returns a unique name for a source file that omits its folders.
+
+        Donors can read the job, and should not learn the user's folder names.
+        """
         if path not in self.file_aliases:
             name = os.path.basename(path)
             is_taken = name == "job.py" or name in self.file_aliases.values()
@@ -415,7 +441,7 @@ class JobPickler(pickle.Pickler):
         return steps
 
     def _note_call(self, code: _Code, roots: dict[str, Any]) -> None:
-        """Of a function that is certain to run."""
+        """Records the libraries imported and the functions called by a function certain to run."""
         libraries = (name for name in leading_imports(code.tree) if self._is_library(name))
         self.requirements.imported.update(libraries)
         if not code.usage.has_branches:
@@ -442,11 +468,14 @@ class JobPickler(pickle.Pickler):
         return [step for file in files for step in self.namespaces.offer(*file)]
 
     def _dynamic_globals(self, items: list[Any]) -> list[Any]:
-        """For `eval` and `globals()`: the variables that a string in the job could name."""
+        """Returns steps that send the globals that a string in the job could name.
+
+        Code may look such variables up with `eval` or `globals()`.
+        """
         if not self.namespaces.dynamic:
             return []
         literals = [code.usage.strings for code in self._code.values()]
-        # A pool comes here for every call, and its globals may be large.
+        # Each value is scanned once, since this runs for every call and globals may be large.
         self._words |= words_in(self._unscanned)
         self._unscanned.clear()
         words = self._words | words_in([items, literals])
@@ -499,7 +528,12 @@ class JobPickler(pickle.Pickler):
         ]
 
     def _substitute(self, value: Any, error: Exception) -> Step:
-        """A placeholder, unless donors can create the value by running its module."""
+        """Returns the step that replaces a value that cannot be pickled.
+
+        Donors recreate the value by running its module if they can, and otherwise get a
+        placeholder. If only a placeholder is possible and the value is certain to be used, this
+        raises `error`.
+        """
         trail = self.order.trail
         is_certain_to_be_used = not trail or value is self._entry
         if not trail or (issubclass(type(value), type) and _own_variable(value).module):
@@ -539,7 +573,10 @@ class JobPickler(pickle.Pickler):
         return self._paths[id(root)].get(id(value))
 
     def _source_of(self, module: str | None) -> str | None:
-        """Of one of the user's modules. The script itself must not run again."""
+        """Returns the source of one of the user's modules if donors may run it, or else None.
+
+        The main script gives None, because it must not run again.
+        """
         # Running a module again would miss what a worker has done to it since.
         is_rerunnable = not (self.is_passive or module in SCRIPT_MODULES)
         if is_rerunnable and module in sys.modules and self.namespaces.is_own(module):
@@ -548,7 +585,7 @@ class JobPickler(pickle.Pickler):
         return None
 
     def _named(self, name: str, module: str | None, value: Any) -> Any:
-        """Keeps the variable on `trail` while its value is pickled."""
+        """Wraps a variable's value so that the variable is on `order.trail` while it is pickled."""
         if value is None:
             return None
         self._unscanned.append(value)
@@ -576,7 +613,10 @@ def is_importable(value: Any) -> bool:
 
 
 def _public_module(value: Any) -> str:
-    """The shortest import path, since private modules move between versions."""
+    """Returns the name of the outermost package or module that exposes a function or class.
+
+    The shortest import path is the safest, since private modules move between versions.
+    """
     module = import_name(value.__module__)
     parts = module.split(".")
     for length in range(1, len(parts)):

@@ -1,7 +1,7 @@
-"""Downloads the builds for Pyodide that packages publish, through pip and its settings.
+"""Downloads the wheels that packages publish for Pyodide, using pip and its settings.
 
-Installers do not record a package's index, and anyone can publish under a private package's name.
-So a download counts only if the installed files vouch for it.
+Installers do not record which index a package came from, and anyone can publish under a private
+package's name. So a download is accepted only if it can be verified against the installed files.
 """
 
 from __future__ import annotations
@@ -48,7 +48,10 @@ _FOUND_LINK = re.compile(r"Found link (\S+)/(\S+\.whl)(#\w+=\w+)?(?: \(from (\S+
 
 
 class WheelError(Exception):
-    """Its message says why there is no wheel. `is_final`: the index was read, and has none."""
+    """Raised when a package has no usable wheel for donors, with the reason as its message.
+
+    `is_final` says that the index was read and has no such wheel, so retrying is pointless.
+    """
 
     def __init__(self, reason: str, is_final: bool = False) -> None:
         super().__init__(reason)
@@ -59,10 +62,10 @@ class _Download(NamedTuple):
     name: str
     data: bytes
     sources: set[str]
-    """The index pages and folders that offer these very bytes."""
+    """The index pages and folders that offer exactly this file."""
 
     def files(self) -> dict[str, bytes]:
-        """Those that are installed in site-packages, without metadata."""
+        """Returns the files that the wheel installs in site-packages, without its metadata."""
         skipped = re.compile(r"^[^/]+\.(dist-info|data/(data|headers|scripts))/|/$")
         with zipfile.ZipFile(io.BytesIO(self.data)) as archive:
             names = [name for name in archive.namelist() if not skipped.search(name)]
@@ -72,7 +75,11 @@ class _Download(NamedTuple):
 def published_wheel(
     distribution: importlib.metadata.Distribution, installed: list[str]
 ) -> tuple[str, bytes]:
-    """Its file name and content. `installed` are the package's files. Raises WheelError."""
+    """Downloads and verifies a package's wheel for Pyodide, and returns its file name and content.
+
+    `installed` lists the package's installed files. Raises `WheelError` if there is no wheel that
+    can be trusted.
+    """
     # conda marks all its packages as installed from a folder.
     is_from_conda = "conda" in (distribution.read_text("INSTALLER") or "")
     if distribution.read_text("direct_url.json") and not is_from_conda:
@@ -84,7 +91,7 @@ def published_wheel(
     plain = {name: data for name, data in files.items() if not COMPILED_FILE.search(name)}
     modules = [name for name in installed if name.endswith(".py")]
     has_same_source = _is_installed_at(root, plain, modules) and any(plain[m] for m in modules)
-    # conda compiles for itself, so no index has its binaries.
+    # conda builds its own binaries, so no index has them.
     if has_same_source and (is_from_conda or plain == files):
         return wheel.name, wheel.data
 
@@ -103,7 +110,10 @@ def published_wheel(
 
 
 def _is_installed_at(root: pathlib.Path, files: Mapping[str, bytes], required: list[str]) -> bool:
-    """Builds for Windows may have other line ends."""
+    """Whether `files` includes all the `required` names, and matches the files under `root`.
+
+    Line endings are ignored, because they may differ in builds for Windows.
+    """
     return files.keys() >= set(required) and all(
         (root / name).is_file() and (root / name).read_bytes().splitlines() == data.splitlines()
         for name, data in files.items()
@@ -111,11 +121,14 @@ def _is_installed_at(root: pathlib.Path, files: Mapping[str, bytes], required: l
 
 
 def _pip_command() -> list[str]:
-    """uv's environments have no pip, but Python brings a wheel of it, which runs as it is."""
+    """Returns the command that runs pip.
+
+    uv's environments have no pip, but Python bundles a wheel of pip that runs without installation.
+    """
     if importlib.util.find_spec("pip"):
         return [sys.executable, "-m", "pip"]
     bundled = pathlib.Path(sysconfig.get_path("stdlib"), "ensurepip", "_bundled")
-    # Linux distributions move it.
+    # Linux distributions move pip's wheel to `WHEEL_PKG_DIR`.
     for folder in filter(None, (bundled, sysconfig.get_config_var("WHEEL_PKG_DIR"))):
         if wheel := max(pathlib.Path(folder).glob("pip-*.whl"), default=None):
             return [sys.executable, str(wheel / "pip")]
@@ -125,7 +138,10 @@ def _pip_command() -> list[str]:
 
 
 def _pip_environment() -> dict[str, str]:
-    """Gives pip the indexes that uv's variables name, unless its own variables name some."""
+    """Returns the environment variables with which to run pip.
+
+    They give pip the indexes from uv's variables, unless the matching pip variables are set.
+    """
     indexes = {}
     for variable, uv_variables in _UV_VARIABLES.items():
         if urls := next(filter(None, map(os.environ.get, uv_variables)), None):
@@ -152,7 +168,10 @@ def _download(requirement: str, options: Iterable[str]) -> _Download:
 
 
 def _sources_in(log: str, file: str, data: bytes) -> set[str]:
-    """Only pip's log says which indexes list a file. If several do, their hashes decide."""
+    """Returns the indexes that offer a downloaded file, which only pip's log reveals.
+
+    If several indexes list the file's name, only those that give the hash of `data` count.
+    """
     hashes = {
         page or folder: fragment
         for folder, name, fragment, page in _FOUND_LINK.findall(log)
@@ -163,7 +182,11 @@ def _sources_in(log: str, file: str, data: bytes) -> set[str]:
 
 
 def _pip_failure(stderr: str, log: str) -> WheelError:
-    """pip ends with "No matching distribution" even if it could not read the index."""
+    """Returns a `WheelError` that explains why pip failed.
+
+    It consults the log, since pip ends with "No matching distribution" even if it could not read
+    the index.
+    """
     unread = re.findall(r"Could not fetch URL \S+ (?!404).*", log)
     message = (unread or stderr.strip().splitlines() or ["it failed"])[-1].removeprefix("ERROR: ")
     is_final = message.startswith("No matching distribution") and "Fetched page http" in log

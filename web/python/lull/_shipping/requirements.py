@@ -1,4 +1,4 @@
-"""What donors must have besides the pickle: libraries and files."""
+"""Records the libraries and files that donors need besides a job's pickle."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ class Requirements:
         """The top-level names of all libraries that the job uses, including standard ones."""
         self.certain: set[str] = set()
         self.imported: set[str] = set()
-        """Dotted names that every donor of the job will import, or import from."""
+        """The dotted names of the modules that every donor of the job is certain to import."""
         self.variables: set[str] = set()
-        """The environment variables that are set, and that the script mentions."""
+        """The names of the environment variables that are set here and that the script mentions."""
         self._revision = 1
         self._libraries: dict[str, bool] = {}
         self._comments: dict[str, str] = {}
@@ -42,9 +42,11 @@ class Requirements:
     def add_library(
         self, module: str, optional: bool = False, is_certain: bool = True, is_lazy: bool = False
     ) -> None:
-        """Unless its use `is_certain`, a placeholder may stand for it.
+        """Records that the job uses a library's module.
 
-        If it `is_lazy`, a function imports it, whereas the others are needed to load the job.
+        Unless `is_certain`, the job may never use the library, so a placeholder can replace it.
+        `is_lazy` says that a function imports the module when called, so loading the job does not
+        need it.
         """
         top = module.partition(".")[0]
         if not (optional or is_lazy):
@@ -53,7 +55,7 @@ class Requirements:
             self.certain.add(top)
         self.modules.add(top.removeprefix("_"))
         if top == "zoneinfo":
-            # For keys that the code computes, which `add_zone` cannot know.
+            # tzdata covers the zone names that the code computes, which `add_zone` cannot know.
             self.add_library("tzdata", optional=True)
         if not is_standard_module(top) and not is_lull_module(module) and top not in SCRIPT_MODULES:
             if top not in self._libraries and (version := local_version(top)):
@@ -66,17 +68,21 @@ class Requirements:
 
     @property
     def imports(self) -> frozenset[tuple[str, bool]]:
-        """Each library, and whether it is optional."""
+        """The job's third-party libraries, each paired with whether it is optional."""
         return frozenset(self._libraries.items())
 
     def add_attempted_import(self, module: str) -> None:
-        """Donors report it if they take the fallback and this machine would not."""
+        """Records an import that the code may attempt, if the module is installed on this machine.
+
+        Donors report a failure of that import, since the code may then take a fallback that it
+        would not take here.
+        """
         top = module.partition(".")[0]
         if top in sys.modules or is_installed(top):
             self._installed_locally.add(top)
 
     def withhold_module(self, name: str) -> None:
-        """One of the user's modules is not sent. Donors report an attempt to import it."""
+        """Records that a user's module is not sent, so that donors report attempts to import it."""
         self._withheld.add(name)
         while name and name not in sys.modules:
             self._installed_locally.add(name)
@@ -86,7 +92,10 @@ class Requirements:
         return name in self._withheld
 
     def add_revision(self, revision: int) -> None:
-        """Only jobs that use its additions are kept from older donors."""
+        """Records that the job needs at least this revision of the donors' `lull_worker` package.
+
+        Older donors thus refuse only the jobs that use newer features.
+        """
         self._revision = max(self._revision, revision)
 
     def add_platform(self, mirrors: bool) -> None:
@@ -109,7 +118,7 @@ class Requirements:
                 self._comments[tag.partition(".")[0]] = "  # for the job's values"
 
     def add_zone(self, key: str) -> None:
-        """Donors have no time zone database, so they get this machine's rules."""
+        """Adds this machine's rules for a time zone to the job, as donors have no zone database."""
         name = f".lull/zoneinfo/{key}"
         if name in self.files:
             return
@@ -133,7 +142,10 @@ class Requirements:
         return text + (revision_check(self._revision) if self._revision > 1 else "")
 
     def _imports(self) -> str:
-        """The site reads a job's imports to choose its packages. This function is never called."""
+        """Returns the source of a function that imports the job's libraries, and is never called.
+
+        The site reads a job's import statements to choose the packages that donors load.
+        """
         lines = [
             _optional_import(name)
             if optional
@@ -144,7 +156,10 @@ class Requirements:
 
 
 def without_libraries(code: str, names: list[str]) -> str:
-    """Makes them optional in a job's code. Donors that lack them have placeholders instead."""
+    """Returns a job's code with the libraries in `names` made optional.
+
+    Donors that lack these libraries use placeholders instead.
+    """
     before, head, rest = code.partition("def _requirements():\n")
     for name in names:
         rest = rest.replace(f"    import {name}\n", _optional_import(name), 1)

@@ -1,4 +1,4 @@
-"""Sends sets in a fixed order. Their own follows the hashes of strings, which vary by run."""
+"""Pickles sets in a fixed order, since their usual order depends on hashes that vary by run."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ def _sort_key(value: Any) -> str:
         return f"({','.join(keys if isinstance(value, tuple) else sorted(keys))})"
     cls: Any = type(value)
     try:
-        # The default has an address.
+        # The default repr contains a memory address, which varies by run.
         return repr(vars(value) if cls.__repr__ is object.__repr__ else value)
     except Exception:
-        # Any order is correct. Another run merely may not recognise the set.
+        # Any order is correct. At worst, the set has a different digest in another run.
         return ""
 
 
@@ -31,12 +31,15 @@ class _SortedSet:
         elements = tuple(sorted_elements(self._value))
         if type(self._value) is frozenset:
             return frozenset, (elements,)
-        # It is filled afterwards, since its elements may refer to it.
+        # The set is filled after its creation, since its elements may refer to it.
         return set, (), elements, None, None, set.update
 
 
 class SortedSets:
-    """For `persistent_id`, the only hook that pickle calls for sets. The id loads as the set."""
+    """Provides persistent ids for sets. Each id pickles in sorted order, and loads as the set.
+
+    Picklers use it in `persistent_id`, the only hook that pickle calls for sets.
+    """
 
     def __init__(self) -> None:
         self._substitutes: dict[int, _SortedSet] = {}

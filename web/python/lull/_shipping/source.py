@@ -1,4 +1,4 @@
-"""Finds the source of a code object, and proves that it compiles to that code."""
+"""Finds the source of a code object, and verifies that it compiles to the same code."""
 
 from __future__ import annotations
 import __future__
@@ -19,7 +19,7 @@ from lull._base.modules import is_own_path
 from lull._shipping.definition import Definition, compile_definition, parse_if_valid
 from lull._values.registry import UnsupportedValue
 
-# Since version 3.1.3, cloudpickle gives this name to the file of all that it copies.
+# Since version 3.1.3, cloudpickle gives this file name to all the code objects that it copies.
 _ANONYMOUS_FILE = "<dynamic-code>"
 _FUNCTION_NODES = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)
 
@@ -28,7 +28,7 @@ class _SourceFile:
     def __init__(self, text: str) -> None:
         self.lines = text.split("\n")
         self.imported: set[str] = set()
-        # By name: the first line, the node, its qualified name, and the class around it.
+        # This maps a name to each such function's first line, node, qualified name and class.
         self.functions: dict[str, list[tuple[Any, ...]]] = collections.defaultdict(list)
         pending: list[tuple[Any, str, str | None]] = [(parse_if_valid(text), "", None)]
         while pending:
@@ -45,7 +45,10 @@ class _SourceFile:
             pending += [(child, prefix, enclosing) for child in ast.iter_child_nodes(node)]
 
     def candidates(self, code: types.CodeType, path: str) -> Iterator[Definition]:
-        """The nearest first, since edits elsewhere in the file may have moved it."""
+        """Yields the file's definitions with the code object's name, nearest to its line first.
+
+        Edits elsewhere in the file may have moved the function from that line.
+        """
         postponed = bool(code.co_flags & __future__.annotations.compiler_flag)
         line, namesakes = code.co_firstlineno, self.functions[code.co_name]
         for first, node, qualname, enclosing in sorted(namesakes, key=lambda f: abs(f[0] - line)):
@@ -67,7 +70,10 @@ parsed_source = functools.lru_cache(256)(parse_if_valid)
 
 
 def script_sources(job_files: Iterable[str], is_own: Callable[[str], bool]) -> Iterator[str]:
-    """Of the script, the modules that it imports, and those of the job's functions."""
+    """Yields the source of the script, the user's modules that it imports, and notebook cells.
+
+    The user's files among `job_files`, which define the job's functions, are included too.
+    """
     main = vars(sys.modules["__main__"])
     files = [main.get("__file__"), *filter(is_own_path, job_files)]
     for value in list(main.values()):
@@ -77,7 +83,7 @@ def script_sources(job_files: Iterable[str], is_own: Callable[[str], bool]) -> I
             files.append(vars(value).get("__file__"))
     for file in dict.fromkeys(filter(None, files)):
         yield "".join(linecache.getlines(file))
-    # IPython's cells, which use each other's imports.
+    # IPython's cells are joined into one source, because they use each other's imports.
     yield "\n".join(cell for cell in main.get("_ih", ()) if parsed_source(cell).body)
 
 
@@ -103,7 +109,11 @@ def find_definition(function: types.FunctionType) -> Definition:
 
 
 def _source_versions(function: types.FunctionType) -> Iterator[tuple[str, list[str]]]:
-    """The cached text may match a file that was edited since, and the current one a reload."""
+    """Yields the path and lines of each text that may contain a function's source.
+
+    The cached text is right if the file was edited after its import, and the current text is right
+    if the module was then reloaded.
+    """
     path, variables = function.__code__.co_filename, function.__globals__
     if path == _ANONYMOUS_FILE:
         # A notebook's cells are only in the cache.
@@ -116,7 +126,7 @@ def _source_versions(function: types.FunctionType) -> Iterator[tuple[str, list[s
 
 
 def _is_rewritten(code: types.CodeType) -> bool:
-    """pytest rewrites assertions, so there is nothing to compare the source with."""
+    """Whether pytest has rewritten the code's assertions, so that it cannot match its source."""
     return any("@pytest_ar" in inner.co_names for inner in nested_code(code))
 
 

@@ -1,4 +1,4 @@
-"""The vocabulary in which the client tells a donor's loader how to rebuild objects."""
+"""Defines the pickled instructions that tell a donor's loader how to rebuild objects."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from typing import Any, Callable
 
 
 def _lull_step(name: str, *arguments: Any) -> Any:
-    """Pickles refer to this name, and the loader substitutes its own dispatcher."""
+    """Marks a call of a loader's method in a pickle. The loader substitutes its own dispatcher."""
     raise RuntimeError("Only a donor can load this pickle.")
 
 
 class Step:
-    """Unpickles as the result of the loader's method `name`."""
+    """An instruction that unpickles as the result of calling the loader's method `name`."""
 
     def __init__(self, name: str, *arguments: Any) -> None:
         self.call = (name, *arguments)
@@ -21,7 +21,10 @@ class Step:
         return _lull_step, self.call
 
     def then(self, *steps: Any) -> tuple[Any, ...]:
-        """A reduction whose `steps` run after the object exists, so they may refer back to it."""
+        """Returns a reduce tuple that creates an object with this step, and then runs `steps`.
+
+        The object exists by then, so `steps` may refer back to it.
+        """
         if not steps:
             return self.__reduce__()
         # Loading the state runs the steps; the state setter has nothing left to do.
@@ -29,7 +32,7 @@ class Step:
 
 
 class Lazy:
-    """Steps that are computed only when the pickler reaches this point of the stream."""
+    """A list of steps that is computed only when the pickler reaches this object."""
 
     def __init__(self, compute: Callable[[], list[Any] | None]) -> None:
         self._compute = compute

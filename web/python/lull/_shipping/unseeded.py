@@ -1,6 +1,7 @@
-"""Recognises a default generator that the script has neither seeded nor used.
+"""Recognises a global random generator that the script has neither seeded nor used.
 
-Its state differs in every run and means nothing, but results for one seed are stale for another.
+Such a generator's state differs in every run and can be ignored. A seeded generator's state
+matters, because results saved for one seed are not valid for another.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from lull._random.states import is_fresh_from_system, system_entropy_of
 
 
 def is_unseeded(module: str) -> bool:
-    """`module` is "random" or "numpy.random"."""
+    """Whether the global generator of `module` ("random" or "numpy.random") is still untouched."""
     return is_fresh_from_system(random.getstate()) if module == "random" else _is_numpy_unseeded()
 
 

@@ -1,4 +1,4 @@
-"""Reductions for library objects that pickle refuses, or ties to one Python version."""
+"""Pickles library objects that pickle would refuse, or would tie to one version of Python."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ def reduce_wrapper(value: Any) -> tuple[Any, ...] | None:
         steps = (Step("set_slot", value, *entry) for entry in attributes_of(value).items())
         return Step("blank_instance", kind).then(*steps)
     if kind is itertools.repeat and operator.length_hint(value, -1) < 0:
-        # An endless one has no position.
+        # An endless `repeat` has no position, so items can safely share it.
         return kind, (next(value),)
     if isinstance(value, Iterator) and kind.__module__ in ("builtins", "itertools"):
         raise UnsupportedValue(f"is {with_article(kind.__name__)}, which items cannot share")
@@ -97,7 +97,10 @@ def reduce_wrapper(value: Any) -> tuple[Any, ...] | None:
 
 
 def _reduce_aliased_dict(value: Any) -> tuple[Any, ...] | None:
-    """Pickle would copy the entries into a new `__dict__`, which undoes `self.__dict__ = self`."""
+    """Returns a reduce tuple that preserves an aliased `__dict__`, or None if there is no alias.
+
+    Pickle would copy the entries into a new `__dict__`, which undoes `self.__dict__ = self`.
+    """
     aliased = aliased_dict(value)
     if aliased is None:
         return None
@@ -108,7 +111,10 @@ def _reduce_aliased_dict(value: Any) -> tuple[Any, ...] | None:
 
 
 def _is_named_wrapper(value: Any) -> bool:
-    """A decorator's object that pickles as its function's name, which donors cannot look up."""
+    """Whether the value is a decorator's wrapper object that pickles as a user's function's name.
+
+    Donors cannot look that name up, so such an object is sent as its attributes.
+    """
     kind: Any = type(value)
     if not (
         kind.__dictoffset__ and kind.__new__ is object.__new__ and "__wrapped__" in vars(value)
