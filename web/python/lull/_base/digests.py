@@ -1,4 +1,4 @@
-"""Digests of all that a result depends on."""
+"""Computes digests of values and files, to identify the inputs that a result depends on."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 
 
 def digest_of(*parts: Any) -> str:
-    """Of bytes, and of plain values by their text."""
+    """Returns one digest of all `parts`. A part that is not `bytes` is hashed as `ascii(part)`."""
     digest = hashlib.sha256()
     for part in parts:
         data = part if isinstance(part, bytes) else ascii(part).encode()
@@ -32,6 +32,9 @@ def files_digest(files: dict[str, Any]) -> str:
 
 
 def without_working_folder(text: str, folder: str) -> str:
-    """So that a path into a project has the same digest after that has moved."""
+    """Replaces the working folder `folder` at the start of `text` with a fixed marker.
+
+    A path into a project then keeps its digest when the project is moved.
+    """
     rest = text.removeprefix(folder)
     return f"\0{rest}" if rest != text and rest[:1] in ("", os.sep) else text

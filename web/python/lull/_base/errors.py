@@ -1,4 +1,4 @@
-"""The exceptions and the warning that callers see."""
+"""Defines the exceptions and the warning that users see, and helpers that report problems."""
 
 from __future__ import annotations
 
@@ -24,11 +24,14 @@ class LullError(Exception):
         super().__init__(redact(message) if isinstance(message, str) else message)
         self.code = code
         self.results: list[Any] | None = None
-        """If a job ended early: its results, with an ItemError for each unfinished item."""
+        """The results of a job that ended early, with an ItemError for each unfinished item."""
 
 
 class ItemError(Exception):
-    """An item failed for good. `results` has all results, with an ItemError for each failure."""
+    """An item of a job failed, and will not be retried.
+
+    `results` holds all of the job's results, with an ItemError in place of each failed item.
+    """
 
     def __new__(cls, index: int, error: dict[str, Any] | None = None) -> ItemError:
         is_unsent = cls is ItemError and error is not None and error["name"] == "UnsentValueError"
@@ -50,7 +53,11 @@ class ItemError(Exception):
 
 
 class UnsentValueItemError(ItemError, LullError):
-    """Up to 0.4.0 such a job was refused, and programs catch that to compute by other means."""
+    """An item failed because it used a value that could not be sent to donors.
+
+    It is also a LullError, because Lull 0.4.0 and earlier refused such a job with that exception,
+    and programs catch it to compute by other means.
+    """
 
 
 def describe_failure(error: dict[str, Any]) -> str:
@@ -84,13 +91,17 @@ def is_lull_module(name: str) -> bool:
 
 
 def _is_internal(name: str) -> bool:
-    # Executor inherits `map`.
+    # Lull's Executor inherits `map` from concurrent.futures, so that frame is internal too.
     return is_lull_module(name) or name == "concurrent.futures._base"
 
 
 @contextlib.contextmanager
 def held_warnings(held: list[str] | None) -> Iterator[Any]:
-    """Collects this thread's warnings, which matter only once donors are asked. None ends that."""
+    """Appends this thread's Lull warnings to `held` instead of issuing them, within the block.
+
+    This is for warnings that matter only once work is sent to donors. Passing None makes warnings
+    appear at once again.
+    """
     token = _held_warnings.set(held)
     try:
         yield held
@@ -99,25 +110,34 @@ def held_warnings(held: list[str] | None) -> Iterator[Any]:
 
 
 def warn(message: str) -> None:
-    """Attributes the warning to the first caller outside this package."""
+    """Issues a LullWarning, attributed to the first caller outside this package.
+
+    Inside `held_warnings`, the message is collected instead.
+    """
     if (held := _held_warnings.get()) is not None:
         return held.append(message)
     frame, level = sys._getframe(), 1
     while frame.f_back is not None and _is_internal(frame.f_globals.get("__name__", "")):
         frame, level = frame.f_back, level + 1
     if frame.f_globals.get("__name__") == "threading":
-        # One of this package's threads has no such caller.
+        # In a thread that Lull started, there is no user code to attribute the warning to.
         warnings.warn_explicit(message, LullWarning, PACKAGE, 0, registry=_thread_warnings)
     else:
         warnings.warn(message, LullWarning, stacklevel=level)
 
 
 def printable(text: str) -> str:
-    """Donors write logs and errors, and a terminal would obey their escape sequences."""
+    """Replaces control characters, except tabs and newlines, with U+FFFD.
+
+    Logs and errors come from donors, and a terminal would obey any escape sequences in them.
+    """
     return _CONTROL_CHARACTER.sub("\ufffd", text)
 
 
 def notify(message: str) -> None:
-    """Unlike a warning, this is never silenced and never raises, even on a broken pipe."""
+    """Prints a message for the user to stderr.
+
+    Unlike a warning, it cannot be filtered out and never raises, even on a broken pipe.
+    """
     with contextlib.suppress(OSError, ValueError):
         print(f"lull: {message}", file=sys.stderr, flush=True)

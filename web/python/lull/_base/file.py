@@ -1,4 +1,4 @@
-"""Files as items and results."""
+"""Defines `File`, an in-memory file that can be an item or a result of a job."""
 
 from __future__ import annotations
 

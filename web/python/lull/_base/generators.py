@@ -1,4 +1,4 @@
-"""One interface over the random generators of the standard library and NumPy."""
+"""Provides one interface to the random generators of the standard library and NumPy."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def is_generator(value: Any) -> bool:
 
 
 def default_generators() -> dict[str, RandomGenerator]:
-    """Those behind the functions of `random` and `numpy.random`, by module."""
+    """Returns the global generators of `random` and, if imported, `numpy.random`, by module."""
     found = {"random": vars(random)["_inst"]}
     if "numpy.random" in sys.modules:
         found["numpy.random"] = sys.modules["numpy.random"].mtrand._rand
@@ -42,13 +42,17 @@ def generator_state(generator: Any) -> Any:
 
 
 def generator_digest(generator: Any) -> str:
-    """Of its state. It is the same on donors."""
+    """Returns a digest of a random generator's state, which is the same here and on donors."""
     text = json.dumps(generator_state(generator), default=lambda one: one.tolist(), sort_keys=True)
     return digest_of(text.encode())
 
 
 def seed_sequence_of(generator: Any) -> object:
-    """NumPy's RandomState cannot be hooked, but reseeding it drops this. It gets a new one then."""
+    """Returns the seed sequence of a NumPy RandomState, first giving it one if it has none.
+
+    RandomState's methods cannot be patched, but reseeding discards the sequence. A different return
+    value therefore shows that the generator was reseeded.
+    """
     bits = generator._bit_generator
     if bits._seed_seq is None:
         state = generator.get_state(legacy=False)

@@ -1,4 +1,4 @@
-"""Registers with a library once it is imported, so that `import lull` need not load it."""
+"""Runs a callback once a library is imported, so that `import lull` need not import it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Waits that Ctrl-C can end. On Windows, it interrupts no lock or socket (python/cpython#85609)."""
+"""Provides blocking waits that Ctrl-C can interrupt.
+
+On Windows, Ctrl-C does not interrupt a wait for a lock or a socket (python/cpython#85609).
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,10 @@ _SIGNAL_CHECK_SECONDS = 0.2
 
 
 def wait_interruptibly(wait: Callable[[float], object], timeout: float | None = None) -> bool:
-    """Repeats `wait(seconds)` until it succeeds. Python runs its signal handlers in between."""
+    """Calls `wait(seconds)` until it succeeds or `timeout` passes, and returns whether it did.
+
+    Each wait is short, so that Python can run its signal handlers in between.
+    """
     deadline = math.inf if timeout is None else time.monotonic() + timeout
     while not wait(max(0, min(_SIGNAL_CHECK_SECONDS, deadline - time.monotonic()))):
         if time.monotonic() >= deadline:
@@ -25,7 +31,11 @@ def wait_interruptibly(wait: Callable[[float], object], timeout: float | None = 
 
 
 class InterruptSafeCondition(threading.Condition):
-    """`with` calls the lock directly. An interrupt in a Python wrapper would leave it held."""
+    """A Condition whose `with` statement cannot leave the lock held after Ctrl-C.
+
+    It calls the lock's methods directly, because the standard Python wrappers around them can be
+    interrupted while the lock is held.
+    """
 
     __enter__: Any = property(operator.attrgetter("_lock.__enter__"))
     __exit__: Any = property(operator.attrgetter("_lock.__exit__"))
@@ -38,7 +48,10 @@ class _InterruptibleSocket(socket.socket):
 
 
 class InterruptibleConnection(http.client.HTTPConnection):
-    """Waits for the response until Ctrl-C, unless it has a timeout."""
+    """An HTTP connection that lets Ctrl-C interrupt the wait for a response.
+
+    If it has a timeout, it behaves like a plain HTTPConnection.
+    """
 
     def connect(self) -> None:
         super().connect()

@@ -1,4 +1,4 @@
-"""Tells the user's own modules, which travel with a job, from libraries, which donors import."""
+"""Distinguishes the user's modules, which are sent with a job, from installed libraries."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import sys
 from lull._base.errors import is_lull_module
 
 SCRIPT_MODULES = ("__main__", "__mp_main__")
-"""The script has the second name in a process that multiprocessing has spawned."""
+"""The module names of the user's script. `__mp_main__` is its name in a spawned child process."""
 _LIBRARY_FOLDERS = {"site-packages", "dist-packages"}
 
 
@@ -36,7 +36,7 @@ def is_own_module(name: str) -> bool:
 @functools.cache
 def is_own_path(path: str) -> bool:
     if sys.platform == "emscripten":
-        # A look at the disk would be reported as the job's own.
+        # On a donor, any file access here would be recorded as an access by the job.
         return not path.startswith("/lib/python")
     return not _is_package_path(path) and not is_standard_path(path)
 
@@ -61,7 +61,10 @@ def _is_package_path(path: str) -> bool:
 
 @functools.cache
 def _installed_in(folder: pathlib.Path) -> set[str]:
-    """The top-level names from `pip install --target`, which may stand beside the user's own."""
+    """Returns the top-level names of the packages that are installed in `folder`.
+
+    `pip install --target` can put them in the same folder as the user's own modules.
+    """
     files = [*folder.glob("*.dist-info/RECORD"), *folder.glob("*.dist-info/top_level.txt")]
     records = (file.read_text("utf-8") for file in files)
     return {name for record in records for name in re.findall(r"(?m)^[^/,\n]+", record)}

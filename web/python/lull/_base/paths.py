@@ -9,9 +9,9 @@ import stat
 from collections.abc import Container
 
 JOURNAL_FOLDER = "lull-journal"
-"""Inside the folder of `resume=`. No job shares or writes a folder of this name."""
+"""The name of the subfolder in which `resume=` saves results. No job may share or write it."""
 JOURNAL_MARKER = f"{JOURNAL_FOLDER}/README.txt"
-# The bit of a reparse tag that makes it stand for another name.
+# This bit of a Windows reparse tag means that the file is a link to another path.
 _NAME_SURROGATE = 0x20000000
 
 
@@ -21,7 +21,10 @@ def is_within(path: str, folder: str) -> bool:
 
 
 def is_safe_to_look_up(path: str, known_drives: Container[str] = ()) -> bool:
-    """On Windows, a donor's path could name a server of its choice."""
+    """Whether a path from a donor can be looked up without contacting an unknown server.
+
+    On Windows, a UNC path could name any server, so its share must be in `known_drives`.
+    """
     if os.name != "nt" or not path.startswith(("/", "\\")):
         return True
     return drive_of(path) in known_drives
@@ -32,14 +35,20 @@ def drive_of(path: str) -> str:
 
 
 def relative_path(path: str, start: str) -> str:
-    """With slashes. A path on another drive stays absolute."""
+    """Returns `path` relative to `start`, with forward slashes.
+
+    A path on another drive stays absolute.
+    """
     with contextlib.suppress(ValueError):
         path = os.path.relpath(path, start)
     return path.replace(os.sep, "/")
 
 
 def is_link(found: os.stat_result) -> bool:
-    """Also a junction on Windows, but not the placeholder of a cloud file."""
+    """Whether an `lstat` result describes a symbolic link or a Windows junction.
+
+    The placeholder of a cloud file is a reparse point too, but does not count.
+    """
     return stat.S_ISLNK(found.st_mode) or bool(
         getattr(found, "st_reparse_tag", 0) & _NAME_SURROGATE
     )

@@ -9,7 +9,7 @@ import pathlib
 import re
 import tempfile
 
-# As in web/client/sdk/redact.ts.
+# The same secrets are redacted by web/client/sdk/redact.ts.
 _SECRET = re.compile(
     r"((?:join|team|control)(?:=|%3d)|lullkey_)[0-9a-f]{16,}"
     r"|(\blull:)[\w-]{32}(?![\w-])|(://)[^/\s]+(?=@)",
@@ -23,7 +23,7 @@ def redact(text: str) -> str:
 
 
 class Sensitive(str):
-    """For debuggers, and tracebacks that show variables."""
+    """A string whose `repr` hides secrets, for debuggers and tracebacks that show variables."""
 
     def __repr__(self) -> str:
         return repr(redact(str(self)))
@@ -35,7 +35,10 @@ def config_folder() -> pathlib.Path:
 
 
 def save_secret(secret: str) -> str:
-    """Returns a reference for a pickle, which only this user's processes can resolve."""
+    """Saves a secret in the user's configuration folder, and returns a reference to it.
+
+    Pickles store the reference instead of the secret. Only this user's processes can resolve it.
+    """
     reference = _reference_to(secret)
     _pickled_secrets[reference] = secret
     folder = config_folder() / "keys"

@@ -1,4 +1,7 @@
-"""Notices misspelt names that no gateway sees, as web/kernel/lib/unknown-names.ts does."""
+"""Detects misspelt names of options and settings that only the Python client sees.
+
+web/kernel/lib/unknown-names.ts does the same in TypeScript.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,11 @@ from lull._base.errors import LullError, warn
 def notice_near_misses(
     passed: Collection[str], known: Collection[str], noun: str, protective: Collection[str] = ()
 ) -> None:
-    """Among names that others use too. Refuses a slip of a `protective` name, or else warns."""
+    """Warns about each name in `passed` that looks like a misspelling of a name in `known`.
+
+    Other names are ignored, since they may be meant for other software. A close misspelling of a
+    name in `protective` raises LullError instead.
+    """
     initials = {_letters_of(name)[0] for name in known}
     for name in [name for name in passed if _letters_of(name)[:1] in initials]:
         meant = nearest_name(name, known)

@@ -1,1 +1,1 @@
-"""The files that calls read and write."""
+"""Shares the user's files with donors, and writes the files that their calls produce."""

@@ -1,6 +1,7 @@
-"""Applies what calls did with files, and reports where a local process would have seen otherwise.
+"""Applies the file writes of remote calls, and reports where a local run would have differed.
 
-Donors name these paths. They are only looked up here, and donors are not told the answer.
+The paths that a call reports using are chosen by its donor. They are only looked up on this
+machine, and the donor never learns the answer.
 """
 
 from __future__ import annotations
@@ -19,7 +20,10 @@ from lull._protocol.effects import Effects
 
 
 class _Difference(enum.Enum):
-    """How a call's use of files differs from a local process's. The values are for the user."""
+    """A way in which a call's use of files on a donor differed from a local run.
+
+    Each value is the template of a message for the user.
+    """
 
     NOT_SHARED = (
         "looked for {}, which exists here but not on donors. If it needs it, use shared=, "
@@ -55,7 +59,7 @@ class FileEffects:
         self._lasting_error = ""
 
     def accepts(self, effects: Effects, workspace: Workspace) -> bool:
-        """Whether `apply` would get as far as writing."""
+        """Whether a call's effects would pass the checks that `apply` makes before it writes."""
         try:
             differences = {difference for difference, _ in _file_differences(effects, workspace)}
         except ValueError:
@@ -64,10 +68,10 @@ class FileEffects:
         return not (is_refused or self._lasting_error)
 
     def require_exact(self, effects: Effects, workspace: Workspace, subject: str) -> None:
-        """Raises unless `apply` would do just what a local process does."""
+        """Raises LullError unless applying a call's effects would exactly match a local run."""
         for difference, path in _file_differences(effects, workspace):
             text = printable(f"{subject} {_with_safe_advice(difference, path).format(path[:300])}")
-            # The donor may have cached what it found instead, which later calls use unseen.
+            # The donor may have cached a wrong answer, which later calls would use undetected.
             if difference in (_Difference.NOT_SHARED, _Difference.NOT_LISTED):
                 self._lasting_error = text
             raise LullError(text)
@@ -88,9 +92,9 @@ class FileEffects:
                 difference, path.removeprefix(workspace.cwd.replace(os.sep, "/"))
             )
             text = printable(f"{subject} {wording.format(path[:300])}")
-            # Most listings are filtered, so the entry is often of no interest.
+            # Code usually filters a folder listing, so a missing entry is only worth a warning.
             if workspace.rules.is_strict and difference is not _Difference.NOT_LISTED:
-                # The donor may have cached a default instead, which later calls use unseen.
+                # The donor may have cached a default, which later calls would use undetected.
                 if difference is _Difference.NOT_SHARED:
                     self._lasting_error = text
                 raise LullError(text)
@@ -104,14 +108,14 @@ class FileEffects:
     def write(
         self, effects: Effects, workspace: Workspace, begin_append: BeginAppend | None = None
     ) -> None:
-        """For effects that have been checked."""
+        """Writes a call's output files. The caller must have checked `effects` already."""
         # Replacing a file whose current content was read loses nothing.
         self.writer.written -= {real for _, real in _resolved(effects.read, workspace)}
         self.writer.write(effects.written, workspace.outputs, begin_append)
 
 
 def is_outdated(effects: Effects, workspace: Workspace) -> bool:
-    """Whether the call would go differently with the files as they are now."""
+    """Whether a file that the call depended on has changed or appeared since the snapshot."""
     return any(
         difference is _Difference.OUTDATED
         for difference, _ in _file_differences(effects, workspace)
@@ -123,7 +127,10 @@ def real_paths_of(paths: Sequence[str], workspace: Workspace) -> dict[str, str]:
 
 
 def writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, bytes | None, bool]]:
-    """Donors name them, so only those inside their output may be looked at."""
+    """Yields the path, the data and the append flag of each write that a call made.
+
+    Donors choose the paths, so any path that leads outside its output is skipped.
+    """
     for index, below, data, is_appended in effects.written:
         path = os.path.normpath(os.path.join(top := workspace.outputs[index], below))
         if "\0" not in path and is_within(path, top) and is_within(os.path.realpath(path), top):

@@ -1,6 +1,7 @@
-"""Keeps the files of one pool or job in step with its calls, by optimistic concurrency control.
+"""Keeps the files of a pool or job consistent with its calls, by optimistic concurrency control.
 
-A call runs against a snapshot. Its outputs are written only if what it used has not changed since.
+A call runs against a snapshot of the files. In strict mode, its outputs are written only if the
+files that it used have not changed since.
 """
 
 from __future__ import annotations
@@ -29,14 +30,21 @@ class FileSession:
             print(f"lull: {self.workspace.describe()}", file=sys.stderr)
 
     def covers(self, path: pathlib.Path) -> bool:
-        """Such a file does not travel with a call's arguments, where changes would go unnoticed."""
+        """Whether `path` is within `outputs=` or, in strict mode, within `shared=`.
+
+        Such a file is not sent with a call's arguments, because changes to it would then go
+        unnoticed.
+        """
         workspace = self.workspace
         return workspace.would_include(os.path.abspath(path)) or workspace.is_output(
             workspace.resolve(path)
         )
 
     def begin_stage(self) -> None:
-        """Later calls see the files as they are now, and may replace earlier outputs."""
+        """Starts a new stage of calls, which may replace earlier outputs without a warning.
+
+        In strict mode, these calls also get a new snapshot of the files.
+        """
         self._needs_scan = self.is_strict
         self.effects.writer.written.clear()
 
@@ -47,7 +55,10 @@ class FileSession:
         return self.workspace
 
     def detect_conflict(self, effects: Effects, workspace: Workspace) -> bool:
-        """If so, the call should run again, and the next workspace is a new one."""
+        """Whether, in strict mode, a call must run again because files that it used have changed.
+
+        If so, `current_workspace` takes a new snapshot the next time it is called.
+        """
         try:
             has_conflict = self.is_strict and is_outdated(effects, workspace)
         except Exception:
@@ -58,9 +69,9 @@ class FileSession:
         return has_conflict
 
     def recorder_settings(self) -> dict[str, Any] | None:
-        # Output such as an object's address would make the donors of a checked job disagree.
+        # With `redundancy`, printed output such as an object's address would make donors disagree.
         if self.rules.is_checked and not self.rules.needs_layout:
             return None
-        # So would what a call reads, which depends on its interpreter's caches.
+        # So would the list of files that a call reads, which depends on its interpreter's caches.
         reports_reads = self.is_strict and not self.rules.is_checked
         return {**self.workspace.layout, "reports_reads": reports_reads}

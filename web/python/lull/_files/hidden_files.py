@@ -22,7 +22,11 @@ def skips_hidden_files(default: str) -> bool:
 
 
 def screen_hidden_files(folder: str, paths: list[str]) -> list[str]:
-    """Those of a folder's files that may be sent. `paths` are relative to it, with slashes."""
+    """Returns the `paths` that may be sent to donors, and warns about hidden files among them.
+
+    In a terminal, it first asks about files that often hold credentials. `paths` are relative to
+    `folder`, with forward slashes.
+    """
     credentials = [path for path in paths if CREDENTIAL_PATH.search(path)]
     if credentials and not _setting() and _is_interactive():
         found = f"{folder} has files that often hold credentials: {_list_of(credentials)}."
@@ -50,7 +54,7 @@ def _setting() -> str:
 
 
 def _list_of(paths: list[str]) -> str:
-    """A hidden folder stands for all that it holds."""
+    """Formats paths as a short list for a message. A hidden folder stands for its contents."""
     names = list(dict.fromkeys(re.sub(r"((?:^|/)\.[^/]*/).*", r"\1", path) for path in paths))
     shown = [name if name.isprintable() else repr(name) for name in names[:_NAMES_SHOWN_MAX]]
     more = len(names) - len(shown)
@@ -67,7 +71,10 @@ def _is_interactive() -> bool:
 
 @functools.cache
 def _confirm_once(question: str) -> bool:
-    """joblib and Dask list their folders again for each computation."""
+    """Asks a yes-or-no question in the terminal, and remembers the answer.
+
+    joblib and Dask list their folders again for each computation, which would repeat the question.
+    """
     print(f"lull: {question} [y/N] ", end="", file=sys.stderr, flush=True)
     return sys.stdin.readline().strip().lower() in ("y", "yes")
 

@@ -1,4 +1,4 @@
-"""`outputs=` for the items of `lull.map` and `lull map`."""
+"""Implements `outputs=` for `lull.map` and the command `lull map`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class JobOutputs:
         self.session = session
         has_other_names = session.workspace.layout.keys() & {"aliases", "ignores", "links"}
         self.code = f"\n{revision_check(10 if has_other_names else 5)}"
-        """Follows the job's own."""
+        """Source to append to the job's code. It raises on donors whose Lull is too old."""
         self._is_submitter = False
         self._written: set[int] = set()
         self._journal: OutputJournal | None = None
@@ -42,7 +42,7 @@ class JobOutputs:
                 effects = effects._replace(listed=())
             with journal.locked():
                 if index in journal.items:
-                    # It has passed this check before. By now, what it missed may be its own output.
+                    # The item was checked before. A file that it missed may now be its own output.
                     effects = effects._replace(missing=())
                 begin_append = functools.partial(journal.begin_append, index)
                 self.session.effects.apply(effects, workspace, "The code", begin_append)
@@ -53,7 +53,11 @@ class JobOutputs:
         self._written.add(index)
 
     def _check_collection(self, effects: Effects) -> None:
-        """Outputs may have new names, but are matched by position."""
+        """Raises LullError if this process names the job's outputs in the wrong number or order.
+
+        A process that collects another's job may rename the outputs, as they are matched by
+        position.
+        """
         outputs, theirs = self.session.workspace.outputs, list(effects.outputs)
         ours = [os.path.basename(path) for path in outputs]
         if theirs and (

@@ -1,6 +1,7 @@
-"""A write-ahead log of a job's appends, so that another process does not repeat them.
+"""Keeps a write-ahead log of a job's appends, so that another process does not repeat them.
 
-A record counts only if its bytes are in the file, so a crash or a deleted output loses nothing.
+A logged append counts as done only if its bytes are in the output file, so a crash or a deleted
+output loses nothing.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from typing import BinaryIO
 
 from lull._base.errors import warn
 
-# Longer than any job's results are retained.
+# A journal is kept for longer than any job's results are retained.
 _JOURNAL_SECONDS = 92 * 24 * 3600
 
 
@@ -25,7 +26,7 @@ class OutputJournal:
     def __init__(self, file: pathlib.Path) -> None:
         self._file = file
         self.items: set[int | str] = set()
-        """Those that have a record."""
+        """The items that have at least one record in the journal."""
         # For each file, where each write of an item starts, in ascending order.
         self._offsets: dict[str, dict[tuple[int | str, int], int]] = {}
         self._bytes_read = 0
@@ -42,7 +43,7 @@ class OutputJournal:
 
     @contextlib.contextmanager
     def locked(self) -> Iterator[None]:
-        """Keeps other collectors of the job waiting, and catches up with their records."""
+        """Locks the journal against other processes that collect the job, and reads new records."""
         with contextlib.ExitStack() as stack:
             # If the journal cannot be written, `record` says so.
             with contextlib.suppress(OSError):
@@ -53,13 +54,19 @@ class OutputJournal:
             yield
 
     def read(self) -> dict[str, dict[tuple[int | str, int], int]]:
-        """Returns where each write of an item starts, by file. It changes nothing."""
+        """Reads the journal without changing it, and returns the offset of each logged append.
+
+        The result is keyed by the file's path, and then by the item and the index of its write.
+        """
         with contextlib.suppress(OSError), self._file.open("rb") as file:
             self._catch_up(file)
         return self._offsets
 
     def begin_append(self, item: int | str, write: int, path: str, data: bytes) -> bytes:
-        """Returns the part of `data` that the file still lacks."""
+        """Logs an append before it is made, and returns the part of `data` still to be written.
+
+        An earlier process may have written some or all of the data already.
+        """
         size = os.path.getsize(path) if os.path.exists(path) else 0
         if (offset := self._offsets.get(path, {}).get((item, write), size)) < size:
             with open(path, "rb") as file:
@@ -89,14 +96,17 @@ class OutputJournal:
         self.items.add(item)
         offsets = self._offsets.setdefault(path, {})
         offsets.pop((item, write), None)
-        # The file ended here, so what was recorded beyond is gone.
+        # The file ended at `offset`, so appends that were logged at or beyond it are gone.
         while offsets and next(reversed(offsets.values())) >= offset:
             offsets.popitem()
         offsets[item, write] = offset
 
 
 def _lock(file: BinaryIO) -> None:
-    """Until the file is closed. Without locks, as on some mounts, the journal is still read."""
+    """Takes an exclusive lock on `file`, which lasts until the file is closed.
+
+    Failure is ignored, so that the journal can still be read on mounts that do not support locks.
+    """
     with contextlib.suppress(OSError):
         if sys.platform == "win32":
             import msvcrt

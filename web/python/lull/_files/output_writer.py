@@ -1,4 +1,4 @@
-"""Writes the files that calls return. Donors choose their names, so nothing in them is trusted."""
+"""Writes the files that calls return. Donors choose the file names, so no name is trusted."""
 
 from __future__ import annotations
 
@@ -20,19 +20,22 @@ _FILES_PER_CALL_MAX = 100_000
 _WARNINGS_PER_CALL_MAX = 5
 _PATH_BYTES_MAX = 1024
 _SPECIAL_CHARACTER = re.compile(r"[\\\x00-\x1f\x7f-\x9f]")
-# Drives, streams, wildcards, devices, and aliases of other names.
+# On Windows, these are drives, streams, wildcards, devices or aliases of other names.
 _SPECIAL_ON_WINDOWS = re.compile(
     r'[:<>"|?*]|~\d|[. ]$|^(con\w*\$|con|prn|aux|nul|(com|lpt)[\d\xb9\xb2\xb3]) *(\.|$)', re.I
 )
 _PYTHON_CODE = (".py", ".pyc", ".pyd", ".pyw", ".pth", ".so", ".ipynb")
-# A shell runs a script without "#!" too.
+# The empty suffix is included because a shell also runs scripts that lack "#!".
 _PROGRAM_SUFFIXES = ("", ".bash", ".bat", ".cmd", ".com", ".command", ".exe", ".ps1", ".sh", ".zsh")
-# Scripts, ELF, and Mach-O for one processor or several.
+# The first bytes of scripts, ELF binaries, and single-architecture and universal Mach-O binaries.
 _PROGRAM_MAGIC = (b"#!", b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
 _EXECUTABLE = 0o111
 
 BeginAppend = Callable[[int, str, bytes], bytes]
-"""Takes the position, path and data of a write, and returns what is left to append."""
+"""A callback that runs before each append, and returns the bytes that still need to be written.
+
+It takes the index of the write within its call, the path and the data.
+"""
 
 
 class OutputWriter:
@@ -43,7 +46,10 @@ class OutputWriter:
     def write(
         self, files: Sequence[Any], outputs: list[str], begin_append: BeginAppend | None = None
     ) -> None:
-        """Writes nothing if any name is refused. `outputs` are absolute, and contain no links."""
+        """Writes a call's files into `outputs`, or writes nothing if any name is refused.
+
+        `outputs` must be absolute paths that contain no links.
+        """
         checked, quarantined = self.plan(files, outputs)
         for at, (path, data, is_appended) in enumerate(checked):
             try:
@@ -53,7 +59,8 @@ class OutputWriter:
             except OSError as error:
                 raise LullError(f"{path} cannot be written: {error.strerror}.", "storage") from None
         for below, path in quarantined[:_WARNINGS_PER_CALL_MAX]:
-            # Not through `warnings`: if that is silenced, an older file would pass for this one.
+            # This bypasses `warnings`. If it were silenced, the user could mistake an older file
+            # with the original name for this output.
             notify(
                 f"warning: {below[:200]!r} could be run or loaded here, so it is saved as "
                 f"{path}. To allow it, name it in the outputs."
@@ -62,14 +69,19 @@ class OutputWriter:
     def plan(
         self, files: Sequence[Any], outputs: list[str]
     ) -> tuple[list[tuple[str, Any, bool]], list[tuple[str, str]]]:
-        """The writes, and the names that they replace by a quarantined path."""
+        """Checks a call's files without writing them, and returns the writes and the renamed files.
+
+        A write is `(path, data, is_appended)`. A file that could be run or loaded here is renamed,
+        and is listed as `(original name, path in quarantine)`.
+        """
         if len(files) > _FILES_PER_CALL_MAX:
             raise LullError(f"A call may write {_FILES_PER_CALL_MAX} files.", "too-large")
         checked, quarantined = [], []
         for index, below, data, is_appended in files:
             output, data = outputs[index], data and require_type(data, bytes)
             path = _checked_path(output, below)
-            # A file or folder that is named beside "." is exempt, whichever the donor refers to.
+            # Outputs may be nested, as in [".", "run.py"]. The innermost one is exempt from
+            # quarantine, whichever of them the donor refers to.
             nearest = max((top for top in outputs if is_within(path, top)), key=len)
             names = [name for name in path[len(nearest) :].split(os.sep) if name]
             if (
@@ -141,7 +153,10 @@ def _file_fault(path: str) -> str:
 
 
 def _is_program(path: str) -> bool:
-    """The mode does not tell, because some mounts make every file executable."""
+    """Whether a file looks like a program, judging by its suffix and its first bytes.
+
+    The execute bit alone is not enough, because some mounts set it on every file.
+    """
     if os.path.splitext(path)[1].casefold() in _PROGRAM_SUFFIXES or not os.access(path, os.R_OK):
         return True
     with open(path, "rb") as file:
@@ -149,7 +164,10 @@ def _is_program(path: str) -> bool:
 
 
 def _copy_mode(source: str, target: str) -> None:
-    """Except that a donor's bytes are not executable. Some mounts have no modes to change."""
+    """Copies the permissions of `source` to `target`, without the execute bits.
+
+    Data from a donor must not be executable. Errors are ignored, as some mounts have no modes.
+    """
     with contextlib.suppress(OSError):
         os.chmod(target, stat.S_IMODE(os.stat(source).st_mode) & ~_EXECUTABLE)
 
@@ -167,7 +185,10 @@ def _append_whole(path: str, data: bytes) -> None:
 
 
 def remove_partial_files(before: float, folder: str) -> None:
-    """Those that were about to be renamed when an earlier run was killed."""
+    """Deletes Lull's temporary files in `folder` that were last modified before the time `before`.
+
+    A run leaves one behind if it is killed between writing an output and renaming it.
+    """
     with contextlib.suppress(OSError):
         for file in pathlib.Path(folder).glob(".lull-" + "[0-9a-f]" * 16):
             if file.lstat().st_mtime < before:

@@ -1,6 +1,7 @@
-"""Decides which outputs could be started or loaded, and so are saved under a harmless name.
+"""Decides which output files could be run or loaded, and so must be saved under a harmless name.
 
-web/terminal/output/quarantine.ts has the same rule. Both pass output-cases.json.
+web/terminal/output/quarantine.ts implements the same rule. Both are tested against
+output-cases.json.
 """
 
 from __future__ import annotations
@@ -29,13 +30,14 @@ _CODE_FILE = re.compile(
     r"|apt-get|lull|node|np[mx]|pip|python3?|wasm-opt"
 )
 _SCRIPT_SUFFIXES = (".js", ".cjs", ".mjs", ".jsx", ".ts", ".cts", ".mts", ".tsx")
-# What Node, npm and build tools find by convention, and what Windows takes for a command.
+# Matches files that Node, npm and build tools find by convention, or that Windows runs as commands.
 _ENTRY_POINT = re.compile(
     r"(^|/)(index|main|server|lull|node|np[mx]|pip|py|python3?|git|wasm-opt)\.\w+$"
     r"|(^|[/._-])(conf|config|spec|tests?)[/._-]"
 )
 _ENVIRONMENT_FOLDERS = ("bin", "condabin", "etc", "lib", "lib64", "library", "scripts", "share")
-# The file that marks each kind, and the folders to protect if the output is the installation.
+# Maps the file that marks each kind of installation to the subfolders that are protected if the
+# output is the installation itself.
 _INSTALLATIONS = {
     "pyvenv.cfg": _ENVIRONMENT_FOLDERS,
     "conda-meta/history": _ENVIRONMENT_FOLDERS,
@@ -59,7 +61,10 @@ class Quarantine:
         self._created: set[str] = set()
 
     def applies(self, output: str, names: list[str], data: bytes | None, is_appended: bool) -> bool:
-        """To the path `names` below `output`, which the user has named and so is exempt."""
+        """Whether the path with the components `names` below `output` must be quarantined.
+
+        `output` itself is exempt, because the user has named it.
+        """
         folder = output
         for name in names:
             if self._is_software(folder, name, is_output=folder == output):
@@ -79,7 +84,10 @@ class Quarantine:
         return False
 
     def _is_inert_script(self, path: str, content: bytes | None) -> bool:
-        """Whether it is JavaScript that changes nothing which an existing import resolves to."""
+        """Whether `path` is a JavaScript or TypeScript file that no existing import would notice.
+
+        This holds if its content is unchanged, or if it neither replaces nor shadows a user's file.
+        """
         stem, suffix = os.path.splitext(path)
         if suffix not in _SCRIPT_SUFFIXES:
             return False
@@ -92,7 +100,7 @@ class Quarantine:
         path, folded = os.path.join(folder, name), _folded_name(name)
         if _SOFTWARE_FOLDER.fullmatch(folded) or _folded_path(path) in self._protected:
             return True
-        # A short name such as NODE_M~1, which Windows drives accept under Linux too.
+        # This detects a short name such as NODE_M~1, which Windows drives accept under Linux too.
         if "~" in name and os.path.exists(path) and name not in os.listdir(folder):
             return True
         return any(
@@ -106,13 +114,16 @@ class Quarantine:
 
 
 def quarantined_path(path: str) -> str:
-    """Both are relative to the output."""
+    """Returns the harmless path under which a quarantined file is saved.
+
+    Both `path` and the result are relative to the output folder.
+    """
     label = re.sub(r"[^A-Za-z0-9.-]+", "_", path)[-100:]
     return f"lull-quarantine/{hashlib.sha256(os.fsencode(path)).hexdigest()[:12]}-{label}.txt"
 
 
 def _folded_name(name: str) -> str:
-    """Equal for spellings that some file system takes for one name."""
+    """Normalizes a file name, so that spellings which some file system treats as one are equal."""
     visible = "".join(char for char in name if unicodedata.category(char) != "Cf")
     return unicodedata.normalize("NFC", visible).upper().lower().rstrip(". ")
 

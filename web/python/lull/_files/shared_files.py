@@ -1,4 +1,4 @@
-"""Names the files that a job shares, by the same rule as web/client/node/shared-files.ts."""
+"""Lists and names the files that a job shares, as web/client/node/shared-files.ts does."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _SHARED_FILES_MAX = 100_000
 def expand_folders(
     shared: dict[str, Any], hidden_default: str = "send", kept_links: Container[str] = ()
 ) -> dict[str, Any]:
-    """Replaces each folder with the files below it."""
+    """Returns a copy of `shared` in which each folder is replaced by the files below it."""
     files: dict[str, Any] = {}
     for name, source in shared.items():
         if isinstance(source, bytes) or not os.path.isdir(source):

@@ -1,4 +1,4 @@
-"""The part of the user's files that donors see, as it was at one moment."""
+"""Takes snapshots of the user's files and folders that donors can see."""
 
 from __future__ import annotations
 
@@ -27,7 +27,8 @@ class Workspace:
             raise LullError(
                 f"{JOURNAL_FOLDER} holds the results of resume=, and cannot be an output."
             )
-        # Files that have other names on donors are known only by those.
+        # The shared paths that donors have at the same place. Renamed files are not included,
+        # because donors know them only by their new names.
         self._places: dict[str, Any] = {
             name: path
             for name, path in self._roots.items()
@@ -40,7 +41,10 @@ class Workspace:
         self._scan()
 
     def rescanned(self) -> Workspace:
-        """Keeps the working folder, as a local worker does."""
+        """Returns a new snapshot of the same paths.
+
+        It keeps the original working folder even after `os.chdir`, as a local worker process does.
+        """
         later = copy.copy(self)
         later._scan()
         return later
@@ -48,22 +52,22 @@ class Workspace:
     def _scan(self) -> None:
         self.files: dict[str, Any] = {}
         self.versions: dict[str, tuple[int, ...]] = {}
-        """By the real path of each shared file."""
+        """The size, modification time and inode of each shared file, by its real path."""
         self.real_paths: dict[str, str] = {}
-        """By name."""
+        """The real path of each shared file, by the name under which it is sent."""
         self.names_in_outputs: set[str] = set()
-        """Of the files that donors find in an output, and not under another path."""
+        """The names of the shared files that donors find inside an output, not at another path."""
         tops = (*self._places.values(), *self._unresolved_outputs)
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
         self._real_roots = roots = [self.resolve(top) for top in self._places.values()]
         self._named_links = links_along(tops, self.cwd) if self.rules.mirrors else {}
         self.links = {**self._named_links, **self._nearby_links()} if self.rules.mirrors else {}
-        """Those that donors have too, with their real targets."""
+        """The symbolic links that are recreated on donors, mapped to their real targets."""
         for name, source in self._roots.items():
             self._add(name, source)
         named = (self.cwd, *tops, *roots, *self.outputs)
         self.drives = {drive_of(str(path)) for path in named} - {""}
-        """Those that the user has named, including network shares."""
+        """The Windows drives and network shares of the working folder and the user's paths."""
         self.folders = {self.resolve(folder) for folder in self._folders}
         # A hidden folder is on donors only if a file below it is.
         for folder in {os.path.dirname(path) for path in self.versions}:
@@ -71,7 +75,7 @@ class Workspace:
                 self.folders.add(folder)
                 folder = os.path.dirname(folder)
         self.layout = self._layout() if self.rules.needs_layout else {}
-        """The arguments of `lull_worker.record_effects`."""
+        """The keyword arguments for `lull_worker.record_effects` that arrange a donor's files."""
 
     def describe(self) -> str:
         megabytes = sum(size for size, *_ in self.versions.values()) / 2**20
@@ -84,18 +88,24 @@ class Workspace:
         return any(is_within(path, top) for top in self.outputs)
 
     def has_changed(self, path: str) -> bool:
-        """A file that has vanished may as well have done so after the call."""
+        """Whether the shared file at the real path `path` has changed since this snapshot.
+
+        A deleted file counts as unchanged, since it could equally have been deleted after the call.
+        """
         is_known = path in self.versions and os.path.exists(path)
         return is_known and _version_of(path) != self.versions[path]
 
     def would_include(self, path: str) -> bool:
-        """Whether donors would see this existing path after another scan."""
+        """Whether a new snapshot would make the existing `path` visible to donors."""
         roots = self._real_roots if self.rules.is_strict else ()
         tops = [*roots, *(self.outputs if os.path.isdir(path) else ())]
         return _is_visible_in(tops, path) and not os.path.islink(path)
 
     def is_unknown_name(self, path: str) -> bool:
-        """Whether it leads to a shared file or an output here, by a way that donors lack."""
+        """Whether `path` leads to a shared file or an output on this machine, but not on donors.
+
+        For example, it may pass through a symbolic link that donors do not have.
+        """
         real, absolute = self.resolve(path), os.path.join(self.cwd, path)
         if not (real in self.versions or self.would_include(real) or self.is_output(real)):
             return False
@@ -108,7 +118,10 @@ class Workspace:
         )
 
     def _nearby_links(self) -> dict[str, str]:
-        """Those that lead to what donors see anyway. No donor has a say in where this looks."""
+        """Finds links near the user's paths that lead to files or folders that donors see anyway.
+
+        No donor can influence which folders are searched.
+        """
         tops = [*self._real_roots, *self.outputs]
 
         def is_relevant(path: str) -> bool:
@@ -181,7 +194,10 @@ def _as_paths(paths: Any) -> list[Any]:
 
 
 def _shared_roots(shared: Any, mirrors: bool) -> dict[str, Any]:
-    """By the name under which each travels, which is always below the working folder."""
+    """Maps a name to each file or folder in `shared=`, under which it is sent to donors.
+
+    The names are paths below the working folder, even for files that lie outside it.
+    """
     if isinstance(shared, dict) or not mirrors:
         return files_by_name(shared)
     roots = {}
@@ -193,7 +209,11 @@ def _shared_roots(shared: Any, mirrors: bool) -> dict[str, Any]:
 
 
 def _folders_of(top: Any) -> list[str]:
-    """Code expects them to exist, even if they are empty."""
+    """Lists `top` if it is a folder, its non-hidden subfolders, and its nearest existing parent.
+
+    Donors create these folders, because the job's code expects them to exist even if they are
+    empty.
+    """
     parents = [str(p) for p in pathlib.Path(os.path.abspath(top)).parents if p.is_dir()]
     folders = parents[:1]
     for folder, names, _ in os.walk(top):

@@ -1,1 +1,1 @@
-"""The option `resume=`: a later run replays the results that an earlier one saved."""
+"""Implements `resume=`, with which a later run reuses the results that an earlier run saved."""

@@ -1,7 +1,8 @@
-"""The files that a saved result was computed with.
+"""Computes digests of the shared files that a saved result depends on.
 
-Shared files outside the outputs are part of every key. Those inside cannot be, or a run would
-invalidate its own results by writing them. They are inputs of the calls instead.
+Shared files outside the outputs are part of every result's key. Files inside the outputs cannot be,
+or a run would invalidate its own results by writing them. They count as inputs of individual calls
+instead.
 """
 
 from __future__ import annotations
@@ -26,10 +27,11 @@ def _digest_of_version(path: str, _version: object) -> str:
 def shared_digest(source: Any) -> str:
     if isinstance(source, bytes):
         return content_digest(source)
-    # There, ctime is the time of creation, so an edit can leave all of a version unchanged.
+    # On Windows, ctime is the creation time, so `stat` may not reveal an edit.
     if os.name == "nt":
         return content_digest(source)
-    # A pool scans again for each stage. Unlike the modification time, ctime cannot be set back.
+    # Digests are cached, because a pool scans its files again for each stage. The cache key
+    # includes ctime, which, unlike the modification time, cannot be set back.
     found = os.stat(source)
     version = found.st_size, found.st_mtime_ns, found.st_ctime_ns, found.st_ino
     return _digest_of_version(source, version)
@@ -39,11 +41,11 @@ class FileState:
     def __init__(self, workspace: Workspace) -> None:
         self.workspace, self.id = workspace, os.urandom(16).hex()
         self.is_exact = True
-        """It is false once donors may have got other contents."""
+        """Whether the digests describe what donors got. A change during upload makes it false."""
         self.in_outputs: dict[str, str] = {}
-        """The states of what donors see in the outputs, by real path."""
+        """The digest of each shared file in the outputs (or FOLDER_ENTRY), by real path."""
         self.fixed = fixed = dict[str, str]()
-        """The states of all else that they see, by name."""
+        """The digest of each shared file outside the outputs (or FOLDER_ENTRY), by name."""
         for name, source in workspace.files.items():
             if self.is_in_outputs(name):
                 self.in_outputs[workspace.real_paths[name]] = shared_digest(source)
@@ -65,5 +67,5 @@ class FileState:
         self.digest = digest_of(self.ingredients)
 
     def is_in_outputs(self, name: str) -> bool:
-        # The donors of a checked job do not report what their interpreters have cached.
+        # With `redundancy`, donors do not report which files they have read or cached.
         return name in self.workspace.names_in_outputs and not self.workspace.rules.is_checked

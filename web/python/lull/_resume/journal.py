@@ -1,10 +1,11 @@
-"""A key-value store of append-only files, as in Bitcask. Each writer has its own, so none locks.
+"""Implements a key-value store of append-only files, as in Bitcask.
 
-A record is one line: a checksum, a key and typed JSON. A torn or damaged line costs only itself,
-and a donor's bytes cannot pass for another record, because JSON has no line breaks.
+Each writer has its own file, so no file locks are needed. A record is one line: a checksum, a key
+and typed JSON. A torn or damaged line loses only that record, and a donor's bytes cannot forge
+another record, because the JSON contains no line breaks.
 
-The files lie in a hidden folder, which no donor can create among its outputs. Only therefore may
-Lull load the pickles in them, and restore or delete the files that they name.
+The files are in a hidden folder, which no donor can create among its outputs. This is the only
+reason why Lull may load the pickles in them, and restore or delete the files that they name.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ from lull._transport.typed_json import load_typed, to_typed
 
 _MARKER_TEXT = "Lull saves results here for resume=. Delete this folder to start over.\n"
 _PRIVATE_FOLDER = ".private"
-# 0.5.0 kept its files beside this folder, whose existence vouches for them.
+# Lull 0.5.0 kept its journal files beside this folder. They are trusted only if the folder exists.
 _LOCAL_FOLDER = ".local"
 
 
@@ -40,7 +41,10 @@ def _parse_record(line: bytes) -> tuple[str, bytes] | None:
 
 
 class RecordIndex:
-    """Finds the records that some files had when it was created. The last for a key counts."""
+    """An index of the records that the given journal files held when the index was created.
+
+    If several records have the same key, the last one wins.
+    """
 
     def __init__(self, files: list[pathlib.Path]) -> None:
         self._places: dict[str, tuple[pathlib.Path, int]] = {}
@@ -54,12 +58,12 @@ class RecordIndex:
         return key in self._places
 
     def position(self, key: str) -> tuple[str, int]:
-        """Sorts records by their age."""
+        """Returns the file name and offset of a record, which sort records from old to new."""
         path, offset = self._places[key]
         return path.name, offset
 
     def get(self, key: str) -> Any:
-        """Returns None if the record is absent or cannot be read."""
+        """Returns the value stored under `key`, or None if it is absent or cannot be read."""
         with contextlib.suppress(KeyError, OSError, ValueError):
             path, offset = self._places[key]
             with path.open("rb") as file:
@@ -70,7 +74,10 @@ class RecordIndex:
         return None
 
     def _index(self, path: pathlib.Path) -> int:
-        """Counts the damaged lines. An incomplete last one is normal after a crash."""
+        """Adds a file's records to the index, and returns the number of damaged lines.
+
+        An incomplete last line does not count, because it is normal after a crash.
+        """
         offset = damaged = 0
         with path.open("rb") as file:
             for line in file:
@@ -107,13 +114,17 @@ class Journal(RecordIndex):
         return self._marker.exists()
 
     def intern(self, prefix: str, value: Any) -> str:
-        """Stores a value once, and returns its key."""
+        """Stores `value` once, under a key made of `prefix` and its digest, and returns the key."""
         if (key := prefix + digest_of(value)) not in self:
             self.put(key, value)
         return key
 
     def put(self, key: str, value: Any) -> bool:
-        """Whether it was written. The run goes on without, as its results are still of use."""
+        """Appends a record, and returns whether it was written.
+
+        A failed write does not raise, because the run's results are useful even if they are not
+        saved.
+        """
         # A key may have a part that was copied from an untrusted record.
         if key.split() != [key]:
             return False

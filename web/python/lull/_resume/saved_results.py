@@ -1,4 +1,4 @@
-"""The saved results of one pool or map: their folder, the numbers of its calls, and their keys."""
+"""Connects one pool or map to its `resume=` folder, numbering its calls and deriving their keys."""
 
 from __future__ import annotations
 
@@ -30,15 +30,16 @@ _opening_folder = threading.Lock()
 
 
 class Setting(NamedTuple):
-    """A context is a digest of the code, variables, packages and options of a call.
+    """The contexts under which a call's result is saved and looked up.
 
-    Donors have other packages and files than local processes, so a call has a context for each.
+    A context is a digest of a call's code, variables, packages and options. Donors and local
+    processes have different packages and files, so a call has a context for each.
     """
 
     contexts: tuple[str, ...]
-    """New results go under the first, and saved ones are looked for under all."""
+    """The contexts to search for a saved result. New results are saved under the first."""
     ingredients: dict[str, str]
-    """The digests that make up the first, by names for the user."""
+    """The digests that make up the first context, keyed by a description for the user."""
 
 
 class SavedResults:
@@ -73,7 +74,7 @@ class SavedResults:
         return self.session.files.current_workspace()
 
     def environments(self) -> tuple[Mapping[str, str], ...]:
-        """Returns the script's environment variables as they were at first, and as they are now."""
+        """Returns the environment variables as they were when this object was created, and now."""
         if not self.session.options.is_local:
             return self._first_environment, os.environ
         if (now := dict(os.environ)) != self._last_environment:
@@ -87,7 +88,10 @@ class SavedResults:
         return call
 
     def rewind(self, calls: list[CallIdentity] | None = None) -> None:
-        """After Ctrl-C or an error, the same calls continue the run instead of adding to it."""
+        """Marks `calls` (by default, all) as interrupted, after Ctrl-C or an error.
+
+        If the same calls are made again, they continue the run instead of counting as new calls.
+        """
         with self.folder.lock:
             calls = self._calls if calls is None else calls
             self.folder.history.interrupt(set(calls))
@@ -96,7 +100,10 @@ class SavedResults:
                 run_undo_steps(call.seed_undo)
 
     def setting_of(self, code: CodeVersion, files: FileState | None) -> Setting:
-        """`files` is the snapshot that donors get. A call with `local=True` has none."""
+        """Returns the contexts under which the results of `code` are saved and looked up.
+
+        `files` describes the files that donors get, and is None for a call with `local=True`.
+        """
         shared = files or (self.file_state(self.workspace) if self._has_donors_contexts else None)
         if (key := (code.digest, shared and shared.digest, os.getcwd())) not in self._settings:
             self._settings[key] = (
@@ -105,7 +112,11 @@ class SavedResults:
         return self._settings[key]
 
     def verify(self, workspace: Workspace) -> None:
-        """Checks the files of a strict job after its upload, which has read them again."""
+        """Stops saving a strict job's results if a shared file has changed since the snapshot.
+
+        It is called after the upload, which reads the files again and so may have sent other
+        contents.
+        """
         files, ledger = self.file_state(workspace), self.ledger
         changed = filter(workspace.has_changed, workspace.versions)
         paths = (path for path in changed if not ledger.has_changes(ledger.name_of(path)))
@@ -149,12 +160,19 @@ class SavedResults:
         return Setting(contexts, {**code.ingredients, **common})
 
     def _donors_key(self, code: CodeVersion, files: FileState) -> str:
-        """Under this key, a run that has no site finds the context that donors had last."""
+        """Returns the journal key that stores the context which donors last had for this code.
+
+        A run that is not connected to a site uses it to find the results that donors computed.
+        """
         packages = self._wheels_digest(()), _local_versions(code.libraries)
         return _DONORS_PREFIX + digest_of(code.digest, files.digest, self._options_digest, packages)
 
     def _rewind_for_other_limits(self) -> None:
-        """If only failed replicates are tried again, they must not get the others' results."""
+        """Lets a pool or map with different `limits` retry this one's calls after a failure.
+
+        It declines if a failed call is identical to a finished one. If only the failed calls were
+        repeated, they would get the results of the finished ones.
+        """
         finished = {call.text for call in self._calls if call.undo and call not in self._failed}
         if any(call.text in finished for call in self._failed.copy()):
             notify("these calls count as new ones, because a failed call equals a finished one.")

@@ -1,6 +1,6 @@
-"""The exact encoding of Python values (docs/internals/protocol.md).
+"""Encodes and decodes Python values without loss (see docs/internals/protocol.md).
 
-A node is a scalar, or one of these lists:
+An encoded value is a tree, in which each node is a scalar or one of these lists:
 
 [0, ...], [1, ...], [2, key, value, ...]  list, tuple, dict; likewise "set" and "frozenset"
 ["shared", n, node], ["alias", n]         the first and each later occurrence of a mutable object

@@ -1,4 +1,7 @@
-"""Limits what a value may cost beyond its encoding: padding, copies of aliases, and hashing."""
+"""Limits the memory and time that decoding an untrusted value may take.
+
+A small encoding can be costly through array padding, copies of aliased objects, and hashing.
+"""
 
 from __future__ import annotations
 
@@ -18,17 +21,27 @@ _cpu_seconds = getattr(time, "thread_time", time.process_time)
 
 
 def expansion_max(encoded_bytes: int) -> int:
-    """The first term admits any array of up to 1 GiB that is as wide as its longest string."""
+    """Returns how many bytes a value of this encoded size may allocate or read when decoded.
+
+    The first term allows any string array of up to 1 GiB whose dtype is as wide as its longest
+    string.
+    """
     return min(2**24 + 2**15 * encoded_bytes, 2**31 + 64 * encoded_bytes)
 
 
 def cpu_seconds_max(encoded_bytes: int) -> float:
-    """Many times what honest values need. Keys that collide take quadratic time."""
+    """Returns the CPU time that hashing the keys of a value of this encoded size may take.
+
+    This is many times what honest values need, but keys whose hashes collide take quadratic time.
+    """
     return 30 + encoded_bytes / 50_000
 
 
 class Budget:
-    """In bytes that are allocated or read, and in processor time from the first check on."""
+    """The allowance for decoding one value. Exceeding it raises ValueError.
+
+    `limit` counts bytes allocated or read, and `seconds` counts CPU time from the first time check.
+    """
 
     def __init__(self, limit: float, seconds: float = math.inf) -> None:
         self._left, self._seconds = limit, seconds
@@ -45,20 +58,26 @@ class Budget:
             raise ValueError("it expands to far more than its encoded size")
 
     def key(self, value: Any) -> Any:
-        """Pays for hashing and comparing it: forty aliased pairs hold 2**40 elements."""
+        """Charges the cost of hashing and comparing `value` as a key, and returns `value`.
+
+        Aliases can make that cost huge: forty nested pairs can hold 2**40 elements.
+        """
         self._key_count += 1
         if self._key_count % _KEYS_PER_TIME_CHECK == 0:
             self._check_time()
         if type(value) not in _SIMPLE_KEYS and type(value) is not int:
             self.spend(self._measure(value)[0])
-            # To compare its scalar with a range, NumPy makes an array of that.
+            # To compare a NumPy scalar with a range, NumPy converts the range to an array.
             if self._has_numpy_key:
                 self.spend(self._range_bytes)
                 self._range_bytes = 0
         return value
 
     def labels(self, index: Any) -> None:
-        """pandas hashes an index once, however many values share it."""
+        """Charges the cost of hashing the labels of a pandas index.
+
+        Each index is charged once, because pandas hashes it once however many values share it.
+        """
         if id(index) not in self._label_sets:
             self._label_sets[id(index)] = index
             self.spend(8 * len(index))
@@ -69,12 +88,18 @@ class Budget:
                 self._hash_samples(index)
 
     def invalidate(self, instance: Any) -> None:
-        """In a cycle, an instance can be a key before it has all its attributes."""
+        """Discards the cached costs of keys if `instance`, which has just changed, is among them.
+
+        In a reference cycle, an instance can be used as a key before it has all its attributes.
+        """
         if id(instance) in self._keys:
             self._keys.clear()
 
     def _hash_samples(self, index: Any) -> None:
-        """pandas cannot be interrupted, so growing samples show what the whole would cost."""
+        """Hashes ever larger samples of a pandas index, and raises if that takes too long.
+
+        pandas cannot be interrupted, so the samples must show in advance what the whole would cost.
+        """
         import numpy as np
 
         size = _LABEL_SAMPLE_MIN
@@ -121,7 +146,10 @@ class Budget:
 
 
 def _hashed_parts(value: Any) -> Iterable[Any]:
-    """Empty for a class with a handwritten `__hash__`, whose cost is its author's choice."""
+    """Returns the parts of `value` that hashing it would hash in turn.
+
+    There are none for a class with a handwritten `__hash__`, whose cost is up to its author.
+    """
     cls: Any = type(value)
     if cls.__hash__ is tuple.__hash__:
         return tuple.__iter__(value)

@@ -1,8 +1,9 @@
-"""Named classes of SciPy and scikit-learn whose instances are only data, as results.
+"""Encodes and rebuilds results whose class is on a list of data-only SciPy and scikit-learn types.
 
-A class may be named here if its methods pass none of its attributes to compiled code that trusts
-them, or if this module checks those. `OneHotEncoder`, for example, builds a sparse matrix from its
-own, and `SVC` and `BallTree` have stored indexes. Validation keeps the job's code out of them.
+A class may be listed only if its methods pass no attribute to compiled code that trusts it, or if
+this module checks those attributes. For example, `OneHotEncoder` builds a sparse matrix from its
+attributes, and `SVC` and `BallTree` store indexes, so they are not listed. Validation keeps the
+job's functions and classes out of the attributes.
 """
 
 from __future__ import annotations
@@ -35,7 +36,7 @@ _SCIPY_RECORDS = _modules_by_class(
         "stats._odds_ratio": "OddsRatioResult",
     },
 )
-# Before raising it, read what the methods of these classes do with their attributes.
+# Before raising this version, review what the estimators below do with their attributes.
 _SKLEARN_RELEASE = "1.8"
 _ESTIMATORS = _modules_by_class(
     "sklearn",
@@ -137,12 +138,18 @@ def _build_estimator(name: str, release: str, attributes: dict[str, Any], nodes:
 
 
 def _feature_count(attributes: dict[str, Any]) -> Any:
-    """An estimator compares its input with this, and then trusts it."""
+    """Returns an estimator's `n_features_in_`, which must be a plain int.
+
+    The estimator checks the width of its input against this number, and from then on trusts it.
+    """
     return require_type(attributes["n_features_in_"], int)
 
 
 def _build_tree(columns: dict[str, Any], feature_count: int) -> Any:
-    """Compiled code follows the children, reads the features, and allocates by the depth."""
+    """Builds a scikit-learn `Tree` from the arrays of its nodes, after validating them.
+
+    Compiled code trusts the child and feature indexes, and allocates memory by the tree's depth.
+    """
     numpy, compiled = sys.modules["numpy"], importlib.import_module("sklearn.tree._tree")
     values, classes = columns["values"], columns["n_classes"]
     nodes = numpy.zeros(len(values), compiled.NODE_DTYPE)
@@ -172,7 +179,7 @@ def _build_tree(columns: dict[str, Any], feature_count: int) -> Any:
 def _charge_estimator(budget: Budget, _name: str, _release: str, _: Any, nodes: Any) -> None:
     if nodes is not None:
         charge_arrays(budget, *nodes.values())
-        # The records, and their copies.
+        # This covers the tree's node records and their copies.
         budget.spend(256 * len(nodes["values"]))
 
 

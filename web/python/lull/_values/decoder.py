@@ -1,6 +1,6 @@
-"""Decodes values that may come from strangers: validates the whole tree, and then builds it.
+"""Decodes untrusted values: it validates the whole encoded tree, and only then builds objects.
 
-Validation admits the job's functions and classes only in parts that builders do not use.
+Validation allows the job's functions and classes only where building will not call them.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ from lull._values.validation import validate_tree
 register_library_results()
 register_function_objects()
 register_data_objects()
-# `Decoder.build` makes these, because they depend on the job.
+# These tags have no registered builder. `Decoder.build` handles them, as they depend on the job.
 add_signature("reference", int, str)
 add_signature(
     "class", (int, NoneType), (str, NoneType), STR_SUBCLASS, str, Elements(TUPLE, STR_SUBCLASS)
@@ -77,7 +77,7 @@ class _MissingClass:
 
 
 class Decoder:
-    """`objects` are those that were sent with the job, by number."""
+    """Decodes the values of one job. `objects` holds the objects sent with it, by number."""
 
     def __init__(
         self, objects: Mapping[int, Any], trusts_donors: Callable[[], bool] | None = None
@@ -85,7 +85,10 @@ class Decoder:
         self._objects, self._trusts_donors = objects, trusts_donors
 
     def decode(self, data: bytes) -> Any:
-        """Raises ImportError if a library is missing, and ValueError if the data is malformed."""
+        """Returns the value that `data` encodes.
+
+        It raises ImportError if a library is missing, and ValueError if the data is malformed.
+        """
         try:
             tree = unpack(data)
             if type(tree) is not list:
@@ -97,7 +100,11 @@ class Decoder:
             raise ValueError(f"The value cannot be decoded: {error!r:.200}") from None
 
     def unwrap(self, value: Any) -> Any:
-        """A value in the gateway's form `encoded`."""
+        """Decodes a value that the gateway has returned in the form `encoded`.
+
+        Encoded Python values and table rows arrive as tagged dicts. Anything else is returned as
+        is.
+        """
         if isinstance(value, dict) and _TABLE_ROW in value:
             return {name: float(v) if is_float else v for name, v, is_float in value[_TABLE_ROW]}
         is_encoded = isinstance(value, dict) and ENCODED_VALUE in value
@@ -141,7 +148,11 @@ class Decoder:
         return _MissingClass(qualname, kind, fields)
 
     def _method(self, function: Any, receiver: Any) -> types.MethodType:
-        """Any function bound to any data would be a call that waits for `result.anything()`."""
+        """Binds one of the job's functions to `receiver`, if it is plausibly a method.
+
+        Without the check, a donor could bind any function to any data, and the user would run it by
+        calling `result.anything()`.
+        """
         code = require_type(function, types.FunctionType).__code__
         if code.co_varnames[:1] not in (("self",), ("cls",)):
             owner = receiver if issubclass(type(receiver), type) else type(receiver)
@@ -152,7 +163,7 @@ class Decoder:
 
 
 class _Assembly:
-    """Builds the objects of one admitted tree."""
+    """Builds the objects of one encoded tree that has passed validation."""
 
     def __init__(self, decoder: Decoder, budget: Budget) -> None:
         self._decoder, self._budget = decoder, budget
@@ -161,13 +172,16 @@ class _Assembly:
 
     def run(self, tree: list[Any]) -> Any:
         value = self._value(tree)
-        # Only now are these complete, so that they can be checked.
+        # The aliased `__dict__`s can be checked only now that they are complete.
         for instance, attributes in self._aliased_dicts:
             object.__setattr__(instance, "__dict__", without_hooks(attributes))
         return value
 
     def _value(self, node: list[Any]) -> Any:
-        """Containers are shared before they are filled, so that cycles resolve."""
+        """Builds the object for one node of the tree.
+
+        A container is registered for aliases before it is filled, so that reference cycles resolve.
+        """
         number = None
         if node[0] == "shared":
             _, number, node = node

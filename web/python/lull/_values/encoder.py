@@ -38,7 +38,10 @@ def reduce_library_value(value: Any) -> Reduced | None:
 
 
 class Encoder:
-    """`references` maps the id of each object that was sent with the job to its number."""
+    """Encodes Python values as bytes that `Decoder` can read.
+
+    `references` maps the `id` of each object that was sent with the job to its number.
+    """
 
     def __init__(self, references: Mapping[int, int]) -> None:
         self._references = references
@@ -69,7 +72,7 @@ class Encoder:
         return attributes_of(value)
 
     def reduce(self, value: Any) -> Reduced | None:
-        """None if the value is to be encoded by its attributes."""
+        """Returns the tag and parts that encode `value`, or None to encode it by its attributes."""
         if reduced := reduce_library_value(value):
             return reduced
         if isinstance(value, type) and (kind := class_kind(value)):
@@ -169,6 +172,6 @@ def _is_helper(name: str, value: Any) -> bool:
 
 
 def label_of(value: Any) -> str:
-    """What pages show for an object that only Python can use."""
+    """Returns the label, such as `<function f>`, that web pages show for a Python-only object."""
     has_name = has_type(value, (type, types.FunctionType, types.BuiltinFunctionType))
     return f"<{type(value).__name__}{f' {value.__name__}' if has_name else ''}>"

@@ -1,6 +1,7 @@
-"""Instances of classes, as attributes plus the content of a built-in base.
+"""Encodes and rebuilds class instances as their attributes plus the content of a built-in base.
 
-Rebuilding one never imports a module, and never calls `__init__`, `__setstate__` or `__reduce__`.
+Rebuilding an instance never imports a module, and never calls its class's own `__init__`,
+`__setstate__` or `__reduce__`.
 """
 
 from __future__ import annotations
@@ -23,7 +24,8 @@ from lull._base.modules import is_own_module
 from lull._values.registry import require_subclass, require_type
 from lull._values.shapes import NoneType
 
-# Each base with a way to copy its content that ignores overrides. Subclasses come first.
+# Maps each built-in base to a function that copies its content, ignoring overridden methods.
+# Subclasses come before their bases.
 _CONTENT: dict[Any, Callable[[Any], Any]] = {
     collections.defaultdict: lambda v: collections.defaultdict(v.default_factory, dict.items(v)),
     collections.OrderedDict: lambda v: collections.OrderedDict(collections.OrderedDict.items(v)),
@@ -61,17 +63,18 @@ _RECORD_CLASSES = {
     ],
     "sklearn": ["Bunch"],
 }
-# Looked up on the instance when NumPy compares it with a scalar. The interface is a raw pointer.
+# NumPy looks these up on an instance when comparing it with a scalar. `__array_interface__` holds a
+# raw pointer.
 _INSTANCE_HOOKS = frozenset(
     ("__array__", "__array_interface__", "__array_prepare__", "__array_wrap__")
 )
 _ENUM_SCALARS = (NoneType, bool, int, float, str, bytes)
-# These iterate over their second argument.
+# The constructors of these exceptions iterate over their second argument.
 _ITERATING_ERRORS = (SyntaxError, getattr(builtins, "BaseExceptionGroup", SyntaxError))
 
 
 def has_type(value: Any, kinds: Any) -> bool:
-    """Unlike `isinstance`, this never asks the value for `__class__`, which may run its code."""
+    """Works like `isinstance`, but never reads `value.__class__`, which could run its code."""
     return issubclass(type(value), kinds)
 
 
@@ -82,7 +85,10 @@ def _base_of(cls: type) -> Any:
 
 @functools.lru_cache(256)
 def class_kind(cls: type) -> str | None:
-    """None if instances may have state that attributes do not show."""
+    """Returns the category, such as "enum" or "dataclass", by which instances are encoded.
+
+    It returns None if they may have state that their attributes do not show.
+    """
     builtin_base = _base_of(cls)
     if issubclass(cls, enum.Enum):
         return "enum"
@@ -127,7 +133,7 @@ def content_of(value: Any) -> Any:
 
 
 def sequence_of(value: Any) -> Any:
-    """A plain copy of a list or tuple, which ignores the overrides of its class."""
+    """Returns a plain copy of a list or tuple, ignoring any methods that its class overrides."""
     return _CONTENT[list if issubclass(type(value), list) else tuple](value)
 
 
@@ -149,13 +155,20 @@ def attributes_of(value: Any) -> dict[str, Any]:
 
 
 def defines_hook(cls: type, names: Iterable[str]) -> bool:
-    """The pickling hooks of a frozen dataclass do not count, as they only copy its fields."""
+    """Whether `cls` itself defines any of the methods `names`.
+
+    The pickling methods generated for a frozen dataclass do not count, as they only copy its
+    fields.
+    """
     hooks = (vars(cls)[name] for name in names if name in vars(cls))
     return any(getattr(hook, "__module__", None) != "dataclasses" for hook in hooks)
 
 
 def aliased_dict(value: Any) -> Any:
-    """Its `__dict__`, if that is also the object itself, or an attribute of it or of its class."""
+    """Returns `value.__dict__` if that dict is also reachable in another way, or else None.
+
+    It may be the object itself, or an attribute of the object or of its class.
+    """
     own = _instance_dict(value)
     if own is None or own is value:
         return own
@@ -186,7 +199,11 @@ def without_hooks(attributes: dict[Any, Any]) -> dict[Any, Any]:
 
 
 def _enum_member(cls: Any, value: Any) -> Any:
-    """Flags and open enums make members in `_missing_`, which therefore gets only scalars."""
+    """Returns the member of the enum `cls` that has the untrusted `value`.
+
+    Flags and open enums create members in `_missing_`, so only scalars, or tuples of them, may
+    reach that method.
+    """
     if all(type(part) in _ENUM_SCALARS for part in (value if type(value) is tuple else [value])):
         return enum.Enum.__new__(cls, value)
     for member in cls.__members__.values():
@@ -205,7 +222,11 @@ def _new_exception(cls: Any, arguments: tuple[Any, ...]) -> Any:
 
 
 def _inert_arguments(base: type, arguments: tuple[Any, ...]) -> tuple[Any, ...]:
-    """Most built-in exceptions only store their arguments."""
+    """Returns arguments with which the built-in exception `base` runs none of the job's code.
+
+    Most built-in exceptions only store their arguments, but a few iterate over or convert them.
+    Such an argument is replaced by a plain copy, or refused with ValueError.
+    """
     if issubclass(base, _ITERATING_ERRORS) and len(arguments) == 2:
         message, details = arguments
         if type(details) not in (list, tuple, str, collections.deque):
@@ -217,7 +238,10 @@ def _inert_arguments(base: type, arguments: tuple[Any, ...]) -> tuple[Any, ...]:
 
 
 def _is_builtin(cls: type) -> bool:
-    """Not by `__module__`, which the donor chooses for a class that is missing here."""
+    """Whether `cls` is one of the classes in `builtins`.
+
+    `__module__` cannot be trusted, since the donor chooses it for a class that is missing here.
+    """
     return vars(builtins).get(cls.__name__) is cls
 
 
@@ -227,7 +251,10 @@ def _converts_itself(value: Any) -> bool:
 
 
 def copied_bytes(cls: Any, content: Any) -> int:
-    """What `new_instance` copies, which may be an alias."""
+    """Returns how many bytes `new_instance` copies from `content`.
+
+    The content may be an alias, whose encoded size says nothing about this cost.
+    """
     if type(content) is tuple and isinstance(cls, type) and issubclass(cls, _ITERATING_ERRORS):
         content = content[-1] if content else None
     kind: type = type(content)
@@ -264,7 +291,7 @@ def new_instance(cls: Any, content: Any) -> Any:
 
 
 def find_class(module: str, qualname: str) -> type | None:
-    """Looks only among modules that are imported already."""
+    """Returns the named class if its module is already imported, or else None."""
     found: Any = sys.modules.get(module)
     for name in qualname.split("."):
         # `isinstance` would wake a lazy proxy, and `vars` a lazily loaded module.
@@ -276,7 +303,7 @@ def find_class(module: str, qualname: str) -> type | None:
 
 
 def is_record_class(cls: type) -> bool:
-    """Whether a stranger may name this class although it was not sent with the job."""
+    """Whether an untrusted result may use this class although it was not sent with the job."""
     kind, module = class_kind(cls), cls.__module__
     return (
         kind in ("enum", "namedtuple")
@@ -288,7 +315,7 @@ def is_record_class(cls: type) -> bool:
 
 @functools.lru_cache(256)
 def substitute_class(name: str, kind: str, fields: tuple[str, ...], base: type) -> type:
-    """A class without methods that holds the data of one that does not exist here."""
+    """Creates a stand-in, with the data but not the methods, for a class that is missing here."""
     if not all(word.isidentifier() and not word.startswith("__") for word in (name, *fields)):
         raise ValueError("malformed class")
     if kind == "namedtuple":

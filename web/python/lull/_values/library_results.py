@@ -1,4 +1,4 @@
-"""Pillow's images and SciPy's sparse matrices as results. As items, they are pickled."""
+"""Encodes and rebuilds Pillow images and SciPy sparse matrices as results. Items use pickle."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def reduce_library_result(value: Any) -> Reduced | None:
     if library == "PIL" and issubclass(kind, getattr(sys.modules.get("PIL.Image"), "Image", ())):
         pixels = value.tobytes()
         palette = value.palette and (value.palette.mode, value.getpalette(value.palette.mode))
-        # Others are objects of Pillow's.
+        # The other entries are Pillow's own objects, and are dropped.
         info = {k: v for k, v in value.info.items() if _is_plain(v)}
         return "image", value.mode, value.size, pixels, palette, info
     return None

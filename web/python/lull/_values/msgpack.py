@@ -1,4 +1,4 @@
-"""The subset of MessagePack that encoded values use. The client has no dependencies."""
+"""Implements the subset of MessagePack that encoded values use, to avoid a dependency."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ _NAN = _float64.pack(0xCB, float("nan"))
 
 
 class FloatBuffer:
-    """Little-endian floats, marked so that `compare={"close": x}` rounds them. Unpacks as bytes."""
+    """A buffer of little-endian floats, which unpacks as plain bytes.
+
+    It is tagged as floats so that `compare={"close": x}` can round them.
+    """
 
     def __init__(self, data: bytes, itemsize: int) -> None:
         self.data = data

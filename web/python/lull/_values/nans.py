@@ -1,4 +1,7 @@
-"""NaN equals nothing, so `x in [math.nan]` and dictionary lookups depend on its identity."""
+"""Preserves the identity of NaN objects between the client and donors.
+
+NaN is not equal to itself, so `x in [math.nan]` and dictionary lookups depend on its identity.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,10 @@ def is_nan(value: Any) -> bool:
 
 
 def nan_key(value: float, references: Mapping[int, int]) -> str | int | None:
-    """The library that defines this NaN, or its number if it was sent with the function."""
+    """Returns the key that identifies a NaN object, or None if it has no known identity.
+
+    The key is "math" or "numpy" for their constants, or the number of a NaN sent with the function.
+    """
     if value is math.nan:
         return "math"
     return "numpy" if value is _numpy_nan() else references.get(id(value))

@@ -1,4 +1,4 @@
-"""NumPy values, in terms of its public API, because its pickles do not load across versions."""
+"""Encodes and rebuilds NumPy values by its public API, as its pickles depend on the version."""
 
 from __future__ import annotations
 
@@ -29,9 +29,10 @@ from lull._values.shapes import (
 _BIT_GENERATORS = ("MT19937", "PCG64", "PCG64DXSM", "Philox", "SFC64")
 # A string dtype can claim far more memory than its encoding takes.
 _ARRAY_BYTES_MAX = 2**30
-# These take about as long as copying so many bytes.
+# Processing a seed word or a record field takes about as long as copying this many bytes.
 _SEED_WORD_COST, _FIELD_COST = 1024, 2048
-# A donor's default integer, which becomes the receiver's. Pages and older clients read an int32.
+# The dtype name of a donor's default integer, which is decoded as the receiver's default integer.
+# Web pages and older clients read it as int32.
 _DEFAULT_INTEGER = "=i4"
 
 # Kinds of value. NumPy may convert a plain array, but an object array has opaque elements.
@@ -39,7 +40,7 @@ PLAIN_ARRAY, OBJECT_ARRAY, PLAIN_VIEW = "plain array", "object array", "plain vi
 
 
 def has_builtin_equivalent(dtype: str) -> bool:
-    """Whether a Python scalar can stand in for this one where NumPy is not installed."""
+    """Whether a Python scalar can replace a scalar of this dtype where NumPy is not installed."""
     return dtype in ("<f8", "<i8", "<i4", _DEFAULT_INTEGER, "|b1") or dtype.startswith("<U")
 
 
@@ -69,7 +70,10 @@ def reduce_numpy(value: Any) -> Reduced | None:
 
 
 def reduce_mapped_array(value: Any) -> Reduced | None:
-    """An array whose writes reach a file travels read-only, because a donor's would be lost."""
+    """Encodes a writable memory-mapped array as read-only, or returns None for any other value.
+
+    A donor's writes would never reach the file, so they should fail instead of being lost.
+    """
     numpy = sys.modules.get("numpy")
     if numpy is None or type(value) not in (numpy.ndarray, numpy.memmap):
         return None
@@ -84,7 +88,10 @@ def reduce_mapped_array(value: Any) -> Reduced | None:
 
 
 def _record_layout(dtype: Any) -> str:
-    """The offsets of padded records, as a suffix of the dtype's name that older decoders ignore."""
+    """Returns a suffix for the name of a padded or aligned record dtype, with its field offsets.
+
+    It is empty for other dtypes. Older decoders ignore the suffix.
+    """
     # The sizes of a pointer and of the default integer differ on donors.
     if dtype.names is None or dtype.hasobject or _has_narrow_default(dtype):
         return ""
@@ -104,7 +111,10 @@ def _dtype_name(dtype: Any) -> str:
 
 
 def _is_narrow_default(dtype: Any) -> bool:
-    """On donors, `long` is the default and `intc` an explicit int32 (lull_worker/numerics)."""
+    """Whether this process is a donor, and `dtype` is its 32-bit default integer.
+
+    On donors, `long` is the default and `intc` is an explicit int32 (see lull_worker/numerics).
+    """
     is_donor = sys.platform == "emscripten" and _numpy().int32 is _numpy().intc
     return bool(is_donor and dtype.char == "l" and dtype.isnative)
 
@@ -153,7 +163,10 @@ def _checked_dtype(name: str, count: int = 1) -> Any:
 
 
 def array_of(elements: list[Any], dtype: Any) -> Any:
-    """Unlike `numpy.array`, this stores objects without asking whether they are sequences."""
+    """Returns a one-dimensional array of `elements`.
+
+    Unlike `numpy.array`, it stores objects without checking whether they are sequences.
+    """
     result = _numpy().empty(len(elements), dtype)
     for index, element in enumerate(elements):
         result[index] = element
@@ -252,7 +265,10 @@ def _build_seed_sequence(entropy: Any, key: Any, pool_size: int, spawned: int) -
 
 
 def _plain_seed(seed: Any) -> Any:
-    """An equal seed of exact types. It may be any nest of integers, such as a named tuple."""
+    """Returns an equivalent seed in which subclasses of built-in types are replaced by their bases.
+
+    A seed may be any nested sequence of integers, such as a named tuple.
+    """
     numpy, cls = _numpy(), type(seed)
     if cls is numpy.ndarray:
         return _plain_seed(seed.tolist()) if seed.dtype.hasobject else seed
@@ -278,12 +294,12 @@ def _charge_seeds(budget: Budget, *seeds: Any) -> None:
         elif cls in (range, bytes, bytearray, array.array):
             budget.spend(_SEED_WORD_COST * len(seed))
         elif issubclass(cls, int):
-            # NumPy splits it by repeated division.
+            # NumPy splits a large integer into words by repeated division.
             budget.spend((int.bit_length(seed) // 16) ** 2)
 
 
 def charge_arrays(budget: Budget, *arrays: Any) -> None:
-    """Pays for copies of them, since each may be an alias."""
+    """Charges `budget` for a copy of each array, since an alias takes few bytes to encode."""
     for values in arrays:
         if hasattr(values, "itemsize"):
             budget.spend(max(values.size, 1) * max(values.itemsize, 1))
@@ -293,7 +309,10 @@ def charge_arrays(budget: Budget, *arrays: Any) -> None:
 
 
 def _charge_fields(budget: Budget, dtype: Any) -> None:
-    """Records of aliased records have exponentially many, even if they are empty."""
+    """Charges `budget` for each field of a record dtype, including nested fields.
+
+    Through aliases, nested records can have exponentially many fields, even if they hold no data.
+    """
     for name in getattr(dtype, "names", None) or ():
         budget.spend(_FIELD_COST + math.prod(dtype[name].shape))
         _charge_fields(budget, dtype[name].base)

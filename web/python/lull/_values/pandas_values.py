@@ -1,4 +1,4 @@
-"""pandas values with their labels and dtypes."""
+"""Encodes and rebuilds pandas values, with their labels and dtypes."""
 
 from __future__ import annotations
 
@@ -99,12 +99,18 @@ def _require_column(values: Any) -> Any:
 
 
 def _explicit_dtype(values: Any) -> Any:
-    """Keeps pandas from inspecting the elements of an object column to infer another."""
+    """Returns the dtype to pass to pandas for a NumPy array, or None for an extension array.
+
+    Without it, pandas would inspect the elements of an object column to infer another dtype.
+    """
     return values.dtype if isinstance(values, sys.modules["numpy"].ndarray) else None
 
 
 def _require_zone(zone: Any) -> Any:
-    """A reference can be to any of the job's objects."""
+    """Returns `zone` after checking that it is a tzinfo.
+
+    A donor could refer to any object that was sent with the job in its place.
+    """
     return require_subclass(zone, datetime.tzinfo)
 
 
@@ -167,7 +173,10 @@ def _build_extension_array(values: list[Any], dtype: str) -> Any:
 
 
 def _build_sparse_objects(values: Any, dtype: str) -> Any:
-    """pandas tries to convert the elements, so it gets placeholders."""
+    """Builds a sparse array of objects.
+
+    pandas would try to convert the elements, so it gets placeholders that are replaced afterwards.
+    """
     placeholders = values.copy()
     placeholders[~_pandas().isna(values)] = object()
     sparse = _pandas().array(placeholders, dtype=dtype)
@@ -194,7 +203,10 @@ def _build_interval(left: Any, right: Any, closed: str) -> Any:
 
 
 def _plain_endpoint(value: Any) -> Any:
-    """A member of an IntEnum, for example, becomes its number."""
+    """Returns an interval's endpoint as a plain number, Timestamp or Timedelta.
+
+    For example, a member of an IntEnum becomes an int.
+    """
     pandas, cls = _pandas(), type(value)
     if cls in (pandas.Timestamp, pandas.Timedelta) or issubclass(cls, sys.modules["numpy"].number):
         return value
@@ -206,7 +218,10 @@ def _build_missing(name: str) -> Any:
 
 
 def _with_pandas(make: Callable[[Any], Any], otherwise: Any) -> Any:
-    """Rows of a DataFrame must work as items on a site that does not have pandas."""
+    """Returns `make(pandas)`, or warns and returns `otherwise` if pandas is not installed.
+
+    The rows of a DataFrame must work as items even on a site that does not have pandas.
+    """
     if is_installed("pandas"):
         return make(_pandas())
     warn("pandas is not available here, so its scalars arrive as datetime, timedelta or None.")
@@ -234,7 +249,8 @@ def _charge_categorical(budget: Budget, codes: Any, categories: Any, _ordered: b
     budget.labels(categories)
 
 
-# Not a string subtype, which can claim any width, nor a zone of dateutil, which can be any file.
+# This excludes string subtypes, which can claim any width, and dateutil zones, which can name any
+# file.
 _TYPED_EXTENSION = re.compile(
     r"(?!.*dateutil)(U?Int\d+|Float\d+|boolean|period\[[\w-]+\]|(interval|Sparse)\["
     r"(bool|(u?int|float|complex|datetime|timedelta)\d+)([\[,][\w\[\],./+: -]*)?\])"

@@ -1,4 +1,4 @@
-"""The closed list of what an encoded value may construct."""
+"""Holds the allowlist of types that decoding may construct, each with its tag and its builder."""
 
 from __future__ import annotations
 
@@ -14,18 +14,22 @@ Builder = Callable[..., Any]
 class Signature(NamedTuple):
     shapes: tuple[Shape, ...]
     kind: Any
-    """What other signatures call the value that is built from such parts."""
+    """The name or type by which other signatures accept the value that this one describes."""
 
 
 SIGNATURES: dict[str, list[Signature]] = {}
-"""By tag. The first one that matches applies."""
+"""The signatures (allowed shapes of the parts) of each tag. The first one that matches applies."""
 CHARGES: dict[str, Callable[..., Any]] = {}
-"""For builders whose work can exceed their encoding. Each takes a `Budget` and the parts."""
+"""The functions that charge a `Budget` for a builder's work, by tag.
+
+Only builders that can cost more than their encoded size have one. It takes the budget and the
+parts.
+"""
 _BUILDERS: dict[str, Builder] = {}
 
 
 class UnsupportedValue(TypeError):
-    """`path` leads to the offending part of the value, innermost step first."""
+    """A value cannot be encoded. `path` leads to the offending part, innermost step first."""
 
     def __init__(self, reason: str) -> None:
         super().__init__(reason)
@@ -54,21 +58,27 @@ def add_signature(tag: str, *shapes: Shape, kind: Any = None) -> None:
 
 
 def build(tag: str, *parts: Any) -> Any:
-    """A stranger's parts must have passed `validate_tree`."""
+    """Builds the value of type `tag`. Untrusted parts must have passed `validate_tree` first."""
     if tag not in _BUILDERS:
         raise ValueError(f"unknown type {tag!r:.40}")
     return _BUILDERS[tag](*parts)
 
 
 def require_type(value: Any, *expected: type) -> Any:
-    """Refuses subclasses, whose methods and attributes a stranger could choose."""
+    """Returns `value` if its type is exactly one of `expected`, or else raises ValueError.
+
+    Subclasses are refused, because a donor could choose their methods and attributes.
+    """
     if type(value) not in expected:
         raise ValueError(f"unexpected {type(value).__name__}")
     return value
 
 
 def require_subclass(value: Any, *bases: type) -> Any:
-    """Unlike `isinstance`, this does not ask the value."""
+    """Returns `value` if its type derives from one of `bases`, or else raises ValueError.
+
+    Unlike `isinstance`, it never reads `value.__class__`, which could run the value's code.
+    """
     if not issubclass(type(value), bases):
         raise ValueError(f"unexpected {type(value).__name__}")
     return value

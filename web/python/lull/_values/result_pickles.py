@@ -1,4 +1,4 @@
-"""Results as pickles, for `unpickle=True`. Loading one runs whatever its donor chooses."""
+"""Loads pickled results, for `unpickle=True`. Loading one runs any code that its donor chooses."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any, Callable
 
 PICKLE_PROTOCOL = 5
 UNSTABLE_PICKLES = ("array", "numpy", "pandas", "pathlib", "zoneinfo")
-"""Libraries whose pickles depend on the version or the platform."""
+"""The libraries whose pickles depend on the version or the platform, and so are not portable."""
 BUILDER_ID = "build"
 
 

@@ -1,4 +1,4 @@
-"""Polynomials, interpolators and distributions as results.
+"""Encodes and rebuilds NumPy and SciPy polynomials, interpolators and distributions as results.
 
 Each is rebuilt by its public constructor, which checks the numbers that compiled code will trust.
 """
@@ -20,7 +20,8 @@ _POLYNOMIAL = re.compile("Polynomial|Chebyshev|Legendre|Laguerre|HermiteE?")
 _PIECEWISE = re.compile("[BP]Poly|Cubic(Hermite)?Spline|(Pchip|Akima1D)Interpolator")
 _FITPACK_SPLINE = re.compile("(Interpolated|LSQ)?UnivariateSpline")
 _SPLINE_DEGREE_MAX = 5
-# A constructor takes about as long as copying so many bytes, and makes a few complex copies.
+# A constructor takes about as long as copying this many bytes. The cost of each number allows for a
+# few copies as a complex number.
 _CONSTRUCTOR_COST, _DISTRIBUTION_COST, _NUMBER_COST = 2**12, 2**17, 64
 
 
@@ -85,7 +86,10 @@ def _build_polynomial(name: str, coefficients: Any, domain: Any, window: Any, sy
 
 
 def _build_piecewise(name: str, c: Any, x: Any, extrapolate: Any, axis: int) -> Any:
-    """The coefficients are stored as for axis 0."""
+    """Builds a piecewise polynomial, such as a CubicSpline, from its stored coefficients.
+
+    SciPy stores `c` in the layout for axis 0 whatever `axis` is, so it is validated that way.
+    """
     checked = _public("scipy.interpolate", "PPoly")(c, x)
     axis = range(c.ndim - 1)[axis]
     return _public("scipy.interpolate", name).construct_fast(
@@ -99,7 +103,10 @@ def _build_b_spline(t: Any, c: Any, degree: int, extrapolate: Any, axis: int) ->
 
 
 def _build_fitpack_spline(name: str, t: Any, c: Any, degree: int, ext: int, residual: Any) -> Any:
-    """Without the work arrays of its fit, which FITPACK would trust if it were fitted again."""
+    """Builds a UnivariateSpline, or a subclass, from its knots and coefficients.
+
+    The work arrays of the original fit are left out, since FITPACK would trust them in another fit.
+    """
     checked = _public("scipy.interpolate", "BSpline")(t, c, degree)
     if c.shape != t.shape or not 1 <= degree <= _SPLINE_DEGREE_MAX or ext not in range(4):
         raise ValueError("malformed spline")
@@ -126,7 +133,10 @@ def _build_distribution(name: str, arguments: Any, keywords: Any, generator: Any
 
 
 def _extent(array: Any) -> int:
-    """Even an empty array may be broadcast along its other axes."""
+    """Returns the size of a numeric array, counting each empty axis as having length 1.
+
+    Even an empty array can be costly, because it may be broadcast along its other axes.
+    """
     if array.dtype.kind not in "biufc":
         raise ValueError("expected numbers")
     return math.prod(side or 1 for side in array.shape)
@@ -143,7 +153,7 @@ def _charge_numbers(budget: Budget, *parts: Any) -> None:
 
 def _charge_density(budget: Budget, points: Any, weights: Any, _factor: Any) -> None:
     _charge_numbers(budget, points, weights)
-    # Their covariance.
+    # This covers computing the covariance of the points.
     budget.spend(len(points) * _extent(points))
 
 

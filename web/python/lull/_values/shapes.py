@@ -1,9 +1,9 @@
-"""What a builder accepts, in terms of the encoded tree, so that it can be checked before building.
+"""Defines shapes: patterns that the encoded parts of a value must match before it is built.
 
 A shape is one of these:
 - a scalar type, which matches exactly;
-- a kind of built value, which is its tag unless its signature names another;
-- a pattern for a string;
+- the kind of value that a node builds, which is its tag unless its signature names another kind;
+- a regular expression, which a string must match;
 - a tuple of alternatives;
 - `Elements`, `Entries` or `OPAQUE`.
 """
@@ -21,9 +21,15 @@ NoneType = type(None)
 LIST, TUPLE, DICT = 0, 1, 2
 
 OPAQUE = object()
-"""Any value, even one of the job's functions. It may be stored, hashed and compared, not used."""
+"""The shape that matches any value, even one of the job's functions.
+
+A builder may store, hash and compare such a value, but must not otherwise use it.
+"""
 STR_SUBCLASS = (str, "numpy.scalar", "instance")
-"""Such as a member of a StrEnum. The builder must pass it through `exact_str`."""
+"""The shape of a string that may be of a subclass, such as a member of a StrEnum.
+
+The builder must pass the value through `exact_str`.
+"""
 
 
 class Elements(NamedTuple):
@@ -46,7 +52,10 @@ def exact_str(text: str) -> str:
 
 
 def has_shape(node: Any, shape: Shape, kinds: Mapping[int, Any]) -> bool:
-    """`kinds` has, by id, the nodes whose kind is not their tag."""
+    """Whether an encoded node matches `shape`.
+
+    `kinds` maps the `id` of a node to the kind of value that it builds, where that is not its tag.
+    """
     if shape is type(node) or shape is OPAQUE:
         return True
     form = type(shape)
@@ -54,7 +63,8 @@ def has_shape(node: Any, shape: Shape, kinds: Mapping[int, Any]) -> bool:
         return type(node) in shape or any(has_shape(node, option, kinds) for option in shape)
     if type(node) is not list:
         return form is re.Pattern and type(node) is str and bool(shape.fullmatch(node))
-    # Reducers make their containers anew, so none is an alias, and checking takes linear time.
+    # The containers among a value's parts are always new objects, so none is an alias, and checking
+    # takes linear time.
     if form is Elements:
         if node[0] == "floats":
             return shape.tag == LIST and has_shape(0.0, shape.element, kinds)

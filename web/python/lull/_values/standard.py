@@ -1,4 +1,4 @@
-"""Types of the standard library."""
+"""Encodes and rebuilds values of the standard library's types."""
 
 from __future__ import annotations
 
@@ -72,7 +72,10 @@ def _reduce_array(value: array.array[Any]) -> Reduced:
 
 
 def _reduce_zone(zone: datetime.tzinfo) -> Reduced | None:
-    """Zones of pytz and dateutil become their standard equivalents."""
+    """Encodes a time zone by its IANA key or its fixed offset, or returns None if it cannot.
+
+    Zones of pytz and dateutil thereby become their standard-library equivalents.
+    """
     key = getattr(zone, "key", None) or getattr(zone, "zone", None)
     key = key or str(getattr(zone, "_filename", "")).partition("zoneinfo/")[2]
     if key:
@@ -163,7 +166,8 @@ _PATHS = {
     "PureWindowsPath": pathlib.PureWindowsPath,
 }
 TIME_ZONE = ("timezone", "zone", "reference", NoneType)
-# Never a new bound method, through which a missing key would pass on a stranger's argument.
+# A newly bound method is not allowed, because looking up a missing key would call it with a `self`
+# that the donor chose.
 _DEFAULT_FACTORY = ("type", "class", "reference", "instance", NoneType)
 
 register("int", lambda digits: int(digits, 16), str, kind=int)

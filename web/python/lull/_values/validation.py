@@ -1,4 +1,7 @@
-"""Checks a whole encoded tree while it is still plain data, and a reference only a number."""
+"""Validates a whole encoded tree before any object is built from it.
+
+At that point the tree is plain data, and a reference to one of the job's objects is only a number.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +32,7 @@ class _Validator:
         self._code_count = 0
 
     def visit(self, node: list[Any]) -> int:
-        """Returns the length of the longest chain that starts at this node."""
+        """Validates a node and its descendants, and returns the depth of nested `_CHAINED_TAGS`."""
         tag = node[0]
         if tag == "shared" or tag == "alias":
             if tag == "shared":
@@ -64,7 +67,7 @@ class _Validator:
     def _define(self, number: int, node: list[Any]) -> None:
         if type(number) is not int or number in self._shared or type(node) is not list:
             raise ValueError("malformed alias")
-        # Within a cycle, it has no kind, so only an opaque part can refer to it.
+        # Within a cycle, the node has no kind yet, so only an OPAQUE part can refer to it.
         self._shared[number] = None, 0, True
         code_before = self._code_count
         length = self.visit(node)
