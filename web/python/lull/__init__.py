@@ -111,7 +111,10 @@ def submit(
     progress: bool = True,
     **options: Any,
 ) -> Job:
-    """Like `map`, but returns the job without waiting for it. It refuses `local` and `resume`."""
+    """Submits a job like `map`, but returns the `Job` without waiting for its results.
+
+    It does not accept `local` or `resume`.
+    """
     parsed = _without_resume(options)
     with showing_uploads(current_gateway(), progress):
         submitted = submit_function(fn, Inputs(rows, parsed.table), parsed, is_detached=True)
@@ -148,7 +151,7 @@ def _without_resume(options: dict[str, Any]) -> Options:
 
 
 def job(id: str, *, outputs: Any = None, strict: bool = True, unpickle: bool = False) -> Job:
-    """Finds a job that was submitted earlier. Pass the options that it had."""
+    """Returns a job that was submitted earlier. Pass the options that it was submitted with."""
     files = {} if outputs is None else {"outputs": outputs, "strict": strict}
     session = Session(Options(MAP, {**files, "unpickle": unpickle}), current_gateway())
     found = Job(id, receiver=Receiver(session))
@@ -169,13 +172,13 @@ def put(data: bytes | str | os.PathLike[str], name: str = "") -> Any:
 
 
 def get(reference: dict[str, Any] | str) -> bytes:
-    """Returns the bytes behind a reference."""
+    """Returns the bytes of a stored file, given the reference that `put` returned."""
     with current_gateway().open("GET", _object_path(reference)) as response:
         return response.read()
 
 
 def delete_file(reference: dict[str, Any] | str) -> None:
-    """Deletes what `put` has stored, unless a job or an app uses it."""
+    """Deletes a file that `put` has stored, unless a job or an app uses it."""
     current_gateway().manage_storage("DELETE", _object_path(reference))
 
 
@@ -184,7 +187,10 @@ def _object_path(reference: dict[str, Any] | str) -> str:
 
 
 def storage() -> dict[str, Any]:
-    """What your data occupies, with all copies: `bytes` in all, `jobs` by id, and `files`."""
+    """Returns how much space your data occupies in the network, counting all copies.
+
+    The dict has the total in `bytes`, and the details in `jobs` (by id) and `files`.
+    """
     return dict(current_gateway().manage_storage("GET", "/storage"))
 
 
@@ -199,12 +205,12 @@ def host(code: str | os.PathLike[str], **options: Any) -> App:
 
 
 def app(id: str, credential: str | None = None) -> App:
-    """Refers to an app that is hosted already."""
+    """Returns a handle for calling an app that is already hosted."""
     return App(id, credential)
 
 
 def apps() -> list[dict[str, Any]]:
-    """Lists the apps of this group."""
+    """Returns the apps that you and your group of connected tabs host."""
     return list(current_gateway().request("GET", "/apps"))
 
 

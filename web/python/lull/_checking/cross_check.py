@@ -54,7 +54,10 @@ LocalRun = Callable[[Any, LocalTask], Any]
 
 
 def run_of_module(source: str, file: str = "job.py") -> LocalRun:
-    """Loads a job's module as donors do."""
+    """Runs the source of a job's module as donors do, and returns its `run` function.
+
+    The returned function always takes both an item and a task.
+    """
     module = sys.modules["job"] = types.ModuleType("job")
     module.__file__ = file
     exec(compile(source, file, "exec", dont_inherit=True), vars(module))
@@ -67,13 +70,20 @@ def run_of_module(source: str, file: str = "job.py") -> LocalRun:
 
 
 def spread(size: int, count: int) -> list[int]:
-    """Evenly spaced positions from the last to the first: overflow is likeliest at the ends."""
+    """Returns up to `count` evenly spaced indices below `size`, in ascending order.
+
+    They include the last index and, if `count` allows, the first, because integer overflow is most
+    likely at the ends of the input.
+    """
     steps = max(min(count, size) - 1, 1)
     return sorted({size - 1 - (size - 1) * step // steps for step in range(min(count, size))})
 
 
 def mismatches(run: LocalRun, args: Any, cases: Mapping[int, tuple[Any, Any]]) -> list[str]:
-    """`cases` has an item and its result for each index. Returns a sentence for each mismatch."""
+    """Recomputes items here, and returns a message for each result that differs from a donor's.
+
+    `cases` maps an index to the item and the donor's result.
+    """
     found = []
     for index, (item, remote) in cases.items():
         try:
@@ -100,6 +110,6 @@ def _compute_locally(run: LocalRun, index: int, item: Any, args: Any) -> Any:
     import asyncio
     import concurrent.futures
 
-    # A notebook's thread already runs an event loop.
+    # Use another thread, because in a notebook this one already runs an event loop.
     with concurrent.futures.ThreadPoolExecutor(1) as thread:
         return thread.submit(asyncio.run, value).result()

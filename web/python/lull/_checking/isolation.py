@@ -1,6 +1,6 @@
-"""Withholds the usual side effects of recomputed calls, so that they do not happen twice.
+"""Suppresses the common side effects of recomputed calls, so that they do not happen twice.
 
-It knows only a list of effects, and is no sandbox.
+It covers only a fixed list of effects, so it is not a sandbox.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _FILE_EVENT = re.compile(
     r"os\.(?!add_dll|chdir|fwalk|getxattr|list|putenv|scandir|unsetenv|walk)"
     r"|(fcntl\.(flock|lockf)|msvcrt\.locking|sqlite3|tempfile)\b"
 )
-# Donors refuse these too, so what the code does instead can be compared.
+# Donors refuse these operations too, so the code's fallback can still be compared.
 _SYSTEM_EVENT = re.compile(
     r"socket\.(bind|connect|getaddr|gethostby|send)|winreg\.(?!Enum|Open|Query|PyHKEY)"
     r"|(_winapi|os\.(fork|posix_spawn)|signal|subprocess|syslog)\b"
@@ -42,14 +42,14 @@ _WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 
 
 class Isolation:
-    """Discards what is written to a file, and refuses every other effect. It cannot be undone.
+    """Makes this process discard writes to files and refuse other side effects, permanently.
 
-    `began_at` is when the calls were made, by the clock of the files.
+    `began_at` is when the original calls were made, on the same clock as files' modification times.
     """
 
     def __init__(self, began_at: float) -> None:
         self.doubt: str | None = None
-        """What the code has met that it would not have met on a donor."""
+        """The reason why the code may have behaved differently here than on a donor, or None."""
         self._began_at = began_at
         self._discarded: set[str] = set()
         self._stat, self._open = os.stat, io.open
@@ -74,7 +74,7 @@ class Isolation:
             path, _, flags = arguments
             if isinstance(path, int) or path == os.devnull:
                 return
-            # Reading a pipe would take its data.
+            # Special files are refused too, because reading a pipe would consume its data.
             if flags & _WRITING_FLAGS or self._kind(path) not in (None, stat.S_IFREG, stat.S_IFDIR):
                 self._refuse(event)
             self._observe(path)
@@ -94,10 +94,14 @@ class Isolation:
             return None
 
     def _observe(self, path: Any) -> None:
-        """Donors have the files as they were, and what the call itself has written."""
+        """Sets `doubt` if the call uses a file whose content may differ from what a donor saw.
+
+        A donor sees the files as they were when the call was made, plus the call's own writes,
+        which are discarded here.
+        """
         if isinstance(path, int):
             return
-        # Libraries count the cores and find their BLAS there.
+        # Libraries read these folders to count the cores and to find their BLAS.
         if (name := os.path.abspath(os.fsdecode(path))).startswith(("/proc/", "/sys/")):
             return
         with contextlib.suppress(OSError):
@@ -106,7 +110,7 @@ class Isolation:
 
     def _observing(self, function: Callable[..., Any]) -> Callable[..., Any]:
         def observed(path: Any, **options: Any) -> Any:
-            # A folder changes whenever an output arrives.
+            # Folders are exempt, because their times change whenever an output file arrives.
             if self._kind(path) != stat.S_IFDIR:
                 self._observe(path)
             return function(path, **options)
@@ -114,7 +118,10 @@ class Isolation:
         return observed
 
     def _require_writable(self, file: Any, mode: str) -> None:
-        """The code may handle the error that it would really get."""
+        """Refuses a write to a file, and sets `doubt`, if really opening the file would fail.
+
+        Discarding such a write would hide an error that the user's code may handle.
+        """
         try:
             self._stat(file)
             is_writable = "x" not in mode and self._kind(file) != stat.S_IFDIR
@@ -144,7 +151,7 @@ def _is_importing() -> bool:
 
 
 def _is_audited(module: str, file: str) -> bool:
-    # Python 3.9 has no list of its modules.
+    # The path is tested too, because Python 3.9 has no list of its standard modules.
     if is_standard_module(module) or is_standard_path(file):
         return module not in _UNAUDITED_STANDARD_MODULES
     return _AUDITED_LIBRARY.match(module) is not None

@@ -1,4 +1,4 @@
-"""Recomputes a sample, in a process of its own. It loads the job as a donor does."""
+"""Recomputes a sample of a job's items in a subprocess, which loads the job as a donor does."""
 
 from __future__ import annotations
 
@@ -40,14 +40,17 @@ CHECK_SECONDS_MAX = 60
 _SAMPLE_SIZE_MIN = 3
 _QUICK_SECONDS = 5
 _OUT_OF_TIME = "the time ran out"
-# More than a donor has.
+# This limit is more memory than a call can use on a donor.
 _MEMORY_BYTES_MAX = 8 * 2**30
 
 
 class CheckRequest(NamedTuple):
     contents: JobContents
     items: list[tuple[int, Any]]
-    """Each with a number, in the gateway's form `encoded`. Calls are bytes, with their context."""
+    """The items to recompute, as pairs of a number and the item in the gateway's `encoded` form.
+
+    If `are_calls` is set, each item is the bytes of a pool's call, including its `CallContext`.
+    """
     are_calls: bool = False
     initializer: int | None = None
     module_text: str | None = None
@@ -57,14 +60,17 @@ class CheckRequest(NamedTuple):
 class LocalOutcome(NamedTuple):
     label: str
     snapshots: list[Any]
-    """Of two runs."""
+    """The snapshots of the call's result from two separate runs."""
     error: str | None = None
 
 
 def recompute(request: CheckRequest, called_at: float, seconds: float) -> list[LocalOutcome | str]:
-    """For each item its outcome, or why it has none. It takes at most `seconds`."""
+    """Recomputes the requested items in a subprocess, which runs for at most `seconds`.
+
+    Returns, for each item, its outcome or the reason why it has none.
+    """
     outcomes, deadline = [], time.monotonic() + seconds
-    # The reports end wherever the process has ended.
+    # If the subprocess ended early, its output stops partway.
     with contextlib.suppress(Exception):
         if seconds > 0:
             reports = io.BytesIO(_run_check_process(pickle.dumps((request, called_at, seconds))))
@@ -87,7 +93,7 @@ def _run_check_process(request: bytes) -> bytes:
 
 
 class _LocalDecoder(Decoder):
-    """For items, which this script itself has encoded."""
+    """A decoder for a job's items, which trusts its input because the user's script encoded it."""
 
     def __init__(self, loader: Loader) -> None:
         super().__init__(loader.objects)
@@ -118,14 +124,17 @@ class _LocalJob:
             self._changes.initialize(loader.objects[request.initializer])
 
     def prepare(self, number: int, encoded: Any) -> tuple[str, Callable[[], Any]]:
-        """The call's label, and the call with its own copy of the arguments."""
+        """Decodes an item, and returns a label for messages and a function that makes the call.
+
+        Each such function has its own copy of the arguments.
+        """
         shortener = reprlib.Repr()
         shortener.maxstring, shortener.maxlevel = 60, 2
         if self._request.are_calls:
             context, call = split_code(encoded)
             self._changes.apply(CallContext(*unpack(context)).changes)
             item = self._decoder.decode(call)
-            # A chunk has no `kwargs`.
+            # For a chunk of calls, `kwargs` is None, and only the last call is recomputed.
             function, args, kwargs = (item[0], item[1][-1], {}) if item[2] is None else item
             texts = [shortener.repr(one) for one in args]
             texts += [f"{name}={shortener.repr(one)}" for name, one in kwargs.items()]
@@ -144,7 +153,10 @@ class _LocalJob:
 
 
 def _attempt(function: Any, args: Any, kwargs: Any) -> tuple[Any, str | None]:
-    """An arithmetic error is an outcome, whereas others may come from this machine's setup."""
+    """Makes a call, and returns a snapshot of its result and the text of any `ArithmeticError`.
+
+    Other exceptions propagate, because they may be caused by this machine's setup.
+    """
     try:
         if inspect.iscoroutine(value := function(*args, **kwargs)):
             import asyncio
@@ -156,7 +168,10 @@ def _attempt(function: Any, args: Any, kwargs: Any) -> tuple[Any, str | None]:
 
 
 def _local_outcomes(request: CheckRequest, called_at: float) -> Iterator[LocalOutcome | str]:
-    """A reason that rules out all further calls repeats forever."""
+    """Runs each item twice, and yields its outcome or the reason why it cannot be compared.
+
+    A reason that also rules out all later items is yielded forever.
+    """
     contents = request.contents
     if "ctypes" in contents.modules:
         yield from itertools.repeat("it uses ctypes, whose effects cannot be withheld")
@@ -183,14 +198,18 @@ def _local_outcomes(request: CheckRequest, called_at: float) -> Iterator[LocalOu
             outcome: LocalOutcome | str = LocalOutcome(label, [*values], error)
         except Exception as failure:
             outcome = f"here it raises {type(failure).__name__}"
-        # The call may have left what it saw to later ones.
+        # Later calls are in doubt too, because this call may have cached what it saw.
         if doubt := isolation.doubt or watcher.doubt:
             yield from itertools.repeat(doubt)
         yield outcome
 
 
 def serve_check() -> NoReturn:
-    """The whole life of the process. It skips the code's exit handlers and threads."""
+    """Runs the checking subprocess: reads a request from stdin, and writes outcomes to stdout.
+
+    It then exits at once, without running the exit handlers of the user's code or waiting for its
+    threads.
+    """
     try:
         request, called_at, seconds = pickle.load(sys.stdin.buffer)
         with open(os.dup(1), "wb") as reports:
@@ -205,7 +224,7 @@ def serve_check() -> NoReturn:
 
 
 def _limit_resources(seconds: float) -> None:
-    # Its watchdog works even while compiled code runs, and after the script is killed.
+    # faulthandler's watchdog works even while compiled code runs, or after the script is killed.
     faulthandler.dump_traceback_later(seconds, exit=True)
     os.environ.update(MPLBACKEND="agg", OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1")
     if sys.platform != "win32":

@@ -33,11 +33,14 @@ _MACHINE_NAME = re.compile(r"__version__|current_thread|executable|platform|toda
 
 
 class Repeatability:
-    """Created once the job has loaded. `own_files` are the file names of the user's code."""
+    """Runs calls, and detects whether they use unseeded randomness, the clock or the machine.
+
+    Create it after the job has loaded. `own_files` are the file names of the user's code.
+    """
 
     def __init__(self, own_files: Collection[str], has_generators: bool) -> None:
         self.doubt: str | None = None
-        """Why the results so far may differ from those of donors."""
+        """The reason why the results so far may differ from those of donors, or None."""
         self._states = b""
         self._own_files, self._has_generators = own_files, has_generators
         self._twisters: list[Any] = []
@@ -62,7 +65,8 @@ class Repeatability:
             (is_repeat and self._states != before)
             # Imports draw entropy too, but the second run has none.
             or (draws > discarded and len(sys.modules) == module_count)
-            # A copy of a generator has the item's own stream on donors, and leaves no trace here.
+            # On donors, a copied generator draws from the item's own stream. Here, drawing from a
+            # copy changes no state that is watched.
             or (self._has_generators and any(_copies_generator(one.code) for one in entries))
         ):
             self.doubt = "it draws random numbers that it has not seeded"
@@ -71,7 +75,10 @@ class Repeatability:
         return value
 
     def _watch_twisters(self, mtrand: Any) -> None:
-        """`RandomState(0)`, and so scikit-learn, draws entropy and then discards it."""
+        """Records each Mersenne Twister that NumPy creates, so that unused entropy can be ignored.
+
+        `RandomState(0)`, which scikit-learn uses, draws entropy and then discards it.
+        """
         twister, created = getattr(mtrand, "_MT19937", object), self._twisters
 
         class Watching(type):
@@ -85,7 +92,11 @@ class Repeatability:
         mtrand._MT19937 = Watching("MT19937", (), {})
 
     def _watch_hashes(self) -> None:
-        """The hash of a text differs in every process, but that of numbers only on donors."""
+        """Patches `hash` to set `doubt` when the user's code hashes anything other than numbers.
+
+        A string's hash differs in every process. A number's hash differs only on donors, which is a
+        real mismatch that the check should report.
+        """
         original = hash
 
         def watched(value: Any, /) -> int:
@@ -96,7 +107,10 @@ class Repeatability:
         vars(builtins)["hash"] = watched
 
     def _is_own(self, code: Any) -> bool:
-        """Except for `__hash__`, which affects only the order of sets."""
+        """Whether a code object belongs to the user's code and is not a `__hash__` method.
+
+        Those methods are exempt because they affect only the order of sets.
+        """
         return getattr(code, "co_filename", None) in self._own_files and code.co_name != "__hash__"
 
     def _asks_the_machine(self, entry: Any) -> bool:
@@ -134,7 +148,10 @@ def _entropy_draws(entry: Any) -> int:
 
 
 def _reveal_entropy() -> None:
-    """`Random()` draws it in compiled code, where no profiler sees it."""
+    """Patches `random.Random.seed` to draw its entropy through `os.urandom`.
+
+    Otherwise `Random()` draws entropy in compiled code, where the profiler cannot see it.
+    """
     seed = random.Random.seed
 
     def seed_visibly(self: random.Random, a: Any = None, version: int = 2) -> None:

@@ -34,7 +34,10 @@ class _FunctionKey(NamedTuple):
 
 
 def function_key(function: Any) -> Hashable:
-    """The same for each closure, partial and bound method of one definition."""
+    """Returns a key that identifies a function by its definition.
+
+    All closures, partials and bound methods of one definition have the same key.
+    """
     if isinstance(function, str):
         return _FunctionKey("run", function)
     while isinstance(function, functools.partial):
@@ -50,12 +53,16 @@ class _CheckHistory:
     notices: set[str] = dataclasses.field(default_factory=set)
 
 
-# By function. They outlive a pool, or a loop of short maps would start a process for each.
+# Each function's history outlives its pool. Otherwise, a loop of short maps would start a checking
+# process for each map.
 _check_histories: dict[Hashable, _CheckHistory] = collections.defaultdict(_CheckHistory)
 
 
 class CrossCheck:
-    """That of one pool or map. `obstacle` says why nothing can be compared, if so."""
+    """Compares a sample of the donors' results for one pool or map with results computed here.
+
+    `obstacle` is the reason why nothing can be compared, or None.
+    """
 
     def __init__(self, fails_on_mismatch: bool, obstacle: str | None) -> None:
         self._fails_on_mismatch, self._obstacle = fails_on_mismatch, obstacle
@@ -64,10 +71,10 @@ class CrossCheck:
     def sample(
         self, function: Hashable, size: int, request: Callable[[list[int]], CheckRequest]
     ) -> dict[int, Callable[[Any], LullError | None]]:
-        """Starts to recompute some of `size` calls, and returns their checks by position.
+        """Starts to recompute some of `size` calls, and returns a check for each, by position.
 
-        A check takes the donor's value, waits for this machine's, and reports what it finds.
-        If that must fail the call, it returns the error.
+        A check is a function that takes the donor's result, waits for the local one, and reports
+        any difference. It returns an error if the difference must fail the call.
         """
         if self._obstacle is not None:
             _report_finding(None, f"the cross-check compares nothing: {self._obstacle}.")
@@ -77,7 +84,7 @@ class CrossCheck:
         if history.batches > _FIRST_BATCHES and history.batches & (history.batches - 1):
             _report_omission(function, "calls", "after batch 4, it samples 8, 16 and so on")
             return {}
-        # The most telling first, because the time may not suffice for all.
+        # The most revealing positions come first, because there may not be time for all.
         ranked = dict.fromkeys([*spread(size, 3)[::-1], *spread(size, SAMPLE_SIZE_MAX)[::-1]])
         positions = list(ranked)[:SAMPLE_SIZE_MAX]
         outcomes: dict[int, LocalOutcome | str] = {}

@@ -1,4 +1,7 @@
-"""Reduces results to built-in types, since the same array is int32 on donors and int64 here."""
+"""Reduces results to built-in types, so that local results can be compared with donors'.
+
+For example, the same array may be int32 on donors and int64 here.
+"""
 
 from __future__ import annotations
 
@@ -15,9 +18,9 @@ from typing import Any, NamedTuple
 from lull._base.modules import is_own_module
 from lull._values.instances import attributes_of, content_of, defines_hook
 
-# Longer text is often an encoded picture, whose bytes differ.
 # scikit-learn's searches and cross-validations return these with every score.
 _FIT_TIMES = {"fit_time", "score_time"}
+# Longer text is often an encoded picture, whose bytes differ.
 _TEXT_CHARS_MAX = 1000
 _ELEMENTS_PER_PART = 100
 _SNAPSHOT_DEPTH_MAX = 30
@@ -26,7 +29,7 @@ _PICKLING_HOOKS = {"__getstate__", "__reduce__", "__reduce_ex__", "__setstate__"
 
 
 class Omitted(NamedTuple):
-    """Stands for a part that is not compared."""
+    """A placeholder for a part of a result that is not compared."""
 
     reason: str
 
@@ -43,7 +46,7 @@ _LEAF_TYPES = {
 
 
 def plain_form(value: Any) -> Any:
-    """Converts the outermost level, if it can."""
+    """Converts a value to a built-in type if possible, without converting the values inside it."""
     # Methods come from the class, since a donor chooses the attributes of the instance.
     cls: Any = type(value)
     if cls in _LEAF_TYPES or cls in (dict, list) or issubclass(cls, type):
@@ -70,14 +73,17 @@ def plain_form(value: Any) -> Any:
         return content_of(value)
     if issubclass(cls, BaseException):
         return repr(value)
-    # Their classes may be missing here, or compare arrays with ==.
+    # Records are compared by attributes, as their classes may be missing here or use == on arrays.
     is_record = issubclass(cls, types.SimpleNamespace) or hasattr(cls, "__dataclass_fields__")
     has_equality = any("__eq__" in vars(base) for base in cls.__mro__[:-1])
     return value if has_equality and not is_record else attributes_of(value) or value
 
 
 def snapshot(value: Any, parts_max: int = 20_000, omits_blobs: bool = True) -> Any:
-    """A bounded copy that can leave its process. It omits what may differ harmlessly."""
+    """Returns a simplified copy of a value that is limited in size and can go to another process.
+
+    Parts that may differ harmlessly between machines are replaced with `Omitted`.
+    """
     parts_left, elements_left = parts_max, parts_max * _ELEMENTS_PER_PART
 
     def copy(part: Any, depth: int) -> Any:
@@ -130,7 +136,11 @@ def snapshot(value: Any, parts_max: int = 20_000, omits_blobs: bool = True) -> A
 
 
 def _is_plain_class(cls: type) -> bool:
-    """With its own pickling, an instance changes on its way back."""
+    """Whether instances of a class can be compared by their attributes.
+
+    This holds for `SimpleNamespace`, and for the user's classes without custom pickling, which
+    could change an instance on its way back from a donor.
+    """
     own = [base for base in cls.__mro__ if is_own_module(base.__module__)]
     is_plain = not any(defines_hook(base, _PICKLING_HOOKS) for base in own)
     return cls is types.SimpleNamespace or (cls in own and is_plain and not issubclass(cls, type))
@@ -142,7 +152,7 @@ def is_numeric_array(value: Any) -> bool:
 
 
 def snapshot_label(copy: Any) -> str:
-    """Equal for snapshots that differ only by rounding."""
+    """Returns a snapshot as text, with floats rounded so that rounding errors do not change it."""
     if type(copy) is list or is_numeric_array(copy):
         return f"({', '.join([snapshot_label(part) for part in plain_form(copy)])})"
     if type(copy) is dict:

@@ -107,7 +107,7 @@ class LocalExecutor(TaskExecutor):
             end_side(self._side)
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        # The workers of an explicit pool leave it to the script what Ctrl-C means.
+        # The workers of `lull.Executor` ignore Ctrl-C, so the script must cancel their calls.
         if kind and issubclass(kind, KeyboardInterrupt) and self._options.is_explicit:
             self._side.tracker.cancel()
         self.shutdown(wait=True)
@@ -117,14 +117,14 @@ class LocalExecutor(TaskExecutor):
     def _start_workers(self) -> None:
         """Starts the workers early if Lull needs to know the variables that they start with.
 
-        Those decide whether a function can be sent to them by name.
+        These variables determine whether a function can be sent to the workers by name.
         """
         if self._side.router.awaits_initial_state and not self._processes:
             super().submit(int)
 
 
 class ExplicitExecutor(LocalExecutor):
-    """The mixin for `lull.Executor(local=True)`, which can stop its workers on any Python."""
+    """The mixin for `lull.Executor(local=True)`, which adds `terminate_workers` on any Python."""
 
     def terminate_workers(self) -> None:
         self._side.tracker.cancel()
@@ -135,10 +135,10 @@ class ExplicitExecutor(LocalExecutor):
 
 @functools.cache
 def _open_sides() -> dict[LocalSide, weakref.ref[LocalExecutor]]:
-    """Returns Lull's part of each executor that has not been shut down, with that executor.
+    """Returns a dict from each `LocalSide` that is still open to a weak reference to its executor.
 
-    A finalizer must not close them, because the garbage collector runs in any thread, whichever
-    locks it holds. As in `subprocess`, the next constructor does, or else the script's exit.
+    A finalizer must not close them, because the garbage collector can run in any thread, whatever
+    locks that thread holds. As in `subprocess`, the next constructor or the script's exit does it.
     """
     atexit.register(_end_open_sides)
     return {}

@@ -1,4 +1,4 @@
-"""Shows the progress and the output of a dispatcher's calls."""
+"""Shows the progress and the output of the calls that a pool sends to donors."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from lull._transport.gateway import Gateway
 
 
 class Activity:
-    """The time from a call until none is unsettled."""
+    """Tracks a pool's progress during one busy period, from a call until no call is unfinished."""
 
     def __init__(self, unsettled: set[CallFuture], has_bar: bool, gateway: Gateway) -> None:
         self.submitted = self.replayed = self.failed = 0
         self.finished = threading.Event()
         self.current: OpenJob | None = None
         self.jobs: list[OpenJob] = []
-        """Those with pending calls."""
+        """The jobs that have pending calls, oldest first."""
         self._unsettled = unsettled
         self._gateway = gateway
         self._began_at = time.monotonic()
@@ -28,7 +28,7 @@ class Activity:
         self.display.logs_caveat = "; a pool keeps it only with expiresAt="
 
     def _status(self) -> Any:
-        """That of the oldest job, with the progress of all calls."""
+        """Returns the status of the oldest job, with progress figures that cover all calls."""
         jobs = self.jobs
         status: Any = jobs[0].status() if jobs else {"state": "queued", "reason": ""}
         if activity_kind(status) == "awaiting-input":

@@ -1,6 +1,7 @@
 """Finds where the large values in an encoded call begin and end.
 
-Equal values then give equal pieces, whatever surrounds them. A wrong boundary only saves less.
+Cutting there turns equal values into equal pieces, which are sent only once. A wrong boundary does
+no harm except that more data is sent.
 """
 
 from __future__ import annotations
@@ -10,12 +11,15 @@ import re
 _FIXED_SIZES = {0xCB: 9, 0xD2: 5, 0xD3: 9}
 _ARRAY32, _BIN32, _EXT32 = 0xDD, 0xC6, 0xC9
 _PICKLE_START = re.compile(b"\x80[\x04\x05]")
-# A frame, or the bytes or text that a pickle has between frames. A few opcodes may precede it.
+# Matches the header of a pickle frame, or of bytes or text between frames, after a few opcodes.
 _PICKLE_BLOCK = re.compile(b".{0,3}?(?:[\x95\x96\x8d\x8e](.{8})|[BX](.{4}))", re.DOTALL)
 
 
 def boundaries_in(item: bytes, bytes_min: int) -> list[int]:
-    """Ascending offsets, from 0 to its length."""
+    """Returns the start and end offsets of an encoded item's values of at least `bytes_min` bytes.
+
+    The offsets are in ascending order, and always include 0 and the item's length.
+    """
     found = {0, len(item)}
 
     def skip_nodes(at: int, count: int) -> int:
@@ -44,7 +48,10 @@ def boundaries_in(item: bytes, bytes_min: int) -> list[int]:
 
 
 def _pickle_blocks(item: bytes, start: int, end: int) -> list[int]:
-    """So that the array in `partial(fit, data, alpha=0.1)` is a piece of its own."""
+    """Returns the start and end offsets of the frames and large strings in an embedded pickle.
+
+    This makes the array in `partial(fit, data, alpha=0.1)` a separate piece, for example.
+    """
     offsets, at = [], start + 2
     if _PICKLE_START.match(item, start):
         while block := _PICKLE_BLOCK.match(item, at, end):

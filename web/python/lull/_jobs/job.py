@@ -1,4 +1,4 @@
-"""A submitted job, and reading its results."""
+"""Defines `Job`, which controls a submitted job and reads its results."""
 
 from __future__ import annotations
 
@@ -34,7 +34,10 @@ from lull._values.decoder import ENCODED_VALUE, Decoder
 
 
 class Job:
-    """Iterate over it for the results in order, as they arrive. A failed item raises ItemError."""
+    """A handle to a submitted job.
+
+    Iterating over it yields the results in order, as they arrive. A failed item raises ItemError.
+    """
 
     def __init__(
         self,
@@ -56,7 +59,8 @@ class Job:
         self.outputs = self._receiver.outputs
         self._encoded_items = bundle.items if bundle else []
         self._is_submitter = False
-        # Whether the last reading lacked something that another one could get, such as files.
+        # Whether the last read of the results missed something that another could get, such as
+        # files.
         self._has_omissions = False
 
     def __repr__(self) -> str:
@@ -80,9 +84,11 @@ class Job:
     def results(
         self, return_exceptions: bool = False, progress: bool = True, *, partial: bool = False
     ) -> Results:
-        """Waits for all results. If the job ends early, the error's `results` has what finished.
+        """Waits for all results, and returns them in input order.
 
-        `partial` returns that list instead, with an ItemError for each failed or unfinished item.
+        If the job ends early, this raises an error whose `results` attribute has what finished.
+        With `partial`, it returns that list instead, with an ItemError for each failed or
+        unfinished item.
         """
         outcomes: list[Any] = []
         began_at = time.monotonic()
@@ -116,7 +122,7 @@ class Job:
         return results
 
     def inputs(self) -> list[Any]:
-        """The items, as they were submitted."""
+        """Returns the job's items as they were when it was submitted."""
         if self._items is not None:
             return [self._item(index) for index in range(len(self._items))]
         query = "?form=encoded" if self._gateway.has("encodedValues") else ""
@@ -126,7 +132,7 @@ class Job:
         return items
 
     def logs(self) -> dict[int, list[str]]:
-        """What finished items have printed or warned of, by index."""
+        """Returns the output and the warnings of each finished item, by the item's index."""
         return {line["index"]: line["logs"] for line in self._lines("logs")}
 
     def status(self) -> Any:
@@ -134,13 +140,16 @@ class Job:
 
     @property
     def expires_at(self) -> datetime.datetime:
-        """When the job and its results are deleted, in UTC."""
+        """The time, in UTC, at which the job and its results will be deleted."""
         if (milliseconds := self.status().get("expiresAt")) is None:
             raise LullError("The gateway is too old for this. Update it.", "not-built")
         return datetime.datetime.fromtimestamp(milliseconds / 1000, datetime.timezone.utc)
 
     def extend(self, until: datetime.date | None = None) -> None:
-        """Keeps the job until then, or for two weeks from now. A naive time is in UTC."""
+        """Keeps the job until the given time, or by default for two weeks from now.
+
+        A naive datetime is taken to be in UTC.
+        """
         if until is not None and not isinstance(until, datetime.date):
             raise LullError(f"extend() takes a date or a datetime, not {type(until).__name__}.")
         body = None if until is None else json.dumps(as_utc(until).isoformat()).encode()
@@ -153,17 +162,17 @@ class Job:
         self._gateway.request("POST", f"/jobs/{self.id}/resume")
 
     def cancel(self) -> None:
-        """Stops the work. `results(partial=True)` returns what has finished."""
+        """Cancels the job. `results(partial=True)` still returns the results that have finished."""
         self._gateway.request("POST", f"/jobs/{self.id}/cancel")
         unwatch_copies(self.id)
 
     def delete(self) -> None:
-        """Removes the job and its results from all stores. It is cancelled if it is unfinished."""
+        """Deletes the job and its results from the network, cancelling it if it is unfinished."""
         self._gateway.manage_storage("DELETE", f"/jobs/{self.id}")
         unwatch_copies(self.id)
 
     def wait_or_cancel(self, return_exceptions: bool, progress: bool) -> Results:
-        """Like `results`, but Ctrl-C cancels the job."""
+        """Waits for all results like `results`, but cancels the job on Ctrl-C."""
         try:
             with self._receiver.abandoning_on_error():
                 if progress := progress and self.stream.needs_donors:
@@ -210,7 +219,11 @@ class Job:
             self.stream.compare(index, compare)
 
     def link_to_earlier_run(self) -> None:
-        """For its page. It has the saved items too, so they need not be counted."""
+        """Tells the gateway which earlier job this one resumes, so that its page can link to it.
+
+        No count of reused results is sent, because this job also contains the items that were
+        saved.
+        """
         _, earlier = self._receiver.reused.take(self.id)
         if earlier and self._gateway.has("withdrawals"):
             body = json.dumps({"ranges": [], "resumedFrom": earlier}).encode()
@@ -242,7 +255,10 @@ class Job:
         return self._items[index]
 
     def _outcomes(self, display: Display) -> Iterator[tuple[int, Any]]:
-        """In ascending order. Gaps occur only if the job ends early, and then this raises."""
+        """Yields the index and the result or `ItemError` of each item, in ascending order.
+
+        Indices are skipped only if the job ends early, in which case the generator finally raises.
+        """
         self._has_omissions = False
         for outcome in self.stream.read(self.id):
             display.log(self.id, outcome.line)
@@ -253,7 +269,7 @@ class Job:
         return read_lines(self._gateway, f"/jobs/{self.id}/{resource}")
 
     def _deliver(self, index: int, outcome: Outcome) -> Any:
-        """Its value or its ItemError."""
+        """Writes an item's output files, and returns its result, or an `ItemError` if it failed."""
         if "error" in outcome.line:
             return self._error(index, **outcome.line["error"])
         try:

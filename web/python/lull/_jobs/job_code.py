@@ -1,4 +1,7 @@
-"""Decides whether an open job can run other code than it was submitted with, and what it lacks."""
+"""Decides whether an open job can run calls with new code, and which code must be sent along.
+
+An open job is one that calls are appended to. An increment is code that is added to it later.
+"""
 
 from __future__ import annotations
 
@@ -25,17 +28,17 @@ _CALL_MS_MIN = 5 * 60_000
 
 
 class JobKey(NamedTuple):
-    """What calls need of a job."""
+    """The code and the settings that a job must have in order to run a batch of calls."""
 
     gateway: Gateway
     owner: object
     spec: dict[str, Any]
     code: CodeSnapshot
     context: object
-    """What else must be equal: the start of its code, its given name, and its files' versions."""
+    """Further values that must match: the code's prelude, the `name` option and file versions."""
 
     def setup(self) -> object:
-        """All that cannot change in an open job, except for its packages."""
+        """Returns the parts of the key that cannot change in an open job, except for packages."""
         spec = {**self.spec, "code": None, "name": None, "packages": None}
         spec["shared"] = {
             path: file for path, file in spec["shared"].items() if path != PICKLE_FILE
@@ -44,7 +47,7 @@ class JobKey(NamedTuple):
 
 
 class BundleCode(NamedTuple):
-    """What a job needs of a bundle at one moment."""
+    """An immutable record of a `CallBundle`'s code and requirements at one moment."""
 
     name: str
     text: str
@@ -57,13 +60,16 @@ class BundleCode(NamedTuple):
 
 
 def job_key(session: Session, prelude: str, code: BundleCode, owner: object) -> JobKey:
-    """It may download packages, so it must not be called with a lock that calls need."""
+    """Returns the `JobKey` for calls that run `code` with the settings of `session`.
+
+    This may download packages, so do not call it while holding a lock that calls need.
+    """
     workspace = session.files.workspace
     spec = session.spec(code.name, code.needs, prelude + code.text, workspace.files)
-    # A function that joins a job later could not turn them on.
+    # Enable checkpoints now, because a function that joins the job later cannot.
     if any(".checkpoint" in source for source in code.snapshot.sources):
         spec["checkpoints"] = True
-    # Otherwise the contents are in the spec.
+    # Only a strict job needs file versions. For other jobs, the contents are in the spec.
     versions = workspace.versions if session.files.is_strict else None
     context = prelude, session.options.forwarded.get("name"), versions
     return JobKey(session.gateway, owner, spec, code.snapshot, context)
@@ -84,7 +90,10 @@ class JobCode:
         return self._increments_for(key, calls, is_idle) is not None
 
     def adopt(self, key: JobKey, calls: int, is_idle: bool) -> list[ItemPart] | None:
-        """The increments that each of the calls must bring. None if they need another job."""
+        """Switches the job to the code of `key`, and returns the increments to send with each call.
+
+        Returns None, and changes nothing, if the calls need another job.
+        """
         if (increments := self._increments_for(key, calls, is_idle)) is None:
             return None
         self._latest, self._increments = key, increments
@@ -116,7 +125,7 @@ class JobCode:
 
     def _takes_increments(self) -> bool:
         spec = self._own.spec
-        # The results of a checked job must not depend on what an interpreter has yet to load.
+        # Results that donors must agree on cannot depend on what an interpreter has yet to load.
         is_unchecked = spec.get("redundancy", 1) == 1
         has_time = spec["limits"]["itemMs"] >= _CALL_MS_MIN
         return is_unchecked and has_time and self._own.gateway.has("itemPieces")
@@ -149,7 +158,7 @@ def _normalized(package: str) -> str:
 
 
 def _increment(code: CodeSnapshot, earlier: CodeSnapshot | None) -> list[ItemPart]:
-    """Empty if nothing is new."""
+    """Packs the code added since `earlier` as a list of one piece, or [] if nothing is new."""
     if code == earlier:
         return []
     increment = Increment(

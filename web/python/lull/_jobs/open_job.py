@@ -1,4 +1,7 @@
-"""A job that calls are appended to. Donors keep its interpreter running between them."""
+"""Manages open jobs, which a pool keeps appending calls to.
+
+Donors keep such a job's interpreter running between calls.
+"""
 
 from __future__ import annotations
 
@@ -24,19 +27,23 @@ from lull._transport.request_body import post_fields
 from lull._values.decoder import ENCODED_VALUE
 
 CALLS_PER_JOB_MAX = 100_000
-# A job accepts 2 000, but each append searches the earlier ones.
+# A job accepts 2 000 appends, but each one has to search the earlier ones.
 _APPENDS_MAX = 500
-# Well before the job expires.
+# A job stops accepting calls well before it expires.
 _OPEN_SECONDS_MAX = 24 * 3600
 _IDLE_JOBS_MAX = 4
 _RELEASE_DELAY_SECONDS = 0.25
 _OPTIONAL_REQUEST_SECONDS = 5
-# A smaller call can be sent again if its files change.
+# Calls up to this size are kept in memory, so they can be sent again if their files change.
 _KEPT_ITEM_BYTES_MAX = 16 * 1024
 
 
 class OpenJob:
-    """If it `is_optional`, this machine computes its calls too, and `conclude` ends each."""
+    """A job that accepts further calls while it runs, and delivers each result as it arrives.
+
+    If `is_optional` is set, this machine may compute the same calls, and `conclude` must be told
+    for each call whether the donor's result was used.
+    """
 
     def __init__(self, key: JobKey, calls: Sequence[JobCall], is_optional: bool = False) -> None:
         self.key, self._is_optional = key, is_optional
@@ -63,7 +70,7 @@ class OpenJob:
         self._is_release_due = False
         self._expect(0, calls)
         job_registry.add(self)
-        # Makes this process the job's caller, before it appends anything.
+        # This request registers the process as the job's caller, before it appends anything.
         self._try_to_release()
         CallThread(target=self._read, name="lull-results", daemon=True).start()
 
@@ -77,7 +84,7 @@ class OpenJob:
 
     @property
     def cancelled_share(self) -> float:
-        """Of the calls that donors still compute."""
+        """The fraction of the job's pending calls whose futures have been cancelled."""
         calls = list(self._pending.values())
         return sum(call.future.cancelled() for call in calls) / (len(calls) or 1)
 
@@ -85,7 +92,10 @@ class OpenJob:
         return self._is_open and self.code.can_run(key, calls, not self.has_pending)
 
     def append(self, key: JobKey, calls: Sequence[JobCall]) -> bool:
-        """False if the calls need another job. It is safe to run them twice."""
+        """Adds calls to the job, or returns False if they need another job.
+
+        A failed request may still have added them, but it is safe to run them twice.
+        """
         with self._appending:
             is_full = self._appends >= _APPENDS_MAX or self._size + len(calls) > CALLS_PER_JOB_MAX
             if not self._is_open or is_full or time.time() > self._closes_at:
@@ -106,7 +116,10 @@ class OpenJob:
         return bool(self._undecided)
 
     def conclude(self, is_used: Mapping[JobCall, bool], computed_locally: int) -> None:
-        """Withdraws the calls whose results are not used. The count is since the last time."""
+        """Records which calls' results were used, and withdraws the other given calls from donors.
+
+        `computed_locally` is how many items this machine has computed since the previous report.
+        """
         for call in is_used.keys() & self._undecided.keys():
             if not is_used[call]:
                 self._withdrawn.add(index := self._undecided[call])
@@ -114,7 +127,7 @@ class OpenJob:
                 self._carriers.on_return(index)
             del self._undecided[call]
         self._computed_locally += computed_locally
-        # After a failure, the next request repeats these.
+        # If this request fails, the next one repeats the withdrawals and the count.
         with contextlib.suppress(LullError):
             if self._withdrawn or computed_locally:
                 starts = sorted(at for at in self._withdrawn if at - 1 not in self._withdrawn)
@@ -131,7 +144,7 @@ class OpenJob:
         self._reused += count
         if count and self._gateway.has("withdrawals"):
             link = {"resumedFrom": earlier} if earlier else {}
-            # Only the job's page needs it.
+            # A failure is harmless, because only the job's web page needs the count.
             with contextlib.suppress(LullError):
                 self._post("withdraw", {"ranges": [], "reused": self._reused, **link})
 
@@ -139,7 +152,7 @@ class OpenJob:
         return self._gateway.request("GET", f"/jobs/{self.id}")
 
     def close(self) -> None:
-        """Pending calls still get their results."""
+        """Stops the job from accepting calls. Pending calls still get their results."""
         self._carriers.forget()
         self._try_to_release()
         if self._is_open:
@@ -190,7 +203,7 @@ class OpenJob:
             query = "&attached=on" if self._gateway.has("attachedResults") else ""
             path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
             for line in follow_results(self._gateway, path, self._is_pending, self._before_retry):
-                # It may just have been withdrawn.
+                # The call may have been withdrawn a moment ago.
                 if call := self._pending.pop(line["index"], None):
                     delivering.append(call)
                     self._deliver(call, line)
@@ -228,7 +241,7 @@ class OpenJob:
             if not self.has_pending:
                 self._is_open = False
                 raise LullError("An idle job is not worth a new gateway.", "job-ended")
-            # The old gateway may have had the last copy.
+            # The old gateway may have had the last copy of the pieces, so send them again.
             self._carriers.forget()
         # A new gateway must not wait for the results that were released.
         self._released = None
@@ -238,14 +251,17 @@ class OpenJob:
         self._release()
 
     def _try_to_release(self) -> None:
-        """A failure needs no retry, because each release repeats the earlier ones."""
+        """Tells the gateway which calls have returned, and ignores a failure to do so.
+
+        No retry is needed, because each such request repeats the earlier ones.
+        """
         with contextlib.suppress(LullError):
             self._release()
 
     def _release(self) -> None:
         """Tells the gateway which calls have returned, so that donors can drop their data."""
         self._is_release_due, size = False, self._size
-        # An append may add more meanwhile.
+        # Work on copies, because another thread may append calls meanwhile.
         kept = {*self._pending.copy(), *self._carriers.kept()}
         kept.update(self._undecided.copy().values(), self._withdrawn)
         gaps = [-1, *sorted(index for index in kept if index < size), size]
@@ -258,7 +274,10 @@ class OpenJob:
 def send_calls(
     key: JobKey, calls: Sequence[JobCall], last: OpenJob | None, is_optional: bool = False
 ) -> tuple[OpenJob, bool]:
-    """Appends them to `last` or to an idle job if it can. Returns their job, and if it is new."""
+    """Sends calls to the job `last`, to an idle job, or else to a new job.
+
+    Returns the job that got them, and whether it is new.
+    """
     job = last or job_registry.take(key, len(calls))
     if job is not None and job.append(key, calls):
         return job, False
@@ -268,7 +287,7 @@ def send_calls(
 
 
 class _JobRegistry:
-    """The unfinished jobs of this process. Idle ones wait here for further calls."""
+    """Tracks the unfinished jobs of this process, and keeps idle ones for further calls."""
 
     def __init__(self) -> None:
         self.clear()
@@ -297,9 +316,12 @@ class _JobRegistry:
             evicted.close()
 
     def take(self, key: JobKey, calls: int) -> OpenJob | None:
-        """Prefers a job whose donors have loaded this very code."""
+        """Removes and returns an idle job that can run the calls, or returns None.
+
+        It prefers a job whose donors have already loaded exactly this code.
+        """
         for job in sorted(self._idle[::-1], key=lambda job: not job.code.is_current(key)):
-            # Outside the lock, because it may ask the gateway.
+            # `can_run` is called outside the lock, because it may query the gateway.
             if job.can_run(key, calls):
                 with self._lock:
                     if job in self._idle:

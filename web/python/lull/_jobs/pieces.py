@@ -1,7 +1,8 @@
-"""Sends large data once per job: later items name it by its hash and the item that carries it.
+"""Sends each large piece of data only once per job.
 
-A donor's kernel joins the pieces (web/kernel/lib/jobs/item-pieces.ts) before Python decodes the
-item, so each call still gets its own copy.
+The first item that needs a piece is its carrier. Later items refer to the piece by its hash and its
+carrier's index. A donor's kernel joins the pieces (web/kernel/lib/jobs/item-pieces.ts) before
+Python decodes the item, so each call still gets its own copy.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from lull._protocol.increments import context_header
 from lull._values.msgpack import pack
 
 PIECE_BYTES_MIN = 16 * 1024
-# Donors keep this much for calls that have yet to be made.
+# These limit how much data donors keep for calls that have yet to be made.
 _IDLE_CARRIERS_MAX = 16
 _IDLE_CARRIER_BYTES_MAX = 32 * 2**20
 
@@ -35,7 +36,10 @@ ItemPart = Union[bytes, Piece]
 
 
 class SplitItem:
-    """An encoded call. Its `weight` omits the pieces that other waiting calls have too."""
+    """An encoded call, split into plain bytes and large pieces that other calls can share.
+
+    `weight` is its size in bytes, without the pieces that were already counted for another call.
+    """
 
     def __init__(
         self, context: Sequence[ItemPart] = (), call: Sequence[ItemPart] = (), weight: int = 0
@@ -55,7 +59,10 @@ def joined_parts(parts: Sequence[ItemPart]) -> bytes:
 
 
 class ItemSplitter:
-    """Equal pieces of waiting calls are one object, so they also take up memory only once."""
+    """Splits encoded calls into plain bytes and large pieces that calls can share.
+
+    Equal pieces of waiting calls are the same object, so they take up memory only once.
+    """
 
     def __init__(self, has_pieces: Callable[[], bool]) -> None:
         self._has_pieces = has_pieces
@@ -87,18 +94,21 @@ class ItemSplitter:
 
 
 class Carriers:
-    """The items of one job that have pieces for others. They must not be released."""
+    """Tracks a job's carriers, the items that contain pieces of data which other items refer to.
+
+    Donors must keep a carrier's data for as long as other items may need it.
+    """
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._by_digest: dict[bytes, int] = {}
         self._recent: dict[int, int] = {}
-        """The size of those that later calls may refer to, least recently used first."""
+        """The size of each carrier that later calls may refer to, least recently used first."""
         self._needed_by: dict[int, set[int]] = {}
-        """By the index of a call that has not returned."""
+        """Maps the index of each call that has not returned to the carriers that it needs."""
 
     def encode(self, index: int, parts: Sequence[ItemPart]) -> bytes:
-        """The item with this index. It carries the pieces that no other item does."""
+        """Encodes the item with this index, with references in place of pieces already sent."""
         if all(isinstance(part, bytes) for part in parts):
             return joined_parts(parts)
         with self._lock:
@@ -110,7 +120,7 @@ class Carriers:
             return item
 
     def trim(self) -> None:
-        """Forgets the least recently used, so that data which never repeats does not pile up."""
+        """Forgets the least recently used carriers, so that unrepeated data does not pile up."""
         with self._lock:
             recent = self._recent
             size = sum(recent.values())
@@ -120,7 +130,7 @@ class Carriers:
             self._by_digest = {key: at for key, at in self._by_digest.items() if at in recent}
 
     def forget(self) -> None:
-        """Later calls send their pieces again."""
+        """Forgets which pieces have been sent, so that later calls send them again."""
         with self._lock:
             self._by_digest, self._recent = {}, {}
 

@@ -1,4 +1,4 @@
-"""The list that `map` returns."""
+"""Defines `Results`, the list that `map` returns."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from lull._shipping.bundle import needs_task
 
 
 class Results(list[Any]):
-    """The function's return values, in input order."""
+    """A list of the function's return values, in input order."""
 
     _items: Any = None
-    """With `local=True`, there is no job to ask for them."""
+    """The input items of a map with `local=True`, which has no job to fetch them from."""
 
     def __init__(
         self, values: Iterable[Any] = (), job: Any = None, labelled: Any = None, items: Any = None
@@ -28,7 +28,8 @@ class Results(list[Any]):
     def cross_check(self, count: int = 3) -> Results:
         """Computes `count` items again in this process, and raises LullError if a result differs.
 
-        Donors run a 32-bit Python, with their own versions of libraries. Returns this list.
+        Results can differ because donors run a 32-bit Python, with their own versions of libraries.
+        Returns this list.
         """
         if count < 1:
             raise LullError("cross_check() needs at least one item.")
@@ -50,7 +51,7 @@ class Results(list[Any]):
         return self
 
     def to_pandas(self) -> Any:
-        """A DataFrame with the columns of the items, then those of the results."""
+        """Returns a DataFrame with a row per item: the item's columns, followed by its result's."""
         import pandas
 
         if self.job is None and self._items is None:
@@ -99,7 +100,10 @@ def raise_first_failure(results: Results) -> None:
 
 
 def refuse_if_nothing_could_run(results: Results) -> None:
-    """A function that needs an unsent value is refused, even with `return_exceptions`."""
+    """Raises if all items failed, and at least one needed a value that could not be sent.
+
+    Such a function cannot run on donors, so this is an error even with `return_exceptions`.
+    """
     unsent = next((one for one in results if isinstance(one, UnsentValueItemError)), None)
     if unsent is not None and all(isinstance(one, ItemError) for one in results):
         refusal = LullError(f"No item could be computed. {unsent}")

@@ -47,9 +47,9 @@ class _LoggedTask:
 
 
 class CallLog:
-    """Collects where a script's calls ran, and logs those with equal outcomes as one line.
+    """Records where a script's calls ran, and logs calls with the same outcome as one line.
 
-    The calls of each function are numbered from 0, as they are submitted. `lock` is the one that
+    The calls of each function are numbered from 0, as they are submitted. `lock` is the lock that
     all local pools share.
     """
 
@@ -86,7 +86,7 @@ class CallLog:
     def note_outcome(self, task: Task, start: int, outcome: str, reason: str = "") -> None:
         """Sets the outcome to log for the range of calls that donors got from index `start` on.
 
-        It is logged once a worker has passed those calls.
+        The outcome is logged once a local worker has moved past that range.
         """
         if _debug_logger:
             with self._lock:
@@ -96,7 +96,7 @@ class CallLog:
     def advance(self, task: Task, row: int, outcome: str = "") -> None:
         """Records the outcomes of a task's calls before index `row`. The caller holds the lock.
 
-        An `outcome` applies to all of them, in place of the one that each has so far.
+        If `outcome` is given, it replaces the outcome that each of these calls has so far.
         """
         if not _debug_logger:
             return

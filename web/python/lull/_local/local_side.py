@@ -1,4 +1,4 @@
-"""Adds Lull to one standard pool, by making the pool's tasks and answering its workers."""
+"""Adds Lull to a standard process pool, by creating the pool's tasks and answering its workers."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ class LocalSide(CallEncoder):
             self._reporter.seed_remedy = options.front_end.seed_remedy * (not options.has_streams)
         else:
             self._reporter = Reporter(is_quiet=not options.shows_links)
-            # A mistyped path raises here.
+            # Load the shared files now, so that a mistyped path raises in the constructor.
             _ = self._session.files
         self.tracker = tracker = TaskTracker(
             self.receiver,
@@ -111,7 +111,7 @@ class LocalSide(CallEncoder):
     ) -> LocalRequest | None:
         """Begins a map or a submission, and returns the object that pickles its calls.
 
-        Returns None if the standard pool can send them as they are.
+        Returns None if the standard pool can send the calls without Lull's help.
         """
         self.router.note_start()
         if not self.options.is_explicit and self._can_name(function, arguments):
@@ -124,7 +124,7 @@ class LocalSide(CallEncoder):
         return request
 
     def task(self, request: LocalRequest | None, calls: Calls, position: int = 0) -> Task:
-        """Returns the task for a single submission."""
+        """Creates, tracks and returns the task for a single submission."""
         task = Task(self._offers.workload_of(calls.function, self.options), calls)
         return self.tracker.add(request.pack(task, self._spool, position) if request else task)
 
@@ -186,9 +186,9 @@ class LocalSide(CallEncoder):
             self.receiver.abandon()
 
     def wait_for_undoing(self) -> None:
-        """With `resume=`, waits until cancelled calls' writes to files have been undone.
+        """With `resume=`, waits until the file writes of cancelled calls have been undone.
 
-        That must happen before an exit or a retry.
+        They must be undone before the script exits or retries the calls.
         """
         if self.receiver.saved and not isinstance(threading.current_thread(), CallThread):
             self.receiver.saved.ledger.wait_for_cancelled()
@@ -225,7 +225,7 @@ class LocalSide(CallEncoder):
     def _open_forks(self, objects: dict[int, object], calls: int) -> TaskExecutor:
         """Returns an executor of newly forked workers, for code that cannot be sent to old ones.
 
-        They inherit `objects`, so pickles can refer to those by their keys.
+        The workers inherit `objects`, so a pickle can refer to each object by its key.
         """
         import multiprocessing
 
@@ -283,7 +283,7 @@ def _kind_of_workers(context: BaseContext | None, options: Options) -> int:
 def _can_fork(setup: WorkerSetup) -> bool:
     """Whether Lull may fork workers.
 
-    Since Python 3.14, Linux has another default start method, but forks still work there.
+    Since Python 3.14, "fork" is no longer the default start method on Linux, but it still works.
     """
     import multiprocessing
 
@@ -293,7 +293,7 @@ def _can_fork(setup: WorkerSetup) -> bool:
 
 
 def _has_guard() -> bool:
-    """Whether other processes can import the script without running its pool again."""
+    """Whether the script tests for `"__main__"`, so that importing it does not rerun its pool."""
     source = linecache.getlines(getattr(sys.modules["__main__"], "__file__", None) or "")
     ifs = (node for node in ast.walk(parse_if_valid("".join(source))) if isinstance(node, ast.If))
     return any("'__main__'" in ast.unparse(node.test) for node in ifs)

@@ -1,4 +1,4 @@
-"""Decides when a worker is to encode waiting calls for donors. All pools of a script share this."""
+"""Decides when a local worker should encode waiting calls for donors, for all pools of a script."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class Offers:
         self._workloads: dict[Hashable, Workload] = {}
         self._encoding: set[Workload] = set()
         self.is_due = False
-        """Whether the script has had enough work to repay asking donors."""
+        """Whether the script has had enough work to justify the cost of asking donors."""
 
     def workload_of(self, function: Callable[..., object], options: Options) -> Workload:
         if (key := (function_key(function), options.donor_view)) not in self._workloads:
@@ -108,7 +108,7 @@ class Offers:
     def take(self, tracker: TaskTracker, spans: list[Span], encoded: EncodedCalls | None) -> None:
         """Queues the calls that a worker has encoded, to be sent to donors.
 
-        Those of `spans` that it has not encoded may be chosen again later.
+        Any ranges in `spans` that the worker has not encoded may be chosen again later.
         """
         items, workload = encoded.items if encoded else [], spans[0].task.workload
         with self.lock:
@@ -153,7 +153,7 @@ class Offers:
                 )
 
     def note_failure(self, tracker: TaskTracker, workload: Workload, reason: str) -> None:
-        """Counts a failure of donors to help with a function. After many, it runs only here."""
+        """Counts a failure of donors to help with a function, and keeps it local after too many."""
         with self.lock:
             tracker.reporter.reason = reason
             if workload.note_failure():
@@ -199,7 +199,7 @@ class Offers:
             return []
         workload.local_reason = "Donors had enough calls, or sending more would cost too much."
         count = int(min(payoff.allowance(waiting) / cost, _SPANS_OUT_MAX - tracker.span_count))
-        # Each order has a cost of its own, so it waits until it is worth making.
+        # Each request to encode calls has a fixed cost, so wait until a batch is worth it.
         if self.sender.answer_bytes > _ANSWER_BYTES_MAX or count <= self.sender.pending / 2:
             return []
         if self.sender.pending > tracker.waiting_rows[workload] / size * 2 / 3:

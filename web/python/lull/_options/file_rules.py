@@ -1,4 +1,4 @@
-"""The options that say how a job treats the user's files. Each switches one thing."""
+"""Reads the options that say how a job treats the user's files. Each controls one behaviour."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ class FileRules:
         has_outputs = "outputs" in options
         self.hidden_default = "skip" if has_outputs else "send"
         self.mirrors = bool(options.get("mirror", has_outputs))
-        """Donors have the user's working folder, and the files at their absolute paths."""
+        """Whether donors reproduce the user's working folder and the absolute paths of files."""
         self.is_strict = bool(options.get("strict", has_outputs))
-        """A call sees the files as a local process would, or fails."""
+        """Whether a call must fail if it would see other files than a local process would."""
         self.needs_layout = has_outputs or self.mirrors or self.is_strict
         self.is_checked = options.get("redundancy", 1) != 1
         self.shared, self.outputs = options.get("shared", ()), options.get("outputs", ())

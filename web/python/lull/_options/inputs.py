@@ -1,4 +1,4 @@
-"""The items of a job, as they were when it was submitted."""
+"""Captures the items of a job as they are at the moment when it is submitted."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ from lull._values.registry import UnsupportedValue
 class Inputs:
     def __init__(self, rows: Any, table: dict[str, Any]) -> None:
         self.labelled = rows.copy() if hasattr(rows, "iloc") else None
-        """The DataFrame or Series that the items come from."""
+        """A copy of the DataFrame or Series that the items come from, if any."""
         self.items: Any = None
         self.description: dict[str, Any] | None = None
-        """Set if the site produces the items, from a range or a table."""
+        """The range or table from which the site produces the items, or None if they are sent."""
         if "table" in table:
             if rows is not None:
                 raise LullError("Pass either rows or table=, not both.")
@@ -43,7 +43,7 @@ class Inputs:
 
 
 def _table_file(name: Any) -> pathlib.Path:
-    """Refuses a table by its size, before anything reads or sends it."""
+    """Returns the path of a table, and raises if the file is too large to be read and sent."""
     path = pathlib.Path(name)
     if path.is_file():
         with path.open("rb") as file:
@@ -64,7 +64,10 @@ class _Fingerprints(Encoder):
 
 
 def _collect(rows: Iterable[Any]) -> list[Any]:
-    """A loop uses each item before a generator can modify it for the next one; a job cannot."""
+    """Returns the items as a list, and raises if a generator modifies one after yielding it.
+
+    A plain loop would use each item before that change, but a job collects all items first.
+    """
     if isinstance(rows, Sized):
         return list(rows)
     fingerprints = _Fingerprints({})

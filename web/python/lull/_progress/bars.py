@@ -1,4 +1,4 @@
-"""Progress bars for terminals and notebooks."""
+"""Draws progress bars in terminals and notebooks."""
 
 from __future__ import annotations
 
@@ -35,7 +35,10 @@ class TerminalBar:
 
 
 class NotebookBar:
-    """An output that is updated in place. Unlike a widget, it needs no extension."""
+    """A progress bar in a notebook output that is updated in place.
+
+    Unlike a widget, it needs no extension.
+    """
 
     def __init__(self) -> None:
         self._handle: Any = None
@@ -57,7 +60,7 @@ class NotebookBar:
 
 
 def progress_bar() -> TerminalBar | NotebookBar | None:
-    """None if standard error goes to a file or a pipe."""
+    """Returns a progress bar for the notebook or terminal, or None if stderr is redirected."""
     ipython = sys.modules.get("IPython")
     has_kernel = ipython is not None and hasattr(ipython.get_ipython(), "kernel")
     # Spyder's console has a kernel, but cannot update an output.

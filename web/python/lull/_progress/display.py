@@ -1,4 +1,4 @@
-"""What a job shows: its upload, its progress, and the output of its items."""
+"""Shows the user a job's upload, its progress, and the output of its items."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Display:
             threading.Thread(target=self._watch, args=(status,), daemon=True).start()
 
     def log(self, job_id: str, result: dict[str, Any]) -> None:
-        """Shows each distinct line once."""
+        """Shows the lines that an item has logged, except for any that were shown before."""
         for line in result.get("logs", ()):
             if kind := next(filter(line.startswith, FILE_NOTICES), None):
                 if kind not in self._warned and applies_here(line):
@@ -54,7 +54,11 @@ class Display:
                 self.notify(f"for the rest of the output, call {call}{self.logs_caveat}")
 
     def write_output(self, data: bytes) -> None:
-        """Passes on what a call printed: unchanged, unless a terminal would obey it."""
+        """Writes what a donor's call printed to stdout.
+
+        If stdout is a terminal, control sequences are made harmless. Otherwise the data is
+        unchanged.
+        """
         if not data:
             return
         # Standard output may be closed, or an object that can only write.
@@ -67,7 +71,7 @@ class Display:
             _write_bytes(sys.stdout, data)
 
     def write_own(self, stream: str, data: bytes) -> None:
-        """Passes on what a local process printed."""
+        """Writes a local process's output, unchanged, to the stream "stdout" or "stderr"."""
         with self._lock, contextlib.suppress(AttributeError, ValueError, OSError):
             if self._bar:
                 self._bar.clear()
@@ -122,7 +126,10 @@ def _write_bytes(stream: Any, data: bytes) -> None:
 
 
 def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:
-    """While a request waits. A job has no status of its own until it is submitted."""
+    """Returns a context manager that shows the gateway's uploads while a request is waiting.
+
+    A job has no status of its own to show until it has been submitted.
+    """
 
     def status() -> Any:
         reason = " ".join(gateway.uploads())
@@ -138,7 +145,7 @@ def notes_of(status: Any, kind: str) -> list[str]:
 
 
 def show_expiry(status: Any, show: Callable[[str], None] = notify) -> None:
-    """Passes on the warning that a job will expire soon, once for each date."""
+    """Shows the gateway's warning that a job will expire soon, once per job and expiry date."""
     for note in notes_of(status, "expiry"):
         if (expiry := (status["id"], status["expiresAt"])) not in _shown_expiries:
             _shown_expiries.add(expiry)
@@ -146,7 +153,7 @@ def show_expiry(status: Any, show: Callable[[str], None] = notify) -> None:
 
 
 def activity_kind(status: Any) -> str:
-    """An older gateway reports no activity."""
+    """Returns what a job is doing, such as "uploading", or "unknown" if the gateway is too old."""
     return str(status.get("activity", {}).get("kind", "unknown"))
 
 
@@ -157,7 +164,7 @@ def _waiting_reason(status: Any) -> str:
 
 
 def _progress_of(status: Any) -> tuple[float | None, str]:
-    """The fraction that is done, and a line of text."""
+    """Returns the fraction of a job that is done, or None, and the text for its progress bar."""
     if (progress := status.get("progress")) is None:
         return None, _waiting_reason(status)
     items, done, failed = progress["items"], progress["committed"], progress["failed"]

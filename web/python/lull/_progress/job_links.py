@@ -1,4 +1,7 @@
-"""Tells the user where a job can be watched. No link has a network's key, so logs may keep it."""
+"""Prints the link at which the user can watch a job.
+
+The link never contains a private network's key, so it is safe in logs.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +11,7 @@ from typing import Callable
 from lull._base.errors import notify
 from lull._transport.gateway import Gateway
 
-# A script may submit thousands of jobs.
+# Only the first few links are shown, because a script may submit thousands of jobs.
 _LINKS_MAX = 3
 _numbers = itertools.count()
 

@@ -14,7 +14,7 @@ class ResumeSuggestion:
         self._began_at: float | None = None
 
     def begin(self) -> None:
-        """A run may consist of many pools and maps."""
+        """Starts timing the run if it has not started, as a run may span many pools and maps."""
         self._began_at = self._began_at or time.monotonic()
 
     def on_interruption(self) -> None:

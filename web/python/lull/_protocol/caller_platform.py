@@ -1,4 +1,4 @@
-"""The path style and the defaults for text files that a job takes to its donors."""
+"""Describes the path style and default text encoding of the user's machine to donors."""
 
 from __future__ import annotations
 
@@ -9,15 +9,18 @@ import os
 from typing import NamedTuple
 
 PLATFORM_FILE = ".lull/platform.json"
-"""A job shares this unless its caller has the donors' own `CallerPlatform`."""
+"""The path of the shared file that holds the user's `CallerPlatform` as JSON.
+
+A job omits the file if the values are the defaults, which donors already have.
+"""
 PLATFORM_REVISION = 9
 
 
 class CallerPlatform(NamedTuple):
     encoding: str = "utf-8"
-    """The default of `open`."""
+    """The encoding that `open` uses by default on the user's machine."""
     drive: str | None = None
-    """That of the working folder, on Windows."""
+    """The drive of the user's working folder on Windows, or None on other systems."""
 
 
 def current_platform() -> CallerPlatform:

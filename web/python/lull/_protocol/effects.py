@@ -1,4 +1,4 @@
-"""What a call did besides returning. It travels with the call's result."""
+"""Defines the record of a call's side effects, which a donor returns with the call's result."""
 
 from __future__ import annotations
 
@@ -11,43 +11,67 @@ from lull._values.registry import require_type
 PATH_CHARS_MAX = 1024
 RESULT_BYTES_MAX = 256 * 2**20
 SKIPPED = "lull:skipped"
-"""The only key of the result of an item that a resumed job does not compute."""
+"""The only key of the placeholder dict that is returned for an item which a resumed job skips."""
 WITH_EFFECTS = "lull:effects"
-"""The only key of such a result. Its value is the result, and its `Effects` as a dict."""
+"""The only key of a dict that wraps a result with its side effects.
+
+Its value is a pair of the result and its `Effects` as a dict.
+"""
 WORKSPACE_FILE = ".lull/workspace.json"
-"""If a job shares this, its items return their effects. It has the settings of the recorder."""
+"""The path of the shared file with the settings for recording a job's side effects.
+
+If a job has this file, its items return their effects with their results.
+"""
 
 
 class TraceError(RuntimeError):
-    """Fails a call in a job that refuses traces. Its message is a sentence for the user."""
+    """The error for a call that has a side effect, in a job that does not allow side effects.
+
+    Its message is a sentence for the user.
+    """
 
 
 class Effects(NamedTuple):
-    """Paths are absolute, or relative to the working folder."""
+    """The side effects of one call: what it printed, and its use of files and random generators.
+
+    Paths are absolute, or relative to the working folder.
+    """
 
     stdout: bytes = b""
     written: Sequence[tuple[int, str, bytes | None, bool]] = ()
-    """An output's index, a path below it, the content (None for a folder), whether to append."""
+    """The files and folders that the call wrote to the job's `outputs`.
+
+    Each entry has the output's index, the path below that output, the content (None for a folder),
+    and whether to append it.
+    """
     missing: Sequence[str] = ()
     unwritable: Sequence[str] = ()
-    """Files that could not be created."""
+    """The paths of files that the call tried to create but could not."""
     listed: Sequence[str] = ()
     read: Sequence[str] = ()
     left_behind: Sequence[str] = ()
     removed: Sequence[str] = ()
     outputs: Sequence[str] = ()
-    """Their last names, in a job that another process may collect."""
+    """The base names of the job's `outputs`, so that another process can check its own list."""
     uses: Sequence[str] = ()
-    """With `resume=`, a link of the interpreter's `UseChain`."""
+    """With `resume=`, the link of the `UseChain` that says which output files were newly used."""
     drawn: Sequence[str] = ()
-    """The digests of the indexed generators that it drew from. With `resume=`, also the sources.
+    """The sources of random numbers that the call drew from.
 
-    For a local worker without streams, it has the default generators that it drew from unseeded.
+    Generators in a list or dict appear as digests. With `resume=`, names from `RANDOM_SOURCES`
+    appear too. If the call is for a local worker without per-call random streams, the list names
+    the global generators that the call drew from without seeding them.
     """
     seeded: Sequence[tuple[str, bytes]] = ()
-    """For such a worker, each default generator that it seeded, with its final state."""
+    """The name and the final state of each global random generator that the call seeded.
+
+    It is filled only if the call is for a local worker without per-call random streams.
+    """
     changed_arguments: Sequence[int] = ()
-    """In a job that refuses traces, the positions of the `argument_parts` that it has changed."""
+    """The positions, in `argument_parts`, of the arguments that the call has modified.
+
+    It is filled only in a job that does not allow side effects.
+    """
 
 
 NO_EFFECTS = Effects()
@@ -58,7 +82,10 @@ def has_only(value: Any, key: str) -> bool:
 
 
 def require_sequence(value: Any) -> Any:
-    """A tuple that has passed through JavaScript is a list."""
+    """Returns `value` if it is a tuple or a list, and raises otherwise.
+
+    Lists are accepted because a tuple that has passed through JavaScript becomes one.
+    """
     return require_type(value, tuple, list)
 
 
@@ -73,7 +100,10 @@ def split_effects(result: Any, encoded_bytes: int = RESULT_BYTES_MAX) -> tuple[A
 
 
 def _parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
-    """Bounds the work that a donor can cause: through aliases, a small result could be huge."""
+    """Validates the fields that a donor has sent, and returns them as `Effects`.
+
+    It also limits their size, because repeated references could make a small result expand hugely.
+    """
     effects = Effects(**{require_type(k, str): v for k, v in require_type(fields, dict).items()})
     stdout, files, *path_lists = effects._replace(seeded=())
     for position in require_sequence(path_lists.pop()):

@@ -1,4 +1,7 @@
-"""Code that reaches an open job with the calls that need it. Both client and donor use this."""
+"""Defines the format of increments: code that is added to a running job after its submission.
+
+An increment is sent with the calls that need it. Both the client and donors use this module.
+"""
 
 from __future__ import annotations
 
@@ -14,15 +17,18 @@ _CONTEXT_HEAD = pack([b"", None, None, None])[:2]
 _LIST_HEAD = b"\xdd"
 
 OWN_CODE = pack(None)
-"""As the first increment, it stands for the code that the job was submitted with."""
+"""A marker that, as the first increment, stands for the code that the job was submitted with."""
 
 
 class CodeLoadError(Exception):
-    """Fails each call that needs an increment which could not be loaded."""
+    """The error for a call that needs added code (an increment) which the donor could not load."""
 
 
 class Increment(NamedTuple):
-    """What a bundle has gained. Its pickles continue the earlier ones, and share their memo."""
+    """The sources and pickles that a pool has added to a job's code since an earlier version.
+
+    Its pickles continue the earlier pickle stream, and share its memo.
+    """
 
     declaration: str
     sources: list[str]
@@ -31,7 +37,11 @@ class Increment(NamedTuple):
 
 
 def context_header(sizes: list[int], other_bytes: int) -> bytes:
-    """Packed increments of these sizes follow it, then the context's other fields, and the call."""
+    """Returns the bytes that begin an item whose call has a `CallContext`.
+
+    They must be followed by packed increments of the given `sizes`, then `other_bytes` bytes with
+    the context's other fields, and then the call.
+    """
 
     def length(number: int) -> bytes:
         return number.to_bytes(_LENGTH_BYTES, "big")
@@ -42,7 +52,10 @@ def context_header(sizes: list[int], other_bytes: int) -> bytes:
 
 
 def split_code(item: bytes) -> tuple[bytes, bytes]:
-    """Its code, which is empty if the job's own will do, and its call."""
+    """Splits an item into its packed `CallContext` (or list of increments) and its encoded call.
+
+    The first part is empty if the item needs only the code that the job was submitted with.
+    """
     if not item.startswith(_WITH_CODE):
         return b"", item
     start = len(_WITH_CODE) + _LENGTH_BYTES
@@ -51,5 +64,5 @@ def split_code(item: bytes) -> tuple[bytes, bytes]:
 
 
 def increments_in(code: bytes) -> list[Increment | None]:
-    """None is the job's own code."""
+    """Unpacks a list of increments, in which None stands for the job's original code."""
     return [fields and Increment(*fields) for fields in unpack(code)] if code else [None]

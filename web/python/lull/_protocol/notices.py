@@ -1,6 +1,7 @@
-"""How donors report files in the log, for jobs whose results carry no effects.
+"""Defines the log messages with which donors report files that they lack or do not send back.
 
-web/terminal/output/python-effects.ts reads `MISSING_NOTICE` too.
+They are used in jobs whose results carry no `Effects`. web/terminal/output/python-effects.ts reads
+`MISSING_NOTICE` too.
 """
 
 from __future__ import annotations
@@ -16,6 +17,9 @@ FILE_NOTICES = (MISSING_NOTICE, LISTED_NOTICE, LEFT_NOTICE)
 
 
 def applies_here(notice: str) -> bool:
-    """A file that is missing on this machine too makes no difference."""
+    """Whether a donor's notice about a file is worth showing to the user.
+
+    A file that was missing on the donor does not matter if it is missing on this machine too.
+    """
     path = notice.removeprefix(MISSING_NOTICE)
     return path == notice or (is_safe_to_look_up(path) and os.path.exists(path))

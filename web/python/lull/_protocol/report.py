@@ -1,7 +1,7 @@
-"""An exception as the result of a call.
+"""Defines how a donor returns the exception that a call raised, as the call's result.
 
-As a failed item it would lose its type, and run again on other donors. The gateway's SDK counts it
-as failed (web/client/sdk/results/raised-calls.ts).
+If the item failed instead, the exception would lose its type, and other donors would retry the
+call. The gateway's SDK still counts it as failed (web/client/sdk/results/raised-calls.ts).
 """
 
 from __future__ import annotations
@@ -12,12 +12,15 @@ from lull._values.registry import require_type
 from lull._values.shapes import NoneType, exact_str
 
 RAISED = "lull:raised"
-"""The only key of such a result. Its value is a `Report` as a plain tuple."""
+"""The only key of a result that stands for an exception. Its value is a `Report` as a tuple."""
 
 
 class Report(NamedTuple):
     classes: list[tuple[int | None, str, str]]
-    """Its class and that one's bases: the number if sent with the job, the module and the name."""
+    """The exception's class and its bases, each as `(number, module, qualified name)`.
+
+    The number identifies a class that was sent with the job, and is None for other classes.
+    """
     arguments: tuple[Any, ...]
     attributes: dict[str, Any]
     errno_name: str | None
@@ -26,7 +29,10 @@ class Report(NamedTuple):
 
 
 def parse_report(fields: Any) -> Report:
-    """Only the exception's arguments and attributes may be more than plain data."""
+    """Validates the fields of an exception that a donor has sent, and returns them as a `Report`.
+
+    Only the exception's arguments and attributes may contain anything other than plain data.
+    """
     classes, arguments, attributes, errno_name, text, in_initializer = require_type(fields, tuple)
     return Report(
         [_parse_class_name(name) for name in require_type(classes, list)],

@@ -1,7 +1,10 @@
-"""Lets a job say that it needs more of `lull_worker` than older donors have."""
+"""Lets a job require a minimum revision of `lull_worker`, which older donors may not have."""
 
 REVISION = 12
-"""Raise it with each new step or tag. Revision 1 does not have this name."""
+"""The revision of the protocol between the client and `lull_worker`.
+
+Increase it with each new loader method or value tag. Revision 1 did not define this constant.
+"""
 
 
 def revision_check(revision: int) -> str:
@@ -12,6 +15,6 @@ if getattr(__import__("lull_worker"), "REVISION", 1) < {revision}:
 
 
 def worker_call(name: str, *args: object, **kwargs: object) -> str:
-    """A line of a job's code that calls a function of lull_worker/__init__.py."""
+    """Returns a line of code, for a job, that calls a function of lull_worker/__init__.py."""
     texts = [*(ascii(one) for one in args), *(f"{key}={value!a}" for key, value in kwargs.items())]
     return f'__import__("lull_worker").{name}({", ".join(texts)})\n'

@@ -1,4 +1,4 @@
-"""Carries warning filters to donors, where they turn warnings into exceptions."""
+"""Copies the user's warning filters to donors, so that the same warnings raise exceptions there."""
 
 from __future__ import annotations
 
@@ -11,7 +11,10 @@ from lull._values.instances import find_class
 
 
 def export_filters() -> list[tuple[Any, ...]]:
-    """Empty unless one raises, since the others cannot change a result."""
+    """Returns this process's warning filters as plain data, or [] if none has the action "error".
+
+    Filters that raise no exception cannot change a result.
+    """
     filters = [
         (
             action,
@@ -30,14 +33,17 @@ def import_filters(filters: list[tuple[Any, ...]]) -> None:
     for action, message, names, module, line in reversed(filters):
         if (cls := find_class(*names)) is not None:
             warnings.filterwarnings(action, message, cls, module, line)
-    # A local run would not have these: donors run other versions.
+    # These warnings must not raise: donors run other versions, so a local run may not get them.
     for cls in (DeprecationWarning, PendingDeprecationWarning, FutureWarning, LullWarning):
         warnings.simplefilter("default", cls)
     ignore_pyodide_warnings()
 
 
 def ignore_pyodide_warnings() -> None:
-    """scikit-learn calls threadpoolctl, whose version 3.6 uses a deprecated part of Pyodide."""
+    """Silences the warning that threadpoolctl 3.6 causes by using a deprecated part of Pyodide.
+
+    scikit-learn calls threadpoolctl.
+    """
     warnings.filterwarnings("ignore", r"JsProxy\.as_object_map", RuntimeWarning, "threadpoolctl")
 
 

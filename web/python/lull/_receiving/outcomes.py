@@ -25,7 +25,7 @@ from lull._values.instances import class_kind, find_class, new_instance, receive
 from lull._values.registry import require_type
 from lull._values.shapes import exact_str
 
-# Donors run a newer Python.
+# Donors run a newer Python, in which these exceptions have other names.
 _RENAMED_EXCEPTIONS = {("re", "PatternError"): re.error}
 
 
@@ -96,10 +96,10 @@ class OutcomeDecoder(ResultDecoder):
     def _item_error(self, index: int, error: dict[str, Any], name: str) -> Exception:
         texts = {**self.failure(error), "input": None}
         if texts["name"] == "RecursionError":
-            # It has overflowed the browser's stack, so no interpreter was left to report it.
+            # The call overflowed the browser's stack, so no interpreter was left to report it.
             return RecursionError(texts["message"])
         failure = ItemError(index, texts)
-        # Its index in the job means nothing to the caller.
+        # The message omits the call's index in the job, which means nothing to the caller.
         failure.args = (f"{name}() failed: {describe_failure(texts)}",)
         return failure
 
@@ -111,14 +111,14 @@ class OutcomeDecoder(ResultDecoder):
         _mark_source_as_remote(error, report.attributes)
         for name, value in report.attributes.items():
             receive_attribute(error, name, value)
-        # Libraries call these methods when they raise it again.
+        # A donor must not replace these methods, which libraries call when they re-raise.
         if any(callable(report.attributes.get(name)) for name in ("add_note", "with_traceback")):
             raise ValueError("Its exception is malformed.")
         cause = RemoteTraceback(self.traceback(report.traceback))
         BaseException.__setattr__(error, "__cause__", cause)
         if not report.in_initializer:
             return error
-        # Imported late, because it loads multiprocessing.
+        # This import is deferred, because it loads multiprocessing.
         from concurrent.futures.process import BrokenProcessPool
 
         broken = BrokenProcessPool("The initializer failed on a donor.")
@@ -152,7 +152,7 @@ def _mark_source_as_remote(error: Exception, attributes: dict[str, Any]) -> None
     """
     if "IPython" in sys.modules and issubclass(type(error), SyntaxError):
         attributes.pop("filename", None)
-        # The descriptor itself, so that no method of a subclass runs.
+        # Use the descriptor directly, so that no method of a subclass runs.
         filename = vars(SyntaxError)["filename"]
         name = filename.__get__(error)
         if issubclass(type(name), str):

@@ -1,4 +1,7 @@
-"""HTTP requests to a gateway that is known to serve the right site."""
+"""Finds or starts a gateway that serves the right site, and sends HTTP requests to it.
+
+A gateway is the process (`lull gateway`) that connects a program to a Lull network.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ from lull._transport.gateway_process import advertised_gateway, start_gateway
 from lull._transport.shared_site import find_shared_site
 
 _JSON = "application/json"
-# An older gateway ignores this, and sends bytes as base64.
+# An older gateway ignores this Accept header, and sends bytes as base64.
 _ACCEPT = "application/vnd.lull.attachments, */*;q=0.5"
 _PROBE_TIMEOUT_SECONDS = 60
 _OLD_GATEWAY = "The gateway is too old for this. Update it."
@@ -31,12 +34,16 @@ _EMBEDDED_NOTICE = "No site is named or running, so this machine computes alone.
 
 
 class DefaultSite(str):
-    """The site when the user has named none. Then any running gateway will do."""
+    """The type of `lull.site` when the user has not set it, in which case any gateway will do."""
 
 
 class Gateway:
     def __init__(self, site: str, network: str | None = None, saved_link: str = "") -> None:
-        """A pickle has the network's digest and a reference to the invite link, but no key."""
+        """Creates a client for the gateway of `site`, without connecting yet.
+
+        `network` and `saved_link` are for unpickling: a pickle has a private network's digest and a
+        reference to its invite link, but never its key.
+        """
         self._site = site if isinstance(site, DefaultSite) else Sensitive(site)
         self._network = network or _network_digest(site)
         self._saved_link = saved_link
@@ -45,14 +52,20 @@ class Gateway:
         self._info: dict[str, Any] = {}
 
     def __reduce__(self) -> tuple[Any, ...]:
-        """Jobs and apps can be handed to another process, which connects by itself."""
+        """Pickles the gateway without secrets, so that jobs and apps can go to another process.
+
+        That process makes its own connection.
+        """
         site = re.sub(r"#.*|(?<=//)[^/#]*@", "", str(self._site))
         if self._network is None:
             return Gateway, (self._site if isinstance(self._site, DefaultSite) else site,)
         return Gateway, (site, self._network, self._saved_link or save_secret(self._site))
 
     def has(self, feature: str) -> bool:
-        """By its name in web/terminal/gateway/gateway-info.ts. Older gateways have fewer."""
+        """Whether the gateway has a feature, which older gateways may lack.
+
+        The names of features are in web/terminal/gateway/gateway-info.ts.
+        """
         self._connect()
         return bool(self._info.get(feature))
 
@@ -61,18 +74,24 @@ class Gateway:
         return self._address is not None
 
     def connect_to_site(self) -> None:
-        """Without a site, other requests start a browser that computes on this machine."""
+        """Connects to a gateway, and requires a running site if it has to start one.
+
+        When there is no site, other requests instead start a browser that computes on this machine.
+        """
         self._connect(needs_site=True)
 
     def post_briefly(self, path: str, body: bytes | None, seconds: float) -> None:
-        """For work that can do without the gateway: it neither starts one nor waits long."""
+        """Sends a POST request with a timeout of `seconds`, and never starts a gateway.
+
+        It is meant for work that can continue without the gateway.
+        """
         try:
             _send(self._address or "", "POST", path, body, timeout=seconds).close()
         except (OSError, http.client.HTTPException) as error:
             raise LullError(f"Lost the connection to the gateway: {error}", "unreachable") from None
 
     def origin(self) -> str:
-        """That of the site, which has no key or password."""
+        """Returns the origin of the site's URL, which contains no key or password."""
         self._connect()
         return str(self._info["site"])
 
@@ -82,7 +101,7 @@ class Gateway:
         return self.request(method, path)
 
     def is_private(self) -> bool:
-        """Whether the donors are the user's own cores, or were invited."""
+        """Whether all donors are either the user's own cores or invited to a private network."""
         return self.has("embedded") or self.has("network")
 
     def is_temporary(self) -> bool:
@@ -113,13 +132,16 @@ class Gateway:
         return self.request("POST", path, data, "application/octet-stream")
 
     def uploads(self) -> list[str]:
-        """Describes the running uploads. It starts no gateway for that, and an old one has none."""
+        """Returns a description of each upload in progress, without connecting to a gateway first.
+
+        The list is empty if no gateway is connected, or if it is too old to report uploads.
+        """
         with contextlib.suppress(LullError):
             return [] if self._address is None else list(self.request("GET", "/uploads"))
         return []
 
     def python_versions(self) -> list[str]:
-        """Those of the site's Python and packages, as of the first request to this gateway."""
+        """Returns the versions of the site's Python and packages, cached from the first request."""
         if not self.has("pythonVersions"):
             try:
                 self._info["pythonVersions"] = self.request("GET", "/python-versions")
@@ -130,7 +152,10 @@ class Gateway:
         return list(self._info["pythonVersions"])
 
     def sole_copies(self) -> list[str]:
-        """The jobs and files that no other peer has. It starts no gateway for that."""
+        """Returns the ids of the jobs and files of which the gateway has the only copy.
+
+        It never starts a gateway to find out.
+        """
         if self._address is None or not self._info.get("handover"):
             return []
         try:
@@ -161,7 +186,7 @@ class Gateway:
             return address, info
         shared = find_shared_site()
         if shared and isinstance(self._site, DefaultSite) and not self._info:
-            # The choice lasts, so that work never moves from there to a public network.
+            # The choice is permanent, so that work never moves from this site to a public network.
             self._site, self._network = shared.link, _network_digest(shared.link)
             notify(f'Using the site of "lull share" at {shared.origin}.')
         if address := advertised_gateway():
@@ -180,7 +205,10 @@ class Gateway:
         return address, {"network": self._network, **_probe(address)}
 
     def _link(self) -> str:
-        """Never the bare site of a private network, which would lead to its public one."""
+        """Returns the site's address, or the invite link if the network is private.
+
+        It raises if that link is unavailable, as the bare address would lead to the public network.
+        """
         if not self._saved_link:
             return self._site
         link = load_secret(self._saved_link) or current_gateway()._site
@@ -198,13 +226,14 @@ class Gateway:
 
 
 _gateways: dict[tuple[Any, ...], Gateway] = {}
-# The address may be an invitation, without which jobs go to a public network.
+# A typo in one of these names is an error. For example, LULL_URL may hold an invite link, without
+# which jobs would go to a public network.
 _PROTECTIVE_VARIABLES = ("LULL_URL", "LULL_HIDDEN_FILES")
 _CLIENT_VARIABLES = (*_PROTECTIVE_VARIABLES, "LULL_GATEWAY", "LULL_IDENTITY", "LULL_CERTIFICATE")
 
 
 def current_gateway() -> Gateway:
-    """Reads `lull.site` anew, since a program may change it between jobs."""
+    """Returns the `Gateway` for the current value of `lull.site`, which may change between jobs."""
     notice_near_misses(os.environ, _CLIENT_VARIABLES, "variable", _PROTECTIVE_VARIABLES)
     site = sys.modules[PACKAGE].site
     if isinstance(site, DefaultSite):
@@ -216,7 +245,11 @@ def current_gateway() -> Gateway:
 
 
 def _serves(info: dict[str, Any], site: str, network: str | None, exactly: bool) -> bool:
-    """A site named without an invite accepts a gateway that the user opened with one."""
+    """Whether the gateway that `info` describes serves this site and private network.
+
+    Unless `exactly` is set, a site that was named without an invite link also matches a gateway
+    that the user started with one.
+    """
     is_same_network = info.get("network", "unknown") == network or not (network or exactly)
     return is_same_network and _origin(info["site"]) == _origin(site)
 
@@ -246,7 +279,7 @@ def _connection_to(address: str, timeout: float | None) -> http.client.HTTPConne
     try:
         port = parts.port or 80
     except ValueError:
-        # Its message would quote what stands in the port's place, which may be the token.
+        # The original message would quote the text in the port's place, which may be the token.
         raise ValueError("its address has an invalid port") from None
     connect = InterruptibleConnection if sys.platform == "win32" else http.client.HTTPConnection
     return connect(parts.hostname or "", port, timeout)

@@ -1,4 +1,7 @@
-"""Reads the gateway's streams: lines of typed JSON, each after its attachments, if it has any."""
+"""Reads the gateway's streamed responses, which consist of lines of typed JSON.
+
+Each line follows its binary attachments, if it has any.
+"""
 
 from __future__ import annotations
 
@@ -12,14 +15,19 @@ from lull._base.errors import LullError, printable
 from lull._transport.gateway import Gateway
 from lull._transport.typed_json import load_typed
 
-# The last is after 16 s, well within the grace period in web/terminal/gateway/attached-jobs.ts.
+# The last attempt comes after 16 s, well within the grace period in
+# web/terminal/gateway/attached-jobs.ts.
 _RECONNECTS_MAX = 6
-# Longer than it can take to find that no gateway responds or starts.
+# After this time, failures are counted anew. It is longer than it can take to find that no gateway
+# responds or starts.
 _STABLE_SECONDS = 300
 
 
 class _Body(io.RawIOBase):
-    """The response's own `readline` would take a cut connection for its end."""
+    """A raw stream over an HTTP response, which raises if the connection is cut.
+
+    The response's own `readline` would mistake a cut connection for the end of the body.
+    """
 
     def __init__(self, response: http.client.HTTPResponse) -> None:
         self._response = response
@@ -54,7 +62,11 @@ def follow_results(
     is_new: Callable[[int], bool],
     before_retry: Callable[[], None] = lambda: None,
 ) -> Iterator[dict[str, Any]]:
-    """Reconnects, because a job goes on without its gateway. A new stream may repeat results."""
+    """Yields a job's results as they arrive, and reconnects if the gateway is lost.
+
+    The job keeps running meanwhile. A new stream may repeat results, so `is_new` filters them by
+    index.
+    """
     failures, retried_at = 0, time.monotonic()
     while True:
         try:

@@ -26,7 +26,11 @@ def post_fields(gateway: Gateway, path: str, fields: dict[str, Any], shared: dic
 
 
 def job_with_files(job: bytes, shared: dict[str, Any], attachments: Attachments) -> Iterator[bytes]:
-    """See parse-job-with-files.ts. A missing file raises before the result is iterated."""
+    """Returns the chunks of a request body that holds a job, its shared files and its attachments.
+
+    web/terminal/gateway/parse-job-with-files.ts reads this format. A missing file raises at once,
+    before the chunks are iterated.
+    """
     # The size of a pipe is known only once it is read.
     sources = [
         file if isinstance(file, bytes) or os.path.isfile(file) else pathlib.Path(file).read_bytes()

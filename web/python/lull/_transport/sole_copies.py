@@ -1,4 +1,4 @@
-"""Says so when a script exits while its gateway has the only copy of a job or a file."""
+"""Warns when a script exits while its gateway has the only copy of a job or a file."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import atexit
 from lull._base.errors import notify
 from lull._transport.gateway import Gateway
 
-# By id, with its gateway and whether that stops with this process, taking its site along.
+# Maps the id of a job or file to its gateway, and whether the job ends with this process.
 _uncollected: dict[str, tuple[Gateway, bool]] = {}
 
 

@@ -1,4 +1,7 @@
-"""The gateway's JSON, in which {"$date": ...} and the like stand for JavaScript's other values."""
+"""Converts values to and from the gateway's typed JSON.
+
+Objects such as {"$date": ...} stand for the JavaScript values that plain JSON cannot express.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,7 @@ _ATTACHED_BYTES_MIN = 4096
 
 
 class Attachments:
-    """Collects the larger binary values of a request, which then follow its JSON unencoded."""
+    """Collects the larger binary values of a request, which follow its JSON as raw bytes."""
 
     def __init__(self) -> None:
         self.bytes: list[Any] = []
@@ -70,7 +73,10 @@ def to_typed(value: Any, path: str, attachments: Attachments | None = None) -> A
 
 
 def _attach(source: bytes | pathlib.Path, attached: list[Any] | None) -> int | str:
-    """Returns the index in `attached`, or the content in base64."""
+    """Adds large binary content to `attached`, and returns its index there.
+
+    If the content is small or `attached` is None, it returns the content in base64 instead.
+    """
     size = len(source) if isinstance(source, bytes) else source.stat().st_size
     if attached is None or size < _ATTACHED_BYTES_MIN:
         content = source if isinstance(source, bytes) else source.read_bytes()
