@@ -33,8 +33,9 @@ _MACHINE_NAME = re.compile(r"__version__|current_thread|executable|platform|toda
 
 
 class Repeatability:
-    """Runs calls, and detects whether they use unseeded randomness, the clock or the machine.
+    """Runs calls, and detects whether their results may vary between runs or machines.
 
+    They may if a call draws unseeded random numbers, or reads the clock or a machine's properties.
     Create it after the job has loaded. `own_files` are the file names of the user's code.
     """
 

@@ -56,7 +56,7 @@ class Workspace:
         self.real_paths: dict[str, str] = {}
         """The real path of each shared file, by the name under which it is sent."""
         self.names_in_outputs: set[str] = set()
-        """The names of the shared files that donors find inside an output, not at another path."""
+        """The names of the shared files whose path on donors is within `outputs=`."""
         tops = (*self._places.values(), *self._unresolved_outputs)
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
         self._real_roots = roots = [self.resolve(top) for top in self._places.values()]
@@ -194,7 +194,7 @@ def _as_paths(paths: Any) -> list[Any]:
 
 
 def _shared_roots(shared: Any, mirrors: bool) -> dict[str, Any]:
-    """Maps a name to each file or folder in `shared=`, under which it is sent to donors.
+    """Returns the files and folders of `shared=`, keyed by the names under which they are sent.
 
     The names are paths below the working folder, even for files that lie outside it.
     """

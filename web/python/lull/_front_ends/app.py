@@ -71,8 +71,9 @@ class App:
     def restart(self, **options: Any) -> None:
         """Restarts an app after half or more of the tabs that hold its state are permanently lost.
 
-        It continues from the best log of calls that is online. `fromSnapshot=True` uses the last
-        known snapshot instead, and `history=n` switches back to the history numbered `n`.
+        The app continues from the most advanced log of calls that an online tab holds. If there is
+        none, `fromSnapshot=True` lets it continue from the last known snapshot. A restart begins a
+        new, numbered history of calls, and `history=n` switches back to an earlier one.
         """
         self._post("restart", dump_fields(options) if options else None)
 

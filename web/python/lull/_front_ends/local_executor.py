@@ -135,10 +135,11 @@ class ExplicitExecutor(LocalExecutor):
 
 @functools.cache
 def _open_sides() -> dict[LocalSide, weakref.ref[LocalExecutor]]:
-    """Returns a dict from each `LocalSide` that is still open to a weak reference to its executor.
+    """Returns the registry of the local executors that Lull has yet to clean up after.
 
-    A finalizer must not close them, because the garbage collector can run in any thread, whatever
-    locks that thread holds. As in `subprocess`, the next constructor or the script's exit does it.
+    It maps Lull's state for each executor to a weak reference to that executor. As in `subprocess`,
+    cleanup after a dropped executor waits until another is created or the script exits. A finalizer
+    would be unsafe, because it can run in any thread, whatever locks that thread holds.
     """
     atexit.register(_end_open_sides)
     return {}

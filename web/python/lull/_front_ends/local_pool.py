@@ -255,9 +255,10 @@ def _calls_of(mapping: _MapSpec, task: Any) -> Calls:
 
 
 def _pool_messages(messages: Iterator[Any], side: LocalSide) -> Iterator[Any]:
-    """Rewrites a `Pool`'s messages to its workers, so that each `Task` is the function to call.
+    """Yields a `Pool`'s messages to its workers, rewritten so that workers call Lull's tasks.
 
-    The standard pool treats the tasks as the items of a map, and so puts each in the arguments.
+    The standard pool takes a `Task` for an item of a map, and so puts it among the arguments. This
+    moves it to the place of the function.
     """
     for job, index, function, args, kwargs in messages:
         if type(task := args[0]) is Task:

@@ -35,10 +35,17 @@ class JobKey(NamedTuple):
     spec: dict[str, Any]
     code: CodeSnapshot
     context: object
-    """Further values that must match: the code's prelude, the `name` option and file versions."""
+    """Further values that a job and a batch of calls must agree on.
+
+    They are the lines that Lull puts before the user's code, the `name` option and, in strict mode,
+    the versions of the shared files.
+    """
 
     def setup(self) -> object:
-        """Returns the parts of the key that cannot change in an open job, except for packages."""
+        """Returns the settings that must be equal for a running job to accept new code.
+
+        The packages are left out, because they are checked separately.
+        """
         spec = {**self.spec, "code": None, "name": None, "packages": None}
         spec["shared"] = {
             path: file for path, file in spec["shared"].items() if path != PICKLE_FILE
@@ -90,7 +97,7 @@ class JobCode:
         return self._increments_for(key, calls, is_idle) is not None
 
     def adopt(self, key: JobKey, calls: int, is_idle: bool) -> list[ItemPart] | None:
-        """Switches the job to the code of `key`, and returns the increments to send with each call.
+        """Switches the job to the code of `key`, and returns the code updates that each call needs.
 
         Returns None, and changes nothing, if the calls need another job.
         """

@@ -103,9 +103,9 @@ class Carriers:
         self._lock = threading.Lock()
         self._by_digest: dict[bytes, int] = {}
         self._recent: dict[int, int] = {}
-        """The size of each carrier that later calls may refer to, least recently used first."""
+        """The size of each item whose data later calls may refer to, least recently used first."""
         self._needed_by: dict[int, set[int]] = {}
-        """Maps the index of each call that has not returned to the carriers that it needs."""
+        """Maps each unfinished call's index to the indices of the items whose data it needs."""
 
     def encode(self, index: int, parts: Sequence[ItemPart]) -> bytes:
         """Encodes the item with this index, with references in place of pieces already sent."""
@@ -120,7 +120,7 @@ class Carriers:
             return item
 
     def trim(self) -> None:
-        """Forgets the least recently used carriers, so that unrepeated data does not pile up."""
+        """Forgets the least recently used items that hold shared data, to limit what is kept."""
         with self._lock:
             recent = self._recent
             size = sum(recent.values())

@@ -180,7 +180,10 @@ class LocalSide(CallEncoder):
             raise
 
     def leave(self) -> None:
-        """Lets `resume=` treat a retry as the same calls, if an exception is ending the pool."""
+        """Prepares for a retry if the script is leaving the pool after Ctrl-C or a failed call.
+
+        With `resume=`, repeating the calls then reuses their saved results.
+        """
         has_error = isinstance(sys.exc_info()[1], Exception) and self.tracker.has_failure
         if is_interrupted() or has_error:
             self.receiver.abandon()

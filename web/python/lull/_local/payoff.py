@@ -54,7 +54,7 @@ class Payoff:
     def __init__(self) -> None:
         self.computed = self.donated = self.spent = 0.0
         self.in_earlier_rounds = 0.0
-        """The seconds of local work completed by the last time a pool finished all its tasks."""
+        """The seconds of work that local workers had done when a pool last became idle."""
 
     def knows_pace(self, processes: int) -> bool:
         """Whether the workers have computed for long enough to tell how long calls take."""

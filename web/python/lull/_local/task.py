@@ -65,7 +65,7 @@ class Task:
     probes: tuple[Span, ...] = ()
     """The ranges of calls that were sent to donors early, as a trial of whether donors can help.
 
-    Other ranges are taken from the task's end, so these lie before the index `offered_from`.
+    They are not counted in `offered_from`, which covers only the ranges taken from the task's end.
     """
     next_row = 0
     """The index of the first call that has neither begun locally nor taken a donor's result."""

@@ -184,7 +184,7 @@ class TaskTracker:
             self.close()
 
     def close(self) -> None:
-        """Cancels the remaining tasks, which no worker will run, and stops the server and forks."""
+        """Cancels the remaining tasks, and stops the workers' server and any extra executors."""
         if os.getpid() != self._owner:
             return
         with self.lock:

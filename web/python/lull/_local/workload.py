@@ -45,7 +45,7 @@ class Workload:
     def needs_check(self) -> bool:
         """Whether the next result from a donor must be checked by also running its calls locally.
 
-        The first one to three results are checked, depending on how many donors have returned so
+        The first one to three results are checked, depending on how many results have arrived so
         far. After that, checks are spread evenly over the results.
         """
         first = min(1 + self.answers // _ANSWERS_PER_CHECK_MIN, _FIRST_CHECKS_MAX)

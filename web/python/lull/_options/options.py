@@ -65,7 +65,7 @@ class Options:
         self.verifies_donors: bool = raw.get("cross_check", True)
         """Whether a pool with `local=True` compares a sample of donors' results with its own.
 
-        The check is on by default, because it runs no call twice on this machine.
+        The check is on by default, because without donors this machine would run those calls too.
         """
         own = (*_CLIENT_OPTIONS, "args", "packages", "shared", "streams")
         self.forwarded = {name: value for name, value in raw.items() if name not in own}
