@@ -18,11 +18,10 @@ generator objects in the script's variables.
 """
 STREAM_KEY_BYTES = 8
 UNNAMED_FOLLOW = "unnamed"
-"""A separator in the list of random generators that a local worker sends to a donor with a call.
+"""Separates the script's random generators from unseeded ones, in the list sent with a call.
 
-The donor seeds the generators before it with the call's seed for the script's variables, and those
-after it with the call's seed for unseeded generators. When the separator is present, generators
-that are not in the list are not reseeded.
+The generators before it get the call's seed for `CAPTURED`, and those after it get the seed for
+`ENTROPY`. Only local workers send it. If it is present, donors do not reseed unlisted generators.
 """
 UNKNOWN_REPETITION = -1
 """A value for `RowKeys.repetition` that makes a call fail on the donor.

@@ -54,7 +54,10 @@ class Effects(NamedTuple):
     outputs: Sequence[str] = ()
     """The base names of the job's `outputs`, so that another process can check its own list."""
     uses: Sequence[str] = ()
-    """With `resume=`, the link of the `UseChain` that says which output files were newly used."""
+    """The output files that the donor has newly used since its last result, for `resume=`.
+
+    They have the form of one link of a `UseChain`.
+    """
     drawn: Sequence[str] = ()
     """The sources of random numbers that the call drew from.
 

@@ -55,7 +55,7 @@ class CallStreams:
         self.seeded_tests: dict[str, Callable[[], bool]] = {}
         """Maps "random" and "numpy.random" to functions that tell whether the program seeded them.
 
-        They refer to the time before this process's first call.
+        Only a seeding before this process's first call counts.
         """
         self._shared: list[RandomGenerator] = []
         self._loaded: dict[int, tuple[RandomGenerator, str, Callable[[], bool]]] = {}

@@ -23,7 +23,7 @@ class ItemStream:
         self.needs_donors = True
         self._plain = Expected("", decoder)
         self._expected: dict[int, Expected] = {}
-        """The decoding and checking details of each item, by index.
+        """Maps an item's index to what is needed to decode, check and save its result.
 
         Only items that `resume=` saves or `cross_check=` recomputes have an entry.
         """

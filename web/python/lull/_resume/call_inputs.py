@@ -288,7 +288,7 @@ class CallInputs:
             self._log(self._process + _TESTS_LOG_SUFFIX * (kind in _FILE_TESTS), [(entry, state)])
 
     def _assume(self, log: str, reads: Iterable[tuple[str, str]]) -> None:
-        """Adds inputs that a worker may have read without Lull's noticing to its log of inputs.
+        """Logs `reads` as inputs of a worker, which may have read them unobserved.
 
         They are added only the first time that this is called for the log.
         """

@@ -25,7 +25,8 @@ class ReadLogs:
         self._confirmed: dict[str, list[CallIdentity]] = collections.defaultdict(list)
         """Tracks how many records at the start of each log are known to be up to date.
 
-        For each such record, the log's list has the call of this run that wrote or checked it.
+        It maps a log's name to a list with one entry for each such record: the call that wrote or
+        checked the record in this run.
         """
 
     def extend(self, log: str, reads: Iterable[tuple[str, str]], call: CallIdentity) -> None:

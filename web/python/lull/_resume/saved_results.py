@@ -37,9 +37,12 @@ class Setting(NamedTuple):
     """
 
     contexts: tuple[str, ...]
-    """The contexts to search for a saved result. New results are saved under the first."""
+    """The digests of code, variables, packages and options under which to look for a result.
+
+    New results are saved under the first.
+    """
     ingredients: dict[str, str]
-    """The digests that make up the first context, keyed by a description for the user."""
+    """The separate digests that `contexts[0]` combines, by labels such as "an option"."""
 
 
 class SavedResults:
@@ -100,7 +103,7 @@ class SavedResults:
                 run_undo_steps(call.seed_undo)
 
     def setting_of(self, code: CodeVersion, files: FileState | None) -> Setting:
-        """Returns the contexts under which the results of `code` are saved and looked up.
+        """Returns the digests under which the results of `code` are saved and looked up.
 
         `files` describes the files that donors get, and is None for a call with `local=True`.
         """
@@ -160,9 +163,10 @@ class SavedResults:
         return Setting(contexts, {**code.ingredients, **common})
 
     def _donors_key(self, code: CodeVersion, files: FileState) -> str:
-        """Returns the journal key that stores the context which donors last had for this code.
+        """Returns the storage key of the digest under which donors' results were last saved.
 
-        A run that is not connected to a site uses it to find the results that donors computed.
+        A run that is not connected to a site uses it to find the results that donors computed for
+        `code` and `files`.
         """
         packages = self._wheels_digest(()), _local_versions(code.libraries)
         return _DONORS_PREFIX + digest_of(code.digest, files.digest, self._options_digest, packages)

@@ -87,7 +87,10 @@ class Bundle:
         if not (seeded or isinstance(function, str)):
             self.seeds.add_unnamed(function)
         self.uses_index = seeded or isinstance(function, str) or needs_task(function)
-        """Whether a result may depend on its item's position, besides through `seeds`."""
+        """Whether a result may depend on its item's index, as when the function takes a `task`.
+
+        Random numbers that come from `self.seeds` are not considered here.
+        """
         self.files = job.requirements.files
         self.objects = job.objects
         self.file_aliases = job.file_aliases

@@ -326,7 +326,7 @@ class SentVariables:
 
     @property
     def irreplaceable(self) -> Set[int]:
-        """The ids of the objects that must not be sent to donors again to reset them.
+        """The ids of the objects that must never be replaced on a donor by a fresh copy.
 
         Either the pool's initializer may have filled them on the donor, or they cannot be sent.
         """

@@ -50,7 +50,11 @@ class _Change(NamedTuple):
     target: str
     """The dotted name of what is changed, starting with the name of the library."""
     kind: str
-    """The kind: "assignment", "change" for any other change, or "mention" of a possible setter."""
+    """How the script changes the target, or may change it.
+
+    It is "assignment" for an assignment to an attribute, and "change" for any other change.
+    "mention" means that the script only names the target, which may be a setter.
+    """
     line: str
 
 

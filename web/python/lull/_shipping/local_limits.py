@@ -1,4 +1,4 @@
-"""Finds values that could be pickled, but keep a function off donors in a `local=True` pool."""
+"""Detects picklable values that force a `local=True` pool to run a function on this machine."""
 
 from __future__ import annotations
 

@@ -59,7 +59,10 @@ class Namespaces:
         self.mirrors_folders = False
         """Whether donors have the user's files at the same absolute paths."""
         self.reached: dict[object, dict[tuple[int, str], dict[str, Any]]] = {}
-        """Maps each function to the globals that it names, and None to those any code may reach."""
+        """Maps each function to the globals that it names.
+
+        The key None holds the globals that any code may reach, as through `eval`.
+        """
         self.whole_modules: dict[object, set[str]] = {}
         """Maps each function to the names of the modules in which it may read any variable."""
         self.reader: object = None
@@ -160,7 +163,7 @@ class Namespaces:
     def follow(
         self, usage: Usage, roots: Mapping[str, Any], user: str, is_entry: bool = False
     ) -> list[Any]:
-        """Returns the steps that supply what the code reaches through modules and its imports."""
+        """Returns the steps that give donors the modules and module attributes that code uses."""
         steps: list[Any] = []
         for name, optional in usage.imports.items():
             module = self._import_own(name)

@@ -441,7 +441,7 @@ class JobPickler(pickle.Pickler):
         return steps
 
     def _note_call(self, code: _Code, roots: dict[str, Any]) -> None:
-        """Records the libraries imported and the functions called by a function certain to run."""
+        """Records which imports and calls are certain to happen, given that `code` will run."""
         libraries = (name for name in leading_imports(code.tree) if self._is_library(name))
         self.requirements.imported.update(libraries)
         if not code.usage.has_branches:

@@ -46,7 +46,7 @@ class Session:
     def __init__(self, options: Options, gateway: Gateway) -> None:
         self.options, self.gateway = options, gateway
         self.trusts_donors = gateway.is_private if options.unpickles else None
-        """With `unpickle=True`, a function that returns whether the network is private, or None.
+        """A function that tells whether the network is private. It is None unless `unpickle=True`.
 
         It is called again for each result, because the helper process that connects the script to
         the network may have been replaced by one on another network.

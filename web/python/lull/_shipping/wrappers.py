@@ -111,7 +111,7 @@ def _reduce_aliased_dict(value: Any) -> tuple[Any, ...] | None:
 
 
 def _is_named_wrapper(value: Any) -> bool:
-    """Whether the value is a decorator's wrapper object that pickles as a user's function's name.
+    """Whether the value wraps one of the user's functions, and pickles as that function's name.
 
     Donors cannot look that name up, so such an object is sent as its attributes.
     """

@@ -193,7 +193,7 @@ def _variable_digests(readings: list[tuple[Reading, StateVariable]]) -> dict[str
 
 
 def _sentinel_sharing(readings: list[tuple[Reading, StateVariable]]) -> dict[str, set[bytes]]:
-    """Returns an extra entry for a state's digests, of which variables hold the same `object()`.
+    """Returns an entry for a state's digests that records which variables share an `object()`.
 
     The variables' own digests cannot show that, since all such sentinels have the same digest.
     """

@@ -29,7 +29,7 @@ class LullCommand(NamedTuple):
 
     words: list[str]
     is_guess: bool = False
-    """Whether only running the command will show if Lull is installed."""
+    """Whether the command goes through npx, and so may fail because Lull is not installed."""
 
 
 def find_command() -> LullCommand | None:

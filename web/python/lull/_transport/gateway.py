@@ -74,7 +74,7 @@ class Gateway:
         return self._address is not None
 
     def connect_to_site(self) -> None:
-        """Connects to a gateway, and requires a running site if it has to start one.
+        """Connects to a gateway. It starts a new one only if the site is running.
 
         When there is no site, other requests instead start a browser that computes on this machine.
         """

@@ -23,8 +23,7 @@ _cpu_seconds = getattr(time, "thread_time", time.process_time)
 def expansion_max(encoded_bytes: int) -> int:
     """Returns how many bytes a value of this encoded size may allocate or read when decoded.
 
-    The first term allows any string array of up to 1 GiB whose dtype is as wide as its longest
-    string.
+    The limit allows any string array of up to 1 GiB whose dtype is as wide as its longest string.
     """
     return min(2**24 + 2**15 * encoded_bytes, 2**31 + 64 * encoded_bytes)
 

@@ -100,7 +100,7 @@ class Decoder:
             raise ValueError(f"The value cannot be decoded: {error!r:.200}") from None
 
     def unwrap(self, value: Any) -> Any:
-        """Decodes a value that the gateway has returned in the form `encoded`.
+        """Decodes a result that was requested from the gateway with `form=encoded`.
 
         Encoded Python values and table rows arrive as tagged dicts. Anything else is returned as
         is.

@@ -14,7 +14,10 @@ Builder = Callable[..., Any]
 class Signature(NamedTuple):
     shapes: tuple[Shape, ...]
     kind: Any
-    """The name or type by which other signatures accept the value that this one describes."""
+    """The kind of value that is built, which is its tag by default.
+
+    Another signature accepts such a value as a part by listing this name or type in its `shapes`.
+    """
 
 
 SIGNATURES: dict[str, list[Signature]] = {}
@@ -29,7 +32,10 @@ _BUILDERS: dict[str, Builder] = {}
 
 
 class UnsupportedValue(TypeError):
-    """A value cannot be encoded. `path` leads to the offending part, innermost step first."""
+    """Raised for a value that cannot be encoded.
+
+    `path` leads to the offending part, innermost step first.
+    """
 
     def __init__(self, reason: str) -> None:
         super().__init__(reason)

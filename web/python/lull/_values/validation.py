@@ -32,7 +32,10 @@ class _Validator:
         self._code_count = 0
 
     def visit(self, node: list[Any]) -> int:
-        """Validates a node and its descendants, and returns the depth of nested `_CHAINED_TAGS`."""
+        """Validates a node and its descendants, and returns a depth of nesting.
+
+        The depth counts only the types that Python frees by recursion in C, such as `deque`.
+        """
         tag = node[0]
         if tag == "shared" or tag == "alias":
             if tag == "shared":

@@ -249,9 +249,9 @@ class DonorJournal:
         ]
 
     def _follows(self, name: str, stage: str) -> bool:
-        """Whether a call wrote the current content of the file `name` after certain calls started.
+        """Whether a call wrote the file's current content after the calls of `stage` had started.
 
-        `stage` identifies those calls in an earlier release's records, by their code and files.
+        `stage` identifies a group of calls in an earlier release's records, by code and files.
         """
         if os.path.isdir(name):
             return self.wrote(os.path.abspath(name))
