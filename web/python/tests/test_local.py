@@ -378,26 +378,45 @@ def test_the_pools_of_multiprocess_and_joblib_are_covered(start):
     assert printed == "[-1]\n[-1]\n[-2, -3]\n4\n", notices
 
 
-def test_a_dropped_executor_is_closed_later_and_not_by_the_garbage_collector(start):
-    source = """
+@pytest.mark.parametrize("kind", ["Pool", "Executor"])
+def test_a_closed_pool_frees_its_pipes_without_the_garbage_collector(kind, start):
+    source = f"""
+        import gc, os, lull
+        gc.disable()
+        for _ in range(3):
+            with lull.{kind}(2, local=True) as pool:
+                assert [*pool.map(abs, [-1])] == [1]
+            del pool
+            print(len(os.listdir("/dev/fd")))
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    first, second, third = printed.split()
+    assert first == second == third, notices
+
+
+@pytest.mark.parametrize("kind", ["Pool", "Executor"])
+def test_a_dropped_pool_is_closed_later_and_not_by_the_garbage_collector(kind, start):
+    source = f"""
         import gc, threading, lull
         from lull._local.offers import script_offers
         def links():
-            return {thread for thread in threading.enumerate() if thread.name == "lull-link"}
+            return {{thread for thread in threading.enumerate() if thread.name == "lull-link"}}
         gc.disable()
-        executor = lull.Executor(1, local=True)
-        executor.cycle = executor
-        print(executor.submit(abs, -1).result())
-        executor.shutdown(wait=False)
-        del executor
+        pool = lull.{kind}(1, local=True)
+        pool.cycle = pool
+        print(pool.apply(abs, [-1]) if "{kind}" == "Pool" else pool.submit(abs, -1).result())
+        del pool
         collector = threading.Thread(target=gc.collect)
         with script_offers().lock:
             collector.start()
             collector.join(10)
             print("blocked" if collector.is_alive() else "collected")
+        for thread in threading.enumerate()[1:]:
+            if not thread.daemon:
+                thread.join()
         earlier = links()
-        kept = lull.Executor(1, local=True)
-        print(kept.submit(abs, -2).result(), bool(earlier), earlier & links())
+        kept = lull.{kind}(1, local=True)
+        print(*kept.map(abs, [-2]), bool(earlier), earlier & links())
     """
     printed, notices = start(source).communicate(timeout=120)
     assert printed == "1\ncollected\n2 True set()\n", notices

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import atexit
 import concurrent.futures
 import functools
 import itertools
@@ -11,8 +10,10 @@ import weakref
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Callable
 
+from lull._base.weak_method import weak_method
 from lull._jobs.call_encoder import WorkerSetup
 from lull._local.calls import STARMAP_CHUNK, Calls
+from lull._local.deferred_cleanup import end_open_sides, open_sides
 from lull._local.guarded_results import guard_result
 from lull._local.local_side import LocalSide, end_side
 from lull._local.task import Task
@@ -38,7 +39,7 @@ class LocalExecutor(TaskExecutor):
     ) -> None:
         from multiprocessing import get_context, reduction
 
-        _end_open_sides(only_dropped=True)
+        end_open_sides(only_dropped=True)
         options, tasks_max = self._options, None
         if options.is_explicit:
             # Lull's workers count their tasks themselves, with any start method and any Python.
@@ -54,8 +55,8 @@ class LocalExecutor(TaskExecutor):
         if options.is_explicit:
             self.supervisor = side.open_supervisor(tasks_max)
             super().__init__(max_workers, self.supervisor, initializer, initargs, **limits)
-            side.tracker.on_disconnect = self.supervisor.break_if_torn
-        _open_sides()[side] = weakref.ref(self)
+            side.tracker.on_disconnect = weak_method(self.supervisor.break_if_torn)
+        open_sides()[side] = weakref.ref(self)
 
     def submit(
         self, fn: Callable[..., object], /, *args: Any, **kwargs: Any
@@ -103,7 +104,7 @@ class LocalExecutor(TaskExecutor):
         with self._side.blocking():
             super().shutdown(wait, cancel_futures=cancel_futures)
         if wait:
-            _open_sides().pop(self._side, None)
+            open_sides().pop(self._side, None)
             end_side(self._side)
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
@@ -131,25 +132,6 @@ class ExplicitExecutor(LocalExecutor):
         self.shutdown(wait=False, cancel_futures=True)
 
     kill_workers = terminate_workers
-
-
-@functools.cache
-def _open_sides() -> dict[LocalSide, weakref.ref[LocalExecutor]]:
-    """Returns the registry of the local executors that Lull has yet to clean up after.
-
-    It maps Lull's state for each executor to a weak reference to that executor. As in `subprocess`,
-    cleanup after a dropped executor waits until another is created or the script exits. A finalizer
-    would be unsafe, because it can run in any thread, whatever locks that thread holds.
-    """
-    atexit.register(_end_open_sides)
-    return {}
-
-
-def _end_open_sides(only_dropped: bool = False) -> None:
-    sides = _open_sides()
-    for side, executor in sides.copy().items():
-        if not (only_dropped and executor()) and sides.pop(side, None) is not None:
-            end_side(side)
 
 
 def _submitted_task(task: Task) -> None:

@@ -9,13 +9,16 @@ import operator
 import sys
 import threading
 import types
+import weakref
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Any, Callable, NamedTuple
 
+from lull._base.weak_method import weak_method
 from lull._checking.sample_check import function_key
 from lull._jobs.call import CallGroup
 from lull._jobs.call_encoder import WorkerSetup
 from lull._local.calls import MAP_CHUNK, ONE_ITEM, STARMAP_CHUNK, Calls
+from lull._local.deferred_cleanup import end_open_sides, open_sides
 from lull._local.guarded_results import guard_result
 from lull._local.local_side import LocalSide
 from lull._local.pool_pipes import PoolPipes
@@ -62,6 +65,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
     ) -> None:
         # The standard `__del__` reads this, also after an error in the following lines.
         self._state = "INIT"
+        end_open_sides(only_dropped=True)
         context = (context or self._package).get_context()
         setup = WorkerSetup(initializer, initargs, None, processes, context)
         pickler = self._package.reduction.ForkingPickler
@@ -90,9 +94,9 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
             self._side.tracker, self._supervisor, self._inqueue, self._outqueue
         )
         self._quick_put, self._quick_get = pipes.put, pipes.get
-        self._supervisor.before_new_process = pipes.report_deaths
+        self._supervisor.before_new_process = weak_method(pipes.report_deaths)
         # The pool may be gone by the time that it is terminated, but its queues are not.
-        self._inqueue.lull = self._side, self._supervisor, pipes
+        self._inqueue.lull = self._side, self._supervisor, pipes, weakref.ref(self)
 
     def apply_async(
         self,
@@ -223,7 +227,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
 
     @classmethod
     def _terminate_pool(cls, taskqueue: Any, inqueue: Any, *more: Any) -> None:
-        side, supervisor, pipes = inqueue.lull
+        side, supervisor, pipes, pool = inqueue.lull
         pipes.stop()
         # A worker that has just died may have held the lock that the next step takes.
         if pipes.damage or any(death.has_torn_pipe for death in supervisor.deaths()):
@@ -234,8 +238,13 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
             super()._terminate_pool(taskqueue, inqueue, *more)
         if side.options.is_explicit:
             pipes.fail_unfinished(cancellation(), calls_back=False)
-        side.tracker.close()
-        side.report()
+        # This cycle would keep the pipes open until the next garbage collection.
+        del inqueue.lull
+        if pool() is None:
+            open_sides()[side] = pool
+        else:
+            side.tracker.close()
+            side.report()
 
     @classmethod
     def _help_stuff_finish(cls, inqueue: Any, *more: Any) -> None:

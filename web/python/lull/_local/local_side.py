@@ -18,6 +18,7 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, Callable
 
 from lull._base.interruptible import is_interrupted
+from lull._base.weak_method import weak_method
 from lull._jobs.call import CallGroup, CallThread
 from lull._jobs.call_encoder import CallEncoder, WorkerSetup
 from lull._local.calls import Calls
@@ -97,10 +98,9 @@ class LocalSide(CallEncoder):
                 start = start._replace(initializer=pickled, initargs=start.initargs * is_named)
             self.tracker.listen()
         supervisor = WorkerSupervisor(context, start, imports_script=self._kind != SCRIPTLESS)
-        self.tracker.kill, self.router.has_failed_start = (
-            supervisor.kill,
-            supervisor.has_failed_start,
-        )
+        # Only the garbage collector frees this object, and the workers' pipes must not wait for it.
+        self.tracker.kill = weak_method(supervisor.kill)
+        self.router.has_failed_start = weak_method(supervisor.has_failed_start)
         return supervisor
 
     def request(
@@ -245,8 +245,8 @@ class LocalSide(CallEncoder):
 
 
 def end_side(side: LocalSide) -> None:
-    """Prints how donors helped an executor that is shutting down, and cleans up once it is idle."""
-    # A fork has a copy of the executor, whose locks another thread may have held at that moment.
+    """Prints how donors helped a pool that is shutting down, and cleans up once it is idle."""
+    # A fork has a copy of the pool, whose locks another thread may have held at that moment.
     if os.getpid() != side.process_id:
         return
     side.tracker.close_when_idle()

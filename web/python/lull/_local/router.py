@@ -57,7 +57,7 @@ class Router:
         self._initial_state: dict[str, bytes] = {}
         """Digests of the variables that the workers started with, collected only if needed."""
         self._has_initial_state = threading.Event()
-        self.has_failed_start: Callable[[], bool] = bool
+        self.has_failed_start: Callable[[], bool | None] = bool
         self._script_names: set[str] | None = None
         self._check_results: dict[Hashable, tuple[object, bool]] = {}
         self._routes: weakref.WeakValueDictionary[Hashable, Route] = weakref.WeakValueDictionary()
