@@ -197,10 +197,13 @@ class Offers:
         if current.local_reason:
             reporter.explain(workload.name, current.local_reason)
             return []
-        workload.local_reason = "Donors had enough calls, or sending more would cost too much."
+        workload.local_reason = "Sending more calls would have cost more than it saves."
         count = int(min(payoff.allowance(waiting) / cost, _SPANS_OUT_MAX - tracker.span_count))
         # Each request to encode calls has a fixed cost, so wait until a batch is worth it.
-        if self.sender.answer_bytes > _ANSWER_BYTES_MAX or count <= self.sender.pending / 2:
+        if count <= self.sender.pending / 2:
+            return []
+        workload.local_reason = "Donors had enough calls."
+        if self.sender.answer_bytes > _ANSWER_BYTES_MAX:
             return []
         if self.sender.pending > tracker.waiting_rows[workload] / size * 2 / 3:
             return []

@@ -40,7 +40,7 @@ from lull._values.decoder import ENCODED_VALUE
 _REPORT_EVERY_SECONDS = 3
 _FLUSH_SECONDS_MAX = 1
 _NO_ANSWER = "No donor returned a result in time."
-_UNUSED_ANSWERS = "The script ended before it reached the calls that donors had computed."
+_UNUSED_ANSWERS = "The pool ended before it reached the calls that donors had computed."
 
 _FailureCallback = Callable[[TaskTracker, Workload, str], None]
 
