@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { throwIfAborted } from '../sdk/errors.ts';
 import type { ConnectOptions, Net } from '../api/connection-types.ts';
 import { createPortConnection, type Connection } from '../sdk/remote/remote-net.ts';
-import type { JobSpec } from '../api/types.ts';
+import type { Job, JobSpec } from '../api/types.ts';
 import { auditLocally } from './auditing.ts';
 import { statementsFolder } from './folders.ts';
 import { handoverOf, withoutHandover, type Handover } from './handover.ts';
@@ -37,6 +37,11 @@ export interface NodeConnectOptions extends ConnectOptions {
    * changed. Default: prints them to standard error.
    */
   readonly onNotice?: (message: string) => void;
+  /**
+   * Receives the reason when a job that you await has stalled, such as that no donor is online.
+   * Default: prints each reason once to standard error, unless you pass `onNotice`.
+   */
+  readonly onWait?: (reason: string, job: Job) => void;
 }
 
 export interface NodeNet extends Omit<Net, 'close'>, Handover {
@@ -69,10 +74,20 @@ const connectNames = {
       embed: true,
       embeddedFolder: true,
       onNotice: true,
+      onWait: true,
     }),
   ],
 };
 const printNotice = (message: string) => console.error(`lull: ${message}`);
+
+/** A program may await hundreds of jobs, which all stall for the same reason. */
+function printEachOnce(): (message: string) => void {
+  const printed = new Set<string>();
+  return (message) => {
+    if (!printed.has(message)) printNotice(message);
+    printed.add(message);
+  };
+}
 
 /** Run in reverse order. */
 type Cleanups = (() => Promise<void>)[];
@@ -136,6 +151,7 @@ async function open(
     onEnd: ended.resolve,
     runReduce: reduceRunner(() => net.self.identity),
     onNotice: options.onNotice,
+    onWait: options.onWait ?? (options.onNotice ? undefined : printEachOnce()),
     outerNamesOf,
     bundler: bundleModuleFile,
     beforeStart: (spec) => {

@@ -31,6 +31,8 @@ const rewrite: ProgramRewriter = async (program) => {
 export class RunningNetwork {
   /** What `onNotice` has received. */
   readonly notices: string[] = [];
+  /** What `onWait` has received. */
+  readonly waits: string[] = [];
   #onNotice: ((message: string) => void) | undefined;
   #connections = 0;
 
@@ -118,6 +120,7 @@ export class RunningNetwork {
       onEnd: () => closed.resolve(),
       runReduce: reduceRunner((): string => net.self.identity),
       bundler: bundleModuleFile,
+      onWait: (reason, { name }) => this.waits.push(`${name}: ${reason}`),
     });
     const { net, up } = connection;
     onTestFinished(close);

@@ -8,6 +8,7 @@ import { badInput, LullError } from '../errors.ts';
 import { allValues } from '../results/collect.ts';
 import { JobResults } from '../results/job-results.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
 import type {
   Inputs,
   Job,
@@ -42,10 +43,14 @@ export type ReduceRunner = (
   seed: string | undefined,
 ) => Promise<unknown>;
 
+/** Receives the reason when a job that the program awaits has stalled. */
+export type WaitListener = (reason: string, job: Job) => void;
+
 export interface RemoteJobHost {
   readonly calls: PortCalls;
   readonly runReduce: ReduceRunner;
   readonly onNotice: Notifier;
+  readonly onWait?: WaitListener | undefined;
   /**
    * Sends a list of items ahead in batches, then makes the call that refers to it. Limits how many
    * lists are in flight.
@@ -98,6 +103,7 @@ export class RemoteJob extends JobResults implements Job {
   mapStack: ((stack: string) => string) | undefined;
   readonly #listeners = new Listeners();
   #watched = false;
+  #reportedWait = '';
   readonly #promises = new JobPromises();
   readonly ready = this.#promises.ready.promise;
 
@@ -116,6 +122,7 @@ export class RemoteJob extends JobResults implements Job {
 
   get done(): Promise<JobState> {
     this.wasAwaited = true;
+    this.#reportWait();
     this.feed?.ignoreReaders();
     return this.#promises.done.promise;
   }
@@ -128,6 +135,16 @@ export class RemoteJob extends JobResults implements Job {
     this.#snapshot = { ...snapshot, key: this.#snapshot.key ?? snapshot.key };
     this.#promises.follow(snapshot.state);
     this.#listeners.notify();
+    this.#reportWait();
+  }
+
+  /** Tells a program that awaits the job why it has stalled. Checks are a normal part of a job. */
+  #reportWait(): void {
+    const { activity, reason } = this;
+    const isStalled = activity.kind === 'waiting' && !isWaitingFor(this, 'audit', 'last-checks');
+    if (!this.wasAwaited || !isStalled || reason === this.#reportedWait) return;
+    this.#reportedWait = reason;
+    this.host.onWait?.(reason, this);
   }
 
   untilEnded(signal: AbortSignal): AbortSignal {
@@ -161,6 +178,7 @@ export class RemoteJob extends JobResults implements Job {
 
   read({ order, encoded }: StreamOptions): AsyncGenerator<Result, void> {
     this.wasAwaited = this.wasRead = true;
+    this.#reportWait();
     if (encoded) {
       // An older site has only input order.
       const asCompleted = order === 'completed' && this.host.calls.supports('encoded-completed');

@@ -20,7 +20,7 @@ import type { Net } from '../../api/connection-types.ts';
 import { PortCalls, type Port } from './port-calls.ts';
 import { valuesPerMessageMax, type SentJob, type StateUpdate } from './port-protocol.ts';
 import { remoteApps } from './remote-apps.ts';
-import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
+import { RemoteJob, type ReduceRunner, type SentInputs, type WaitListener } from './remote-job.ts';
 import type { Analysis } from '../functions/analysis-types.ts';
 import { moduleFileOf, type ModuleBundler } from '../functions/module-file.ts';
 import { Preflight, type OuterNames } from '../functions/preflight.ts';
@@ -64,6 +64,7 @@ export interface ConnectionHooks {
   readonly runReduce: ReduceRunner;
   /** Receives the warnings about jobs. By default they go to the console. */
   readonly onNotice?: Notifier | undefined;
+  readonly onWait?: WaitListener | undefined;
   readonly outerNamesOf?: OuterNames;
   readonly bundler?: ModuleBundler;
   /** Awaited before a job is sent. */
@@ -143,6 +144,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     calls,
     runReduce: hooks.runReduce,
     onNotice: hooks.onNotice ?? warnOnConsole,
+    onWait: hooks.onWait,
     withInputs: <T>(inputs: Inputs, call: (sendInputs: SentInputs) => Promise<T>) =>
       lists.run(async () => call(await sendInputs(inputs))),
     waitForEarlierJob: waitForResults,
