@@ -57,12 +57,11 @@ def _dask_get(graph: Any, keys: Any, **keywords: Any) -> Any:
 
 
 def _declare_functions(request: DonorRequest | LocalSubmitter, tasks: dict[Any, Any]) -> None:
-    """Records the code of a Dask graph's functions before any task runs, in source order.
-
-    The fixed order gives similar graphs the same code, so that `resume=` finds their saved results.
-    """
+    """Adds a Dask graph's functions to the code sent with its tasks, before any task runs."""
     functions = {id(task.func): task.func for task in tasks.values() if hasattr(task, "func")}
     own = [f for f in functions.values() if isinstance(f, types.FunctionType) and not _in_dask(f)]
+    # The fixed order gives similar graphs the same code, so that `resume=` finds their saved
+    # results.
     for function in sorted(own, key=lambda f: (f.__code__.co_filename, f.__code__.co_firstlineno)):
         request.declare(function)
     if any(isinstance(f, sys.modules["dask.utils"].methodcaller) for f in functions.values()):
@@ -70,9 +69,10 @@ def _declare_functions(request: DonorRequest | LocalSubmitter, tasks: dict[Any, 
 
 
 def _positions(tasks: dict[Any, Any], keys: Any) -> dict[Any, int]:
-    """Numbers the Dask tasks that look alike 0, 1, 2 and so on, by their place in the graph.
+    """Numbers Dask tasks that look alike, such as ten calls of `simulate()`, from 0 upwards.
 
-    The numbers tell such tasks apart repeatably, whereas Dask's keys and timing vary between runs.
+    Unlike Dask's keys, these numbers are the same in every run, so `seed=` and `resume=` can use
+    them to tell the tasks apart.
     """
     spec, alike, positions = sys.modules["dask._task_spec"], Occurrences(), {}
     pending = [spec.TaskRef(key) for key in sys.modules["dask.core"].flatten([keys])]

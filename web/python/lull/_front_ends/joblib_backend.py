@@ -74,12 +74,10 @@ class _JoblibBackend:
         return n_jobs if n_jobs > 0 else max(int(joblib.cpu_count()) + 1 + n_jobs, 2)
 
     def start_call(self) -> None:
-        """Prepares for a `Parallel` loop. joblib calls this when the loop begins.
-
-        Loops that return generators can overlap. They then share one dispatcher, because joblib
-        does not say which loop a batch belongs to.
-        """
+        """Prepares for a `Parallel` loop. joblib calls this when the loop begins."""
         with self._lock:
+            # Loops that return generators can overlap. They then share one dispatcher, because
+            # joblib does not say which loop a batch belongs to.
             if self._active_calls:
                 self._calls.renew()
             else:

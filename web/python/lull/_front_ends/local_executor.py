@@ -116,9 +116,9 @@ class LocalExecutor(TaskExecutor):
             self._side.leave()
 
     def _start_workers(self) -> None:
-        """Starts the workers early if Lull needs to know the variables that they start with.
+        """Starts spawned workers early, so that they report the values of their global variables.
 
-        These variables determine whether a function can be sent to the workers by name.
+        If these differ from the script's, Lull must send the script's values along with a function.
         """
         if self._side.router.awaits_initial_state and not self._processes:
             super().submit(int)
@@ -135,7 +135,7 @@ class ExplicitExecutor(LocalExecutor):
 
 
 def _submitted_task(task: Task) -> None:
-    """A dummy function that `map` submits, to tell `submit` that its argument is a ready task."""
+    """A dummy function that `map` passes to `submit`, to mark the argument as already a `Task`."""
 
 
 @functools.cache

@@ -116,10 +116,9 @@ def _copy_outcome(outcome: Any, done: Any, is_batch: bool = False) -> None:
 
 
 def _is_refused_result(error: BaseException | None) -> bool:
-    """Whether `error` means that a donor could not encode a result, or the client refused it.
-
-    An exception that the call itself raised differs in having a `__cause__`.
-    """
+    """Whether a call failed only because its result cannot safely be sent back from a donor."""
+    # Either the client refused the result, or the donor could not serialize it. An exception that
+    # the call itself raised differs in having a `__cause__`.
     if type(error) is LullError:
         return error.__cause__ is None and error.code == "unreadable"
     return type(error) is ItemError and vars(error).get("name") == "ResultError"

@@ -264,10 +264,9 @@ def _calls_of(mapping: _MapSpec, task: Any) -> Calls:
 
 
 def _pool_messages(messages: Iterator[Any], side: LocalSide) -> Iterator[Any]:
-    """Yields a `Pool`'s messages to its workers, rewritten so that workers call Lull's tasks.
+    """Rewrites a `Pool`'s messages so that a worker calls each `Task`, not the mapped function.
 
-    The standard pool takes a `Task` for an item of a map, and so puts it among the arguments. This
-    moves it to the place of the function.
+    A `Task` wraps some of the user's calls, but the standard pool mistakes it for an item to map.
     """
     for job, index, function, args, kwargs in messages:
         if type(task := args[0]) is Task:

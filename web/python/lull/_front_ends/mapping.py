@@ -62,16 +62,14 @@ def submit_function(function: Any, inputs: Inputs, options: Options, is_detached
 
 
 def _resume(job: Job, spec: dict[str, Any], saved: SavedResults, identities: MapIdentities) -> None:
-    """Starts the job for a map with `resume=`, unless an earlier run saved all of its results.
-
-    The job includes the items with saved results, and donors skip them. Removing them would shift
-    the other items' indices, on which their random numbers depend.
-    """
+    """Starts the job for a map with `resume=`, unless an earlier run saved all of its results."""
     job.stream.look_up(identities.of, identities.known_count)
     is_saved = bytes(index in job.stream.arrived for index in range(identities.known_count))
     is_table = isinstance(spec["inputs"], dict) and "table" in spec["inputs"]
     if any(is_saved):
         job.id = job.stream.arrived[is_saved.index(True)].job
+        # The job includes the items with saved results, and donors skip them. Removing them would
+        # shift the other items' indices, on which their random numbers depend.
         spec["code"] += worker_call(
             "skip_items", base64.b64encode(zlib.compress(is_saved)).decode()
         )

@@ -43,7 +43,7 @@ class _LoggedTask:
     next_row: int = 0
     """The index of the task's first call whose outcome has not been recorded."""
     spans: dict[int, tuple[int, str]] = dataclasses.field(default_factory=dict)
-    """The ranges of the task's calls that donors got, as `{start: (end, outcome so far)}`."""
+    """The debug message for each range of calls sent to donors, as `{start: (end, message)}`."""
 
 
 class CallLog:
@@ -63,7 +63,7 @@ class CallLog:
             atexit.register(self.flush)
 
     def add(self, task: Task) -> None:
-        """Numbers the calls of a new task. The caller holds the lock."""
+        """Numbers a new task's calls for the debug log. The caller holds the lock."""
         if _debug_logger:
             first = self._call_counts.get(task.workload, 0)
             self._tasks[task] = _LoggedTask(first)
@@ -84,9 +84,9 @@ class CallLog:
                 self._record(task, span.start, span.end, text)
 
     def note_outcome(self, task: Task, start: int, outcome: str, reason: str = "") -> None:
-        """Sets the outcome to log for the range of calls that donors got from index `start` on.
+        """Sets the debug message, such as "used a donor's result", for calls that donors were sent.
 
-        The outcome is logged once a local worker has moved past that range.
+        `start` is the index of the first. The message is logged once a worker is past them.
         """
         if _debug_logger:
             with self._lock:
@@ -94,9 +94,9 @@ class CallLog:
                     spans[start] = spans[start][0], _with_reason(outcome, reason)
 
     def advance(self, task: Task, row: int, outcome: str = "") -> None:
-        """Records the outcomes of a task's calls before index `row`. The caller holds the lock.
+        """Logs what became of a task's calls before index `row`, such as "ran here".
 
-        If `outcome` is given, it replaces the outcome that each of these calls has so far.
+        An `outcome` such as "cancelled" applies to all of them instead. The caller holds the lock.
         """
         if not _debug_logger:
             return

@@ -17,11 +17,9 @@ _PROBE_SECONDS = (10, 40, 160)
 
 
 def spans_for_donors(tracker: TaskTracker, current: Task, size: int) -> Iterator[Span]:
-    """Yields ranges of up to `size` waiting calls to offer to donors, in order of preference.
-
-    All of them use the same code as the task `current`, because the worker that is running
-    `current` will serialize them.
-    """
+    """Yields ranges of up to `size` waiting calls to offer to donors, in order of preference."""
+    # All of them use the same code as the task `current`, because the worker that is running
+    # `current` will serialize them.
     workload = current.workload
     if not workload.was_offered:
         yield from _probes(tracker, current, size)

@@ -21,7 +21,10 @@ def open_sides() -> dict[LocalSide, weakref.ref[object]]:
 
 
 def end_open_sides(only_dropped: bool = False) -> None:
-    """Cleans up after all pools that await it, or only after those that the script has dropped."""
+    """Cleans up after the pools with `local=True` that the script has not closed.
+
+    `only_dropped=True` limits this to pools that have been garbage-collected.
+    """
     sides = open_sides()
     for side, pool in sides.copy().items():
         if not (only_dropped and pool()) and sides.pop(side, None) is not None:

@@ -46,8 +46,7 @@ _WAITING_FORKS_MAX = 16
 class LocalSide(CallEncoder):
     """The part of a pool with `local=True` that lives in the script's process.
 
-    It wraps calls as tasks that donors can help with, and answers the pool's workers. If `setup`
-    has no multiprocessing context, Lull chooses the workers, and they do not import the script.
+    It tracks the submitted calls so that donors can compute some, and answers the pool's workers.
     `pickler` is the class with which the pool pickles its tasks.
     """
 
@@ -136,14 +135,11 @@ class LocalSide(CallEncoder):
         rows: int,
         is_lazy: bool,
     ) -> Iterable[Task]:
-        """Returns a task for each batch of a map's calls.
-
-        `rows` is the number of all calls, or 0 if that is unknown. Unless the map `is_lazy`, the
-        arguments that Lull pickles itself are copied at once.
-        """
+        """Returns a task per chunk of a map. `rows` counts its calls, or is 0 if unknown."""
         workload = self._offers.workload_of(function, self.options)
         # If `resume=` may refuse one of its calls, none starts before all are looked up.
         looks_ahead = bool(request and rows and self.receiver.saved)
+        # Unless the map is lazy, the arguments that Lull pickles itself are copied at once.
         spool = None if is_lazy and not looks_ahead else self._spool
 
         def made() -> Iterator[Task]:
@@ -170,7 +166,7 @@ class LocalSide(CallEncoder):
 
     @contextlib.contextmanager
     def blocking(self) -> Iterator[None]:
-        """Wraps a wait for all calls, and cancels them on Ctrl-C if the workers ignore it."""
+        """Makes Ctrl-C in a `with` block cancel the pool's calls, if its workers ignore Ctrl-C."""
         try:
             yield
         except KeyboardInterrupt:
@@ -180,9 +176,9 @@ class LocalSide(CallEncoder):
             raise
 
     def leave(self) -> None:
-        """Prepares for a retry if the script is leaving the pool after Ctrl-C or a failed call.
+        """Lets `resume=` recognize a retry, if the script exits a pool on Ctrl-C or a failed call.
 
-        With `resume=`, repeating the calls then reuses their saved results.
+        Repeated calls then get the saved results, instead of being treated as additional calls.
         """
         has_error = isinstance(sys.exc_info()[1], Exception) and self.tracker.has_failure
         if is_interrupted() or has_error:
@@ -228,7 +224,7 @@ class LocalSide(CallEncoder):
     def _open_forks(self, objects: dict[int, object], calls: int) -> TaskExecutor:
         """Returns an executor of newly forked workers, for code that cannot be sent to old ones.
 
-        The workers inherit `objects`, so a pickle can refer to each object by its key.
+        `objects` holds that code's functions and classes, keyed by their numbers in pickles.
         """
         import multiprocessing
 
@@ -276,6 +272,7 @@ def launch_reporter() -> Reporter:
 
 
 def _kind_of_workers(context: BaseContext | None, options: Options) -> int:
+    # Lull chooses the workers in this case, and they do not import the script.
     if context is None:
         return SCRIPTLESS
     if context.get_start_method() == "fork":

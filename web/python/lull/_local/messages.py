@@ -48,12 +48,12 @@ class PackedResult(NamedTuple):
 
 
 class Scope(NamedTuple):
-    """The settings that a worker needs to run a group of tasks with the same code and variables."""
+    """The settings, such as for random seeds and `resume=`, with which a worker runs some tasks."""
 
     streams: StreamScope
     changes: list[bytes]
     catches_errors: bool
-    """Whether a chunk continues after a call raises, with a `RowFailure` as that call's result."""
+    """Whether a chunk's other calls still run after one raises. That one returns a `RowFailure`."""
     resumes: bool
     needs_fork: bool = False
 
@@ -83,13 +83,13 @@ class Printed(NamedTuple):
 
 
 class EncodingOrder(NamedTuple):
-    """A request from the script that a worker serialize some waiting calls for donors.
+    """A request from the script that a local worker serialize some waiting calls for donors.
 
-    A worker does this so that donors get the variables as they are in the worker.
+    The script cannot do it, because a worker's global variables may differ from the script's.
     """
 
     calls: bytes
-    """A pickled tuple `(calls, start, end)` for each range of calls to serialize, concatenated."""
+    """The calls to prepare for donors, as consecutive pickles of tuples `(calls, start, end)`."""
     options: Options
     wheel_names: list[str]
     folder: str
@@ -102,30 +102,29 @@ class EncodingOrder(NamedTuple):
 class Precondition(NamedTuple):
     """A record of the variables, arguments and random seeds that a donor got for some calls.
 
-    A local worker uses the donor's result only if its own variables and arguments match the digests
-    here. The record also identifies the functions, classes and files that the result may refer to.
+    A local worker uses the donor's result only if its own variables and arguments are the same.
     """
 
     variables: dict[str, bytes]
     arguments: bytes
     numbers: list[int | None]
-    """The number that identifies each function, class or sentinel to donors, or None if unsent.
+    """The number by which a donor's result refers to each function, class or sentinel.
 
-    The order is that of `State.definitions`, the list of such objects that the calls use.
+    The order is that of `State.definitions`. An object that donors were not sent has None.
     """
     file_aliases: dict[str, str]
     context: bytes
-    """The encoded seeds for the donor's random generators."""
+    """The serialized seeds for the donor's random generators."""
 
 
 class EncodedCalls(NamedTuple):
-    """Waiting calls that a local worker has encoded for donors, and the code that they need."""
+    """Waiting calls that a local worker has serialized for donors, and the code that they need."""
 
     code: BundleCode
     items: list[tuple[SplitItem, Precondition]]
-    """A pair for each range of calls: its encoded form, and a record of the state it depends on.
+    """The data to send to donors for each range of calls, with digests of the values in it.
 
-    There may be fewer ranges than the script asked for, because the worker can stop early.
+    There may be fewer ranges than the script asked for, because of limits on time and size.
     """
     seconds: float
 
@@ -146,12 +145,12 @@ class Answer(NamedTuple):
 class PollReply(NamedTuple):
     """The script's reply when a worker checks in before running a call.
 
-    It may cancel the task, deliver a donor's result, or ask the worker to encode calls for donors.
+    It may cancel the task, deliver a donor's result, or have the worker serialize calls for donors.
     """
 
     is_cancelled: bool = False
     next_stop: int | None = None
-    """The index of the task's next call that donors have, where the worker must poll again."""
+    """The index of the next call for which the worker must ask whether a donor has the result."""
     wants_next_task: bool = False
     """Whether the worker must poll the script before its next task, even if it has just polled."""
     answer: Answer | None = None

@@ -1,4 +1,4 @@
-"""Decides when a local worker should encode waiting calls for donors, for all pools of a script."""
+"""Decides when waiting calls are sent to donors, and which, for all pools of a script."""
 
 from __future__ import annotations
 
@@ -63,15 +63,15 @@ class Offers:
         return self._workloads[key]
 
     def end_round(self) -> None:
-        """Notes that a pool has finished all of its tasks."""
+        """Records the work done so far when a pool becomes idle, to predict future work."""
         self.payoff.in_earlier_rounds = self.payoff.computed
         self.sender.wake()
 
     def order(self, tracker: TaskTracker, current: Task) -> tuple[EncodingOrder, list[Span]] | None:
         """Chooses waiting calls for donors, or returns None if they should get no more now.
 
-        Returns a request to encode the calls, and their ranges. The request is for the worker that
-        runs `current`, which has run that function before.
+        Returns a message that asks the worker running `current` to serialize the calls, and the
+        chosen ranges of calls.
         """
         workload = current.workload
         with self.lock:
@@ -106,13 +106,11 @@ class Offers:
         return order, spans[:count]
 
     def take(self, tracker: TaskTracker, spans: list[Span], encoded: EncodedCalls | None) -> None:
-        """Queues the calls that a worker has encoded, to be sent to donors.
-
-        Any ranges in `spans` that the worker has not encoded may be chosen again later.
-        """
+        """Queues the calls that a local worker has serialized, to be sent to donors."""
         items, workload = encoded.items if encoded else [], spans[0].task.workload
         with self.lock:
             self._encoding.discard(workload)
+            # The ranges that the worker has not serialized may be chosen again later.
             self._return(spans[len(items) :])
             if not encoded:
                 return
@@ -231,9 +229,9 @@ def _upload_cost(tracker: TaskTracker) -> float:
 def _pickled_calls(
     tracker: TaskTracker, spans: list[Span], bodies: list[tuple[Any, ...]]
 ) -> tuple[bytes, int]:
-    """Pickles ranges of calls for a worker to encode, until a limit on the size is reached.
+    """Pickles the calls chosen for donors, to pass them to the local worker that adds their code.
 
-    Returns the bytes, and how many of `spans` they cover.
+    It stops at a size limit, and returns the bytes and the number of `spans` that they contain.
     """
     pickler, count = offer_pickler(tracker.pickler, output := io.BytesIO()), 0
     for count, (span, body) in enumerate(zip(spans, bodies), 1):  # noqa: B007

@@ -63,10 +63,10 @@ class Payoff:
     def repays_start(self, processes: int, waiting: float, cost: float) -> bool:
         """Whether the script has enough work to justify the one-time `cost` of involving donors.
 
-        The work is the seconds already computed plus the seconds `waiting` in the queue, and is
-        shared by `processes` workers. Work in earlier maps counts one and a half times, because a
-        script that has run many maps tends to run more.
+        `waiting` is the work queued for the `processes` workers. Both amounts are in seconds.
         """
+        # Work in earlier maps counts one and a half times, because a script that has run many maps
+        # tends to run more.
         expected = waiting + self.computed + self.in_earlier_rounds / 2
         return (
             self.knows_pace(processes)

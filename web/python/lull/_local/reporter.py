@@ -50,7 +50,7 @@ class Reporter:
         self.reason = "The work was too short to repay sending it."
         self._is_explained = self.has_asked = False
         self.refusal = ""
-        """The reason why `resume=` has refused a call, or ""."""
+        """The reason why a call did not run, if `resume=` could not safely handle it, or ""."""
 
     def show(self, line: str) -> None:
         self.display.write_own("stderr", f"lull: {line}\n".encode(errors="replace"))

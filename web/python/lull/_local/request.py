@@ -34,10 +34,7 @@ from lull._shipping.call_seeds import Seed, captured_seed
 
 
 class _Routing(NamedTuple):
-    """The cached choice of how workers get a set of functions and classes, and random seeds.
-
-    All calls of a map that use the same functions and classes share it.
-    """
+    """Caches how workers get some functions and classes, so that a map decides that only once."""
 
     route: Route
     roots: list[object]
@@ -46,7 +43,7 @@ class _Routing(NamedTuple):
     prepared: Prepared | None
     seeds: dict[str, Seed]
     refusal: str
-    """The reason why the code cannot be sent by value, or "" if it can or need not be."""
+    """The reason why copying the code and its variables for other processes has failed, or ""."""
     is_named: bool
 
 
@@ -61,9 +58,9 @@ class LocalRequest(Request):
         self._router, self._options = router, encoder.options
         self._routings: dict[tuple[int, ...], _Routing] = {}
         self._refusals: dict[tuple[object, ...], str] = {}
-        """Maps code that could not be sent by value to the reason, to avoid a slow retry."""
+        """The reason why each function could not be copied for workers, to avoid a slow retry."""
         self.refusal: LullError | None = None
-        """The error with which `resume=` has refused one of this request's calls, if any."""
+        """The error raised if `resume=` cannot safely handle a call. Later calls get it too."""
 
     def declare(self, function: Callable[..., object], is_only: bool = False) -> None:
         """Takes a snapshot of a function's code and variables, for calls that are submitted later.
@@ -81,8 +78,7 @@ class LocalRequest(Request):
     def pack(self, task: Task, spool: Spool | None, position: int = 0) -> Task:
         """Pickles a task's calls with their code and random seeds, and returns the task.
 
-        Any error is stored in `task.failure`. `spool` holds large arguments until they are sent,
-        and `position` distinguishes calls that have the same function and arguments.
+        Any error is stored in `task.failure`. `position` tells identical calls apart.
         """
         task.group = self.calls
         task.failure = cancellation() if self.calls.is_interrupted else self.refusal

@@ -26,11 +26,9 @@ class Route:
     """
 
     scope: Scope
+    # The functions and classes that appear directly in the calls have separate, negative numbers.
     objects: Mapping[int, object] = dataclasses.field(default_factory=dict)
-    """The objects that the script and the workers both have, by the number that pickles use.
-
-    The functions and classes that appear directly in the calls have separate, negative numbers.
-    """
+    """The objects, such as classes, that workers already have, so pickles hold only their keys."""
     bundle: CallBundle | None = None
     forks: TaskExecutor | None = None
     """An executor whose workers were forked for these calls, and so have their code and values."""

@@ -62,11 +62,7 @@ class Router:
         self._check_results: dict[Hashable, tuple[object, bool]] = {}
         self._routes: weakref.WeakValueDictionary[Hashable, Route] = weakref.WeakValueDictionary()
         self._last_route: Route | None = None
-        """The `Route` that was chosen last, which describes how workers get some calls' code.
-
-        `_routes` has only weak references, so this one keeps the route cached between calls that
-        are submitted one at a time.
-        """
+        """Keeps the latest entry of the weak cache `_routes` alive between calls of `submit`."""
 
     @property
     def awaits_initial_state(self) -> bool:
@@ -99,10 +95,9 @@ class Router:
         return not is_own_module(str(definition.__module__)) or is_importable(definition)
 
     def is_named(self, roots: list[Any]) -> bool:
-        """Whether the functions and classes in `roots` can be sent to the workers by name alone.
+        """Whether these functions and classes can be sent to workers by name, as `pickle` does.
 
-        The workers must already have their code. Spawned workers must also have the script's values
-        of the variables that the code uses, except for an unchanged program under `python -m lull`.
+        That requires the workers to have the same code, and if spawned, the same global variables.
         """
         inheritance = self._encoder.inherit()
         if not inheritance or self._kind == SCRIPTLESS:
@@ -129,14 +124,13 @@ class Router:
     def route(
         self, roots: list[Any], scope: Scope, prepared: Prepared | None, is_named: bool, calls: int
     ) -> tuple[Route, bytes]:
-        """Chooses how workers get `roots`, the functions and classes that some calls use.
+        """Chooses whether workers get the functions and classes in `roots` by name, copy or fork.
 
-        Returns the chosen `Route` and a pickle of `roots`. `is_named` says whether workers can find
-        them by name. `prepared` is a snapshot of their code and variables for sending by value, or
-        None.
+        Returns that choice and a pickle of `roots`.
         """
         if is_named:
             return self._shared(scope, None), dump_local(roots, {})
+        # `prepared` is a snapshot of the code and its variables, for sending them by value.
         is_doubtful = prepared and self._open_forks and prepared.bundle.warnings
         if prepared and not (prepared.bundle.job.substitutes or is_doubtful):
             return self._through_bundle(roots, scope, prepared)
@@ -158,11 +152,8 @@ class Router:
     def code_update(
         self, bundle: CallBundle, loaded: tuple[object, int, int]
     ) -> tuple[CodeUpdate, tuple[object, int, int]]:
-        """Returns the part of the code in `bundle` that a worker lacks, and an updated `loaded`.
-
-        `loaded` describes what the worker has, as `(bundle, number of bytes, number of source
-        files)`.
-        """
+        """Returns the user's code that a worker has yet to load, and what it will then have."""
+        # `loaded` is what the worker has so far: (bundle, number of bytes, number of source files).
         job, is_new = bundle.job, loaded[0] is not bundle
         size, count = (0, 0) if is_new else loaded[1:]
         with self._encoder.encoding:
@@ -183,10 +174,9 @@ class Router:
         return self._shared(scope, prepared.bundle), dump_local(roots, prepared.bundle.job.numbers)
 
     def _shared(self, scope: Scope, bundle: CallBundle | None) -> Route:
-        """Returns the cached `Route` for this code and these settings, or creates one.
+        """Returns the same `Route` object for all calls that have this code and these settings.
 
-        Reuse matters because workers keep their global variables between calls only while the calls
-        have the same `Route`.
+        A worker reloads the code, and so resets its global variables, when that object changes.
         """
         key = bundle, repr(scope.streams), *scope.changes
         objects = bundle.job.objects if bundle else {}
@@ -204,12 +194,10 @@ class Router:
         return bytes((cloudpickle or pickle).dumps(roots))
 
     def _check_once(self, check: Callable[[list[Any]], bool], roots: list[Any]) -> bool:
-        """Returns `check(roots)`, which is cached if all of `roots` are functions or classes.
-
-        Caching is safe because code sent by name keeps the variables that the workers started with.
-        """
+        """Returns `check(roots)`, which is cached if all of `roots` are functions or classes."""
         if not all(callable(root) for root in roots):
             return check(roots)
+        # Caching is safe because code sent by name keeps the variables that workers started with.
         if (key := (check, *(id(root) for root in roots))) not in self._check_results:
             self._check_results[key] = roots, check(roots)
         return self._check_results[key][1]

@@ -64,9 +64,9 @@ class Sender:
             collections.deque()
         )
         self._out: dict[Span, TaskTracker] = {}
-        """The ranges of calls that were sent to donors, each with its pool's `TaskTracker`.
+        """The ranges of calls that donors were sent and have yet to be told are done or unwanted.
 
-        A range is removed when its job is told that the result was used or is no longer needed.
+        Each is mapped to the `TaskTracker` of its pool.
         """
         self._jobs: list[OpenJob] = []
         self._current: OpenJob | None = None

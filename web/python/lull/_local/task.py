@@ -49,11 +49,11 @@ class Task:
 
     route: Route | None = None
     objects: Mapping[int, object] = {}
-    """The objects that the task's pickled calls and results refer to by number, not by value."""
+    """The objects, such as classes, that the task's pickles refer to by key, instead of copying."""
     saved: SavedCall | None = None
     group: CallGroup | None = None
     outcome: tuple[object, BaseException | None] | None = None
-    """The task's `(value, error)`, if `resume=` delivered it directly and not through the pool."""
+    """The task's `(value, error)` with `resume=`, where the script has it before the pool does."""
     failure: Exception | None = None
     """The error that keeps the task from being sent to a worker."""
     local_reason = ""
@@ -62,11 +62,9 @@ class Task:
     cancel_in_pool: Callable[[], object] | None = None
     is_announced = False
     """Whether the length of the task's map was known in advance."""
+    # `offered_from` ignores these, as it covers only the ranges taken from the end of the task.
     probes: tuple[Span, ...] = ()
-    """The ranges of calls that were sent to donors early, as a trial of whether donors can help.
-
-    They are not counted in `offered_from`, which covers only the ranges taken from the task's end.
-    """
+    """The ranges of calls that were sent to donors early, as a trial of whether donors can help."""
     next_row = 0
     """The index of the first call that has neither begun locally nor taken a donor's result."""
     endpoint: Endpoint
@@ -76,10 +74,7 @@ class Task:
         self.body: tuple[Any, ...] = calls
         """The arguments that a worker gets: the task's `Calls`, or a tuple with their pickle."""
         self._is_one_item = calls.shape == ONE_ITEM
-        """Whether the task is a single item of an `imap`.
-
-        Lull pickles and saves such an item as a chunk of one, so its result must be unwrapped.
-        """
+        """Whether the task is one item of an `imap`, whose result arrives wrapped in a list."""
         self.is_divisible = calls.is_chunk
         self.spans: dict[int, Span] = {}
         """The ranges of this task's calls that donors have, by the index of their first call."""
@@ -98,9 +93,9 @@ class Task:
         return open_task, (self.id, *self.endpoint)
 
     def has_code_of(self, running: Task) -> bool:
-        """Whether the worker that runs `running` already has the code needed to unpickle this task.
+        """Whether the worker busy with `running` can unpickle this task, to pass it to donors.
 
-        Loading further code would change that worker's variables.
+        It must not load further code for that, because doing so would change its global variables.
         """
         if self.route is None or running.route is None:
             return self.route is running.route

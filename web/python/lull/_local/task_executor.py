@@ -39,10 +39,8 @@ class TaskExecutor(_StandardClass):  # type: ignore[misc]
         return super().submit(task, *task.body)  # type: ignore[no-any-return]
 
     def __setattr__(self, name: str, value: Any) -> None:
-        """Sets an attribute, and installs a `_ResultWaiter` if the value is the manager thread.
-
-        Every Python version assigns `_executor_manager_thread` just before starting the thread.
-        """
+        """Patches the executor's manager thread on creation, to intercept the workers' results."""
+        # Every Python version assigns this attribute just before starting the thread.
         if name == "_executor_manager_thread" and value is not None:
             value.wait_result_broken_or_wakeup = _ResultWaiter(
                 value, self.supervisor, self.unpacks_results
@@ -119,8 +117,8 @@ def open_task_executor(
 ) -> TaskExecutor:
     """Returns a `ProcessPoolExecutor` for Lull's internal use.
 
-    `is_for_route=True` is for workers that are forked to run another pool's tasks, because that
-    pool's own workers lack the code. The results then stay pickled, for that pool to decode.
+    With `is_for_route=True`, it runs tasks on behalf of another pool, and leaves the results
+    pickled for that pool.
     """
     executor: TaskExecutor = _task_executor_class()(processes, supervisor)
     executor.supervisor, executor.unpacks_results = supervisor, not is_for_route

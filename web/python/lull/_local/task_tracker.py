@@ -167,12 +167,12 @@ class TaskTracker:
             self.kill({task.id for task in tasks})
 
     def wait_for_fewer_routes(self, limit: int) -> None:
-        """Waits until at most `limit` extra executors, forked for particular code, have tasks left.
+        """Limits the number of processes, by waiting until at most `limit` helper pools are busy.
 
-        That limits the number of processes. The wait has a deadline, because those tasks may be
-        waiting for the script.
+        Lull forks a helper pool whenever a function cannot be sent to the existing workers.
         """
         with self._finished:
+            # The wait has a deadline, because their tasks may be waiting for the script.
             self._finished.wait_for(lambda: self._forked_routes() <= limit, _FORK_WAIT_SECONDS_MAX)
 
     def _forked_routes(self) -> int:

@@ -68,7 +68,10 @@ class PoolWorker:
         self._reply, self._polled_at = PollReply(), time.perf_counter()
         self._unreported_rows, self._unreported_seconds = 0, 0.0
         self._early_uses: list[FileUse] | None = None
-        """The files that the worker has read outside any task, or None without `resume=`."""
+        """The files read between tasks, which `resume=` treats as inputs of the next task.
+
+        They include those that the initializer has read. This is None without `resume=`.
+        """
         self.failure: Exception | None = None
         """The error of the pool's initializer, with which every task then fails."""
         _workers[os.getpid()] = self
@@ -186,10 +189,9 @@ class PoolWorker:
     def _poll_for_answer(
         self, calls: Calls, row: int, run: Callable[[int, int], list[object]]
     ) -> list[object] | None:
-        """Asks the script whether a donor has computed the task's calls from index `row` on.
+        """Returns a donor's results for the task's calls from index `row` on, if available.
 
-        Returns the results of the calls that the donor covered, or None if the worker must run
-        them.
+        Returns None if there are no usable ones, and this worker must run the call itself.
         """
         self._poll(row)
         if not (answer := self._reply.answer):

@@ -109,7 +109,10 @@ class AnswerJudge:
     def _require_own_arguments(
         self, start: int, end: int, changed: set[int], reader: StateReader
     ) -> None:
-        """Raises if a donor's call has changed an argument that other calls of its chunk share."""
+        """Rejects a donor's result if its call has mutated an argument that other calls also get.
+
+        In a local worker, the other calls of the chunk would have seen that change.
+        """
         parts = argument_parts(*self._calls.part(start, end).invocation()[1:])
         own = reader.read(None, [one for position, one in enumerate(parts) if position in changed])
         later = reader.read(None, self._calls.rows[end:])

@@ -60,10 +60,9 @@ class WorkerCode:
         self._loader.unload()
 
     def follow(self, route: int, scope: Scope, code: CodeUpdate | None) -> None:
-        """Switches the worker to the code and settings of another group of calls.
+        """Switches the worker to the user's code and settings that its next task needs.
 
-        `route` is the id of the group's `Route`, `scope` has its settings, and `code` is whatever
-        part of its code the worker lacks.
+        `route` is an id for that combination, and `code` is whatever the worker has yet to load.
         """
         self.leave()
         self.scope, self._known = scope, self._inherited
@@ -86,9 +85,9 @@ class WorkerCode:
         return True
 
     def unpack(self, packed: Packed) -> Calls:
-        """Unpickles the calls in `packed`, without changing which functions the worker is running.
+        """Unpickles calls, whose code the worker must already have loaded.
 
-        The worker must already have loaded the calls' code.
+        They may belong to a waiting task that is meant for donors. The running task is unaffected.
         """
         objects = self._objects
         if packed.roots != self._roots_pickle:

@@ -45,10 +45,7 @@ class WorkerSession:
         """The functions that the worker has run, so that their imports and caches are ready."""
         self._ordered: list[Span] = []
         self._loaded: tuple[object, int, int] = (None, 0, 0)
-        """What the worker has loaded of the code sent by value: `(bundle, bytes, source files)`.
-
-        The last two are counts, since a bundle only grows.
-        """
+        """How much of the user's code the worker was sent: `(bundle, byte count, file count)`."""
         self._id = os.urandom(16).hex()
         self._saving: Task | None = None
         self._unsaved = contextlib.ExitStack()
@@ -59,9 +56,9 @@ class WorkerSession:
     def __exit__(self, *_: object) -> None:
         """Cleans up after a worker that has disconnected, and may have died.
 
-        Calls that it was asked to encode for donors become available again. With `resume=`, the
-        file writes of its unfinished task are undone.
+        With `resume=`, the file writes of its unfinished task are undone.
         """
+        # The calls that it was asked to serialize for donors can now be chosen again.
         self.offer(None)
         self._tracker.on_disconnect()
         if self._saving:
@@ -72,7 +69,7 @@ class WorkerSession:
         """Records that the worker has reached call number `row` of task `id`, and replies to it.
 
         The reply may cancel the task, deliver a donor's result for the call, or ask the worker to
-        encode waiting calls for donors.
+        serialize waiting calls for donors.
         """
         tracker, answer = self._tracker, None
         with tracker.lock:
@@ -114,11 +111,10 @@ class WorkerSession:
         self._offers.note_failure(self._tracker, task.workload, reason)
 
     def accept(self, id: int, start: int, effects: Effects, seconds: float) -> int:
-        """Decides what a worker does with a donor's result that it has found valid.
+        """Tells a worker whether to use a donor's result, spot-check it by rerunning, or drop it.
 
-        Returns `USE_ANSWER` after writing the result's output files, `CHECK_ANSWER` if the worker
-        must rerun the calls to compare, or `DROP_ANSWER`. `seconds` is how long the validation
-        took.
+        If it is to be used, this writes its output files. `seconds` is the time that the worker has
+        spent on validating it.
         """
         task, files = self._task(id), self._tracker.session.files
         with _applying:
@@ -163,9 +159,9 @@ class WorkerSession:
             self._offers.note_failure(self._tracker, workload, reason)
 
     def keep_local(self, id: int, reason: str) -> None:
-        """Keeps calls of task `id`'s function local for a while, and shows the user `reason`.
+        """Stops sending the function of task `id` to donors for a while, and tells the user why.
 
-        A worker calls this if it finds that a call has a side effect or cannot be encoded.
+        A worker calls this if it finds that a call has a side effect or cannot be serialized.
         """
         self.offer(None)
         self._offers.keep_local(self._tracker, self._task(id).workload, reason)

@@ -54,12 +54,9 @@ class StreamScope(NamedTuple):
 
     A generator's index in this list goes into its seed, so that each gives different numbers.
     """
+    # A generator pickled along with the function has its negative number in pickles as its key.
     digests: dict[int, str]
-    """The digest of each random generator's state, by the generator's `id()` in the script.
-
-    For a generator that was pickled along with the function, the key is instead the negative number
-    that stands for it in pickles.
-    """
+    """A digest of each random generator's state, by the generator's `id()` in the script."""
     uses_numpy: bool = False
     has_seed: bool = False
     """Whether the user has passed the option `seed`."""
@@ -102,7 +99,7 @@ class LocalStreams:
             self._older = {id(one) for one in find_generators([initializer], ())[0]}
 
     def enter(self, scope: StreamScope, roots: dict[int, object], others: Iterable[object]) -> None:
-        """Finds the random generators to seed for each call, by searching `roots` and `others`.
+        """Finds the random generators that the user's code can reach, to seed them for each call.
 
         `roots` has the calls' functions and classes, and `others` the rest of the loaded code. This
         must be called whenever the worker's function or its settings change.
@@ -188,10 +185,9 @@ class LocalStreams:
     def donor_context(
         self, streams: PackedKeys | None, start: int, end: int | None = None
     ) -> bytes:
-        """Encodes the random seeds that a donor needs for a task's calls from `start` up to `end`.
+        """Serializes the random seeds that a donor needs for a task's calls from `start` to `end`.
 
-        The bytes are the fields `generators` and `streams` of a `CallContext`. They are valid only
-        if the donor also gets a fresh copy of this worker's variables.
+        They are valid only if the donor also gets a fresh copy of this worker's variables.
         """
         end, indexed = end or start + 1, self._calls.indexed
         part = slice(start * STREAM_KEY_BYTES, end * STREAM_KEY_BYTES)
@@ -204,6 +200,7 @@ class LocalStreams:
         wanted = {row_keys(streams, row).repetition for row in rows} if streams else set()
         repetition = 0 if wanted <= {indexed.repetition} else UNKNOWN_REPETITION
         packed = [[keys.get(source, b"") for source in RANDOM_SOURCES], repetition]
+        # These are the fields `generators` and `streams` of a `CallContext`.
         return pack(self._calls.current_digests() if streams else []) + pack(packed)
 
     def refusal(self, effects: Effects) -> str:

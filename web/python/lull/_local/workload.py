@@ -43,11 +43,9 @@ class Workload:
 
     @property
     def needs_check(self) -> bool:
-        """Whether the next result from a donor must be checked by also running its calls locally.
-
-        The first one to three results are checked, depending on how many results have arrived so
-        far. After that, checks are spread evenly over the results.
-        """
+        """Whether a donor's next result must be checked by also running its calls locally."""
+        # The first one to three results are checked, depending on how many have arrived so far.
+        # After that, checks are spread evenly over the results.
         first = min(1 + self.answers // _ANSWERS_PER_CHECK_MIN, _FIRST_CHECKS_MAX)
         gap = max(self.answers // _SPREAD_CHECKS, _ANSWERS_PER_CHECK_MIN)
         return self.checks < first or self.used_since_check >= gap
