@@ -59,7 +59,7 @@ class FileEffects:
         self._lasting_error = ""
 
     def accepts(self, effects: Effects, workspace: Workspace) -> bool:
-        """Whether a call's effects would pass the checks that `apply` makes before it writes."""
+        """Whether a donor's call can be accepted, as far as its use of files is concerned."""
         try:
             differences = {difference for difference, _ in _file_differences(effects, workspace)}
         except ValueError:
@@ -68,7 +68,7 @@ class FileEffects:
         return not (is_refused or self._lasting_error)
 
     def require_exact(self, effects: Effects, workspace: Workspace, subject: str) -> None:
-        """Raises LullError unless applying a call's effects would exactly match a local run."""
+        """Raises LullError unless a donor's call used files exactly as a local call would."""
         for difference, path in _file_differences(effects, workspace):
             text = printable(f"{subject} {_with_safe_advice(difference, path).format(path[:300])}")
             # The donor may have cached a wrong answer, which later calls would use undetected.
@@ -108,14 +108,15 @@ class FileEffects:
     def write(
         self, effects: Effects, workspace: Workspace, begin_append: BeginAppend | None = None
     ) -> None:
-        """Writes a call's output files. The caller must have checked `effects` already."""
+        """Writes the files that a call wrote on a donor to this machine."""
         # Replacing a file whose current content was read loses nothing.
         self.writer.written -= {real for _, real in _resolved(effects.read, workspace)}
+        # The caller must have checked `effects` already.
         self.writer.write(effects.written, workspace.outputs, begin_append)
 
 
 def is_outdated(effects: Effects, workspace: Workspace) -> bool:
-    """Whether a file that the call depended on has changed or appeared since the snapshot."""
+    """Whether a file that a donor's call needed has changed or appeared since files were sent."""
     return any(
         difference is _Difference.OUTDATED
         for difference, _ in _file_differences(effects, workspace)
@@ -129,7 +130,7 @@ def real_paths_of(paths: Sequence[str], workspace: Workspace) -> dict[str, str]:
 def writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, bytes | None, bool]]:
     """Yields the path, the data and the append flag of each write that a call made.
 
-    Donors choose the paths, so any path that leads outside its output is skipped.
+    A donor could name any path, so one that leads outside its entry of `outputs=` is skipped.
     """
     for index, below, data, is_appended in effects.written:
         path = os.path.normpath(os.path.join(top := workspace.outputs[index], below))

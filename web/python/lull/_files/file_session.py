@@ -1,7 +1,7 @@
-"""Keeps the files of a pool or job consistent with its calls, by optimistic concurrency control.
+"""Keeps donors' results consistent with the user's files, which may change while calls run.
 
-A call runs against a snapshot of the files. In strict mode, its outputs are written only if the
-files that it used have not changed since.
+A call runs against a snapshot of the files. With `strict=True`, its outputs are written only if the
+files that it used have not changed since. This is optimistic concurrency control.
 """
 
 from __future__ import annotations
@@ -30,10 +30,10 @@ class FileSession:
             print(f"lull: {self.workspace.describe()}", file=sys.stderr)
 
     def covers(self, path: pathlib.Path) -> bool:
-        """Whether `path` is within `outputs=` or, in strict mode, within `shared=`.
+        """Whether `path` is within `outputs=` or, with `strict=True`, within `shared=`.
 
-        Such a file is not sent with a call's arguments, because changes to it would then go
-        unnoticed.
+        If a call gets such a path as an argument, Lull must not attach a copy of the file, because
+        changes to it would then go unnoticed.
         """
         workspace = self.workspace
         return workspace.would_include(os.path.abspath(path)) or workspace.is_output(
@@ -41,9 +41,9 @@ class FileSession:
         )
 
     def begin_stage(self) -> None:
-        """Starts a new stage of calls, which may replace earlier outputs without a warning.
+        """Lets the calls of a pool that was idle overwrite earlier output files without a warning.
 
-        In strict mode, these calls also get a new snapshot of the files.
+        With `strict=True`, those calls also see the shared files as they are now.
         """
         self._needs_scan = self.is_strict
         self.effects.writer.written.clear()
@@ -55,16 +55,14 @@ class FileSession:
         return self.workspace
 
     def detect_conflict(self, effects: Effects, workspace: Workspace) -> bool:
-        """Whether, in strict mode, a call must run again because files that it used have changed.
-
-        If so, `current_workspace` takes a new snapshot the next time it is called.
-        """
+        """Whether `strict=True` makes a call run again, as files that it used have changed."""
         try:
             has_conflict = self.is_strict and is_outdated(effects, workspace)
         except Exception:
             # Applying malformed effects fails too, and reports why.
             return False
         if has_conflict:
+            # The next attempt must get a new snapshot of the files.
             self._needs_scan = True
         return has_conflict
 

@@ -53,11 +53,8 @@ class JobOutputs:
         self._written.add(index)
 
     def _check_collection(self, effects: Effects) -> None:
-        """Raises LullError if this process names the job's outputs in the wrong number or order.
-
-        A process that collects another's job may rename the outputs, as they are matched by
-        position.
-        """
+        """Raises LullError if `lull.job` was given outputs in the wrong number or order."""
+        # Outputs are matched by position, so their names may differ from the submitter's.
         outputs, theirs = self.session.workspace.outputs, list(effects.outputs)
         ours = [os.path.basename(path) for path in outputs]
         if theirs and (

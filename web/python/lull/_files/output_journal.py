@@ -26,7 +26,7 @@ class OutputJournal:
     def __init__(self, file: pathlib.Path) -> None:
         self._file = file
         self.items: set[int | str] = set()
-        """The items that have at least one record in the journal."""
+        """The job's items that the log mentions, because a process has handled their files."""
         # For each file, where each write of an item starts, in ascending order.
         self._offsets: dict[str, dict[tuple[int | str, int], int]] = {}
         self._bytes_read = 0
@@ -43,7 +43,7 @@ class OutputJournal:
 
     @contextlib.contextmanager
     def locked(self) -> Iterator[None]:
-        """Locks the journal against other processes that collect the job, and reads new records."""
+        """Locks the log of appends and reads what is new, as other processes write to it too."""
         with contextlib.ExitStack() as stack:
             # If the journal cannot be written, `record` says so.
             with contextlib.suppress(OSError):

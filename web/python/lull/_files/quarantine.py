@@ -61,10 +61,11 @@ class Quarantine:
         self._created: set[str] = set()
 
     def applies(self, output: str, names: list[str], data: bytes | None, is_appended: bool) -> bool:
-        """Whether the path with the components `names` below `output` must be quarantined.
+        """Whether a donor's file could be run or loaded here, and so needs a harmless name.
 
-        `output` itself is exempt, because the user has named it.
+        `names` are the parts of its path below `output`, a path that the user gave in `outputs=`.
         """
+        # `output` itself is exempt, because the user has named it.
         folder = output
         for name in names:
             if self._is_software(folder, name, is_output=folder == output):

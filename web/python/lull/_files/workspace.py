@@ -41,10 +41,8 @@ class Workspace:
         self._scan()
 
     def rescanned(self) -> Workspace:
-        """Returns a new snapshot of the same paths.
-
-        It keeps the original working folder even after `os.chdir`, as a local worker process does.
-        """
+        """Returns a new snapshot of the shared files, which shows them as they are now."""
+        # The copy keeps its working folder even after `os.chdir`, as a local worker does.
         later = copy.copy(self)
         later._scan()
         return later
@@ -96,7 +94,7 @@ class Workspace:
         return is_known and _version_of(path) != self.versions[path]
 
     def would_include(self, path: str) -> bool:
-        """Whether a new snapshot would make the existing `path` visible to donors."""
+        """Whether donors would get the file or folder `path` if the user's files were sent now."""
         roots = self._real_roots if self.rules.is_strict else ()
         tops = [*roots, *(self.outputs if os.path.isdir(path) else ())]
         return _is_visible_in(tops, path) and not os.path.islink(path)
@@ -118,9 +116,9 @@ class Workspace:
         )
 
     def _nearby_links(self) -> dict[str, str]:
-        """Finds links near the user's paths that lead to files or folders that donors see anyway.
+        """Finds symbolic links to shared files and outputs, so that donors can recreate them.
 
-        No donor can influence which folders are searched.
+        It looks in likely places, such as the working folder. No donor can influence which ones.
         """
         tops = [*self._real_roots, *self.outputs]
 

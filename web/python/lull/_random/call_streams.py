@@ -55,14 +55,14 @@ class CallStreams:
         self.seeded_tests: dict[str, Callable[[], bool]] = {}
         """Maps "random" and "numpy.random" to functions that tell whether the program seeded them.
 
-        Only a seeding before this process's first call counts.
+        They describe the time before this worker's first call.
         """
         self._shared: list[RandomGenerator] = []
         self._loaded: dict[int, tuple[RandomGenerator, str, Callable[[], bool]]] = {}
-        """Maps the id of each shared random generator to a tuple of three values.
+        """Remembers each generator that calls share, such as a global `rng`, by its id.
 
-        They are the generator, the digest of its initial state, and a function that tells whether
-        the program had seeded it.
+        The tuple also has the digest of its initial state, and a function that tells whether the
+        program had seeded it.
         """
         self._possibly_seeded = Draws(Entropy())
         """Detects draws from generators that the program may have seeded itself.
@@ -75,14 +75,14 @@ class CallStreams:
         self.keys: RowKeys | None = None
         """The bytes from which the running call's generators are seeded."""
         self.generators: list[tuple[str, int, RandomGenerator]] = []
-        """The running call's random generators, each as a tuple (kind, index, generator).
+        """The running call's random generators, as tuples such as `("numpy.random", 0, generator)`.
 
-        The kind is one of `RANDOM_SOURCES`, such as "numpy.random", and the index counts within
-        that kind. Both are hashed into the generator's seed, and are the same on every worker.
+        The kind and the index within that kind are the same on every worker. They are hashed into
+        the seed, so that each generator gets its own numbers.
         """
 
     def load(self, shared: list[RandomGenerator], digests: Mapping[int, str]) -> None:
-        """Registers the random generators that calls share. It must run before they are seeded.
+        """Registers the generators that calls share, such as a global `rng`, before any is seeded.
 
         `digests` maps a generator's id to the digest of its state in the submitting script.
         """
@@ -93,10 +93,10 @@ class CallStreams:
             self._loaded[key] = generator, digest, test or seeded_test(generator)
 
     def select(self, digests: list[str]) -> None:
-        """Sets `self.generators` to the random generators that must be seeded for the next call.
+        """Chooses the random generators to seed for the next call, and puts them in `generators`.
 
-        `digests` is sent with the call, and identifies generators by the digests of their states. A
-        generator's index in that list is hashed into its seed.
+        `digests` lists the script's generators by their states, so that every worker numbers its
+        copies in the same way and gives them the same seeds.
         """
         end = digests.index(UNNAMED_FOLLOW) if UNNAMED_FOLLOW in digests else len(digests)
         places = reversed(list(enumerate(digests[:end])))
@@ -117,10 +117,9 @@ class CallStreams:
         self.generators = [*defaults, *captured, *others]
 
     def current_digests(self) -> list[str]:
-        """Returns digests of the generators' current states, to send with copies of them.
+        """Digests the states of this worker's generators, so that a donor seeds its copies alike.
 
-        Another process passes the list to `select`, so that it seeds each copy like its original.
-        No generator may be drawn from between this call and the copying.
+        The donor recognises each copy by its state, so nothing may draw before the copies are made.
         """
         places: dict[str, list[str]] = {CAPTURED: [], ENTROPY: []}
         for source, position, generator in self.generators:
@@ -172,7 +171,7 @@ class CallStreams:
             self.draws.add("numpy.random", generator)
 
     def on_seeding(self, generator: RandomGenerator) -> None:
-        """Stops checking a generator for use, because the user's code is about to reseed it."""
+        """Stops watching for draws from a generator, as the user's code is about to reseed it."""
         self.draws.release(generator)
         self._possibly_seeded.release(generator)
 

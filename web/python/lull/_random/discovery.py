@@ -137,10 +137,9 @@ def _state(value: Any) -> Iterable[Any]:
 
 
 def _scope(value: Any) -> Iterable[Any]:
-    """Returns the objects that a value reaches through its class or the user's global variables.
+    """Returns an object's class or globals, where the search for random generators continues.
 
-    For an instance, that is its class. For one of the user's classes, it is the attributes and
-    bases. For one of the user's functions or modules, it is the globals.
+    For one of the user's classes, it returns the attributes and bases.
     """
     kind = type(value)
     if issubclass(kind, type):

@@ -33,10 +33,9 @@ class Draws:
         self._watched[id(generator)] = source, generator, generator_state(generator)
 
     def release(self, generator: RandomGenerator) -> None:
-        """Records whether a generator has been drawn from, and stops watching it.
+        """Stops watching a generator, and records whether the call has drawn from it so far.
 
-        Call this before the user's code reseeds the generator. Later draws do not depend on Lull's
-        seed, and must not count.
+        Call this before the user's code reseeds it, as later draws do not depend on Lull's seed.
         """
         source, _, state = self._watched.pop(id(generator), ("", None, ()))
         if source and not same_state(generator_state(generator), state):

@@ -21,10 +21,9 @@ class Entropy:
         self.key: bytes | None = None
         """The running call's seed. If it is None, bytes come from the system."""
         self.draws = self.other_draws = 0
-        """Counts how often the running call has asked for entropy.
+        """How often the running call has asked for entropy, as in `default_rng()` without a seed.
 
-        `other_draws` counts the requests that must not affect the call's own numbers, such as those
-        made during an import.
+        Requests that must not affect the call's numbers, such as an import's, go in `other_draws`.
         """
         self.only_seeds = False
         """Whether the call's seed is used only for the random generators that the call creates.

@@ -77,7 +77,7 @@ class IndexedGenerators:
         return used, self.claim(used, item)
 
     def claim(self, generators: list[RandomGenerator], item: int) -> bool:
-        """Records that an item has used the generators, and returns whether another has too."""
+        """Records that a map's item drew from `generators`, and returns whether another did."""
         return bool({self._owners.setdefault(id(one), item) for one in generators} - {item})
 
     def changed_states(self, limit: int | None = None) -> dict[int, GeneratorState]:
@@ -91,6 +91,6 @@ class IndexedGenerators:
 
 
 def base_seed(generator: RandomGenerator, salt: int | None) -> int:
-    """Derives a seed from the generator's state and `salt`. Without a salt, it is random."""
+    """Derives a new seed from a generator's state and `salt`, or a random one if `salt` is None."""
     key = os.urandom(16) if salt is None else Encoder({}).encode((generator_state(generator), salt))
     return int.from_bytes(hashlib.sha256(key).digest()[:16], "little")

@@ -32,7 +32,7 @@ class SeedWatch:
         self.tests = {"random": seeded_test(default_generators()["random"])}
         """Maps "random" and "numpy.random" to functions that tell whether the program seeded them.
 
-        Only the latest seeding counts, and `seed()` without an argument counts as unseeded.
+        After a later `seed()` without an argument, the answer is False again.
         """
         self._numpy_mark = object()
         hook_standard_generators(self.entropy, self)
@@ -51,19 +51,17 @@ class SeedWatch:
             self._mark_numpy(generator, is_explicit)
 
     def catch_up(self) -> None:
-        """Detects a seeding of `numpy.random` that bypassed the hooks, and updates `tests`."""
+        """Checks whether NumPy's global generator was seeded without Lull's hooks noticing it."""
         generator: Any = default_generators().get("numpy.random")
         if generator and generator._bit_generator._seed_seq is not self._numpy_mark:
             self.tests["numpy.random"] = seeded_test(generator)
             self._mark_numpy(generator, is_seeded=False)
 
     def _mark_numpy(self, generator: Any, is_seeded: bool) -> None:
-        """Remembers the `SeedSequence` of NumPy's global generator, to detect a later seeding.
-
-        Seeding discards that object. Unless `is_seeded` is set, a generator that has none is given
-        one, without a change to its state.
-        """
+        """Remembers the `SeedSequence` of NumPy's global generator, to detect a later seeding."""
         bits = generator._bit_generator
+        # Seeding discards that object. `seed_sequence_of` gives one to a generator that has none,
+        # without changing its state.
         self._numpy_mark = bits._seed_seq if is_seeded else seed_sequence_of(generator)
 
     def _watch_numpy(self, module: ModuleType) -> None:

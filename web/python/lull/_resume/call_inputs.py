@@ -49,10 +49,6 @@ class CallInputs:
     """Records the files, environment variables and other inputs that one call uses, for `resume=`.
 
     It also checks whether the inputs of a saved result have changed. Callers hold `folder.lock`.
-    `files` is the snapshot of the shared files that donors get, or None with `local=True`.
-
-    `environments` has `os.environ` as it was when the pool was created and when the call was made,
-    since a local worker may have started at either time.
     """
 
     def __init__(
@@ -63,18 +59,17 @@ class CallInputs:
         files: FileState | None,
     ) -> None:
         self._folder, self._ledger, self._trace = folder, folder.ledger, trace
+        # `environments` has `os.environ` from the pool's creation and from the time of the call,
+        # since a local worker may have started at either. `files` is None with `local=True`.
         self._environments, self._files = environments, files
         self._process, self._logs = "", set[str]()
         self.is_donated = False
 
     def begin_in(self, process: str) -> None:
-        """Records which local worker runs the call, since it may have cached earlier reads.
-
-        The worker's open databases, and the libraries that the call's arguments come from, are
-        recorded as inputs of the call.
-        """
+        """Records which local worker runs the call, since the worker may have cached files."""
         self._process = process
         self._logs |= {process, process + _TESTS_LOG_SUFFIX}
+        # The call may also use the worker's open databases, and the libraries of its arguments.
         for file in self._folder.databases.opened_in[process]:
             self._add("database", file)
         for module in self._trace.call.libraries:
@@ -120,12 +115,12 @@ class CallInputs:
                     self._note_read(reader, path + suffix)
 
     def note_snapshot(self, job: str, effects: Effects, files: FileState) -> None:
-        """Records which paths under `outputs=` a donor has read, listed or found missing.
+        """Records which files in `outputs=` a donor looked at, so that `resume=` notices changes.
 
-        This is for calls without `local=True`. The other shared files need no record, since their
-        digests are part of the key under which the result is saved.
+        It is used only without `local=True`.
         """
         reader, self.is_donated = self._folder.read_log_of(job), True
+        # The other shared files need no record, since their digests are part of the result's key.
         workspace, name_of = files.workspace, self._ledger.name_of
         states = files.in_outputs.items()
         self._assume(reader, ((name_of(path), one) for path, one in states if one != FOLDER_ENTRY))
@@ -146,15 +141,15 @@ class CallInputs:
                 self._log(reader, [(name, self._cached_state(name))])
 
     def read_logs(self) -> list[tuple[str, int]]:
-        """Returns the name and current length of each log of inputs that the call's worker keeps.
+        """Returns the names and current lengths of the logs of what the call's worker has read.
 
-        The call may depend on any input in those logs, because the worker may have cached it.
+        The call may depend on any file in those logs, because the worker may have cached it.
         """
         lengths = self._folder.logs.lengths
         return [(log, lengths[log]) for log in sorted(self._logs) if lengths[log]]
 
     def note_database_writes(self) -> str:
-        """Records the SQLite tables that a local call has changed.
+        """Records which SQLite tables a call has changed, so that `resume=` ignores edits to them.
 
         Returns the path of a database that this call has used and any call has written to, or "".
         """
@@ -175,12 +170,12 @@ class CallInputs:
     def change_since(self, record: ResultRecord, is_exact: bool, of_tests: bool = False) -> str:
         """Describes an input that has changed since the result `record` was saved, or returns "".
 
-        With `of_tests`, it compares only what calls such as `os.path.exists` and `os.stat` found,
-        and otherwise only the other inputs. Unless `is_exact` is set, it ignores an earlier run's
-        writes by calls that this run has not reached yet.
+        An example is "the file data.csv". `of_tests` selects the files that the call only checked,
+        as with `os.path.exists`, instead of all other inputs.
         """
         call = self._trace.call
         snapshot = self._files if record.changes is None else None
+        # Without `is_exact`, files that an earlier run's later calls wrote are no change.
         holds = functools.partial(self._holds, snapshot, is_exact)
         reads = (one for one in record.reads if (_split_input(one)[0] in _FILE_TESTS) == of_tests)
         changed = next((one for one in reads if not holds(False, one, record.reads[one])), "")
@@ -195,7 +190,7 @@ class CallInputs:
     def has_new_content(self, record: ResultRecord, is_exact: bool) -> bool:
         """Whether a file that was read for the saved result `record` now has other content.
 
-        If so, running the call again counts as a new call, which may append to files again.
+        If so, the call works on new data, so `resume=` lets it append to its output files again.
         """
         return any(
             not self._holds(self._files, is_exact, True, name, state)
@@ -206,11 +201,10 @@ class CallInputs:
     def _holds(
         self, snapshot: FileState | None, is_exact: bool, is_cached: bool, entry: str, state: str
     ) -> bool:
-        """Whether the input named `entry`, such as a file, still matches the digest `state`.
-
-        `is_cached` means that the worker has read the input, but perhaps for another call. Unless
-        `is_exact` is set, an earlier run's writes by calls not yet reached in this run are ignored.
-        """
+        """Whether an input of a saved result, such as a file, still matches the digest `state`."""
+        # `is_cached` means that the worker has read the input, but perhaps for another call. Unless
+        # `is_exact` is set, an earlier run's writes by calls not yet reached in this run are
+        # ignored.
         (kind, name), ledger, trace = _split_input(entry), self._ledger, self._trace
         if kind == "database":
             return not self._folder.databases.changed_tables(name, state)
@@ -253,9 +247,9 @@ class CallInputs:
         return ((file, self._ledger.state_of(file)) for file in map(self._ledger.name_of, paths))
 
     def _cached_state(self, file: str) -> str:
-        """Returns the digest to record for a file or folder in a worker's log of what it has read.
+        """Returns the digest of a file or folder that a worker has read, for `resume=` to compare.
 
-        For a folder, the digest covers the names in it, except those of files that calls created.
+        For a folder, it digests the names in it, except those of files that calls created.
         """
         if file.endswith("/"):
             return self._ledger.listing_without_outputs(file, self._trace, includes_own=True)
@@ -264,7 +258,7 @@ class CallInputs:
     def _is_input_variable(self, variable: str) -> bool:
         """Whether a change to an environment variable should invalidate the call's saved result.
 
-        Variables that differ in each terminal, such as `PWD`, count only if the script names them.
+        One that differs in each terminal, such as `PWD`, should only if the script mentions it.
         """
         is_mentioned = variable in self._trace.call.code.variables
         return is_mentioned or not _SESSION_VARIABLE.fullmatch(variable)
@@ -288,10 +282,8 @@ class CallInputs:
             self._log(self._process + _TESTS_LOG_SUFFIX * (kind in _FILE_TESTS), [(entry, state)])
 
     def _assume(self, log: str, reads: Iterable[tuple[str, str]]) -> None:
-        """Logs `reads` as inputs of a worker, which may have read them unobserved.
-
-        They are added only the first time that this is called for the log.
-        """
+        """Assumes that a worker has read the files in `reads`, as Lull cannot see all it reads."""
+        # They are added only once for each log.
         self._log(log, () if log in self._folder.assumed else reads)
         self._folder.assumed.add(log)
 

@@ -31,10 +31,10 @@ _LOCK_SECONDS_MAX = 30
 
 
 class Databases:
-    """Tracks the SQLite databases that local calls open, so that `resume=` notices changed inputs.
+    """Tracks the SQLite databases that local calls open, so that `resume=` notices changed data.
 
-    A table that changes while a call runs counts as output, and any other as input. Callers hold
-    `ledger.lock`.
+    It ignores the tables that calls write to, or a run would invalidate its own results. Callers
+    hold `ledger.lock`.
     """
 
     def __init__(self, journal: Journal, ledger: FileLedger) -> None:
@@ -65,9 +65,9 @@ class Databases:
         return bool(self._outputs(file)[1])
 
     def note_writes(self, file: str, state: str) -> None:
-        """Records the tables that a call has changed as outputs, which are not checked as inputs.
+        """Remembers the tables that a finished call wrote, so that `resume=` ignores their edits.
 
-        `state` is the database's state when the call began to use it. The call must have ended.
+        `state` is the database's state when the call began to use it.
         """
         if changed := self.changed_tables(file, state) - {_GENERATION, _UNREADABLE}:
             generation, tables = self._outputs(file)
@@ -78,10 +78,9 @@ class Databases:
             self._journal.put(_filled_key(file), filled)
 
     def _outputs(self, file: str) -> tuple[int, list[str]]:
-        """Returns how often a database has been reset, and the tables that calls write to.
+        """Returns how often the user has cleared a database, and the tables that calls write to.
 
-        A reset means that the user has deleted the file or emptied such a table. It invalidates the
-        saved results, so that the calls run and write their rows again.
+        Deleting the file, or emptying such a table, makes `resume=` run the calls again.
         """
         generation, tables = self._journal.get(_outputs_key(file)) or (0, [])
         if tables and not os.path.exists(self._ledger.path_of(file)):
@@ -92,8 +91,7 @@ class Databases:
     def _tables(self, file: str) -> dict[str, str]:
         """Maps the name of each table in a database to a digest of its schema and rows.
 
-        For a table that calls write to, the value says only whether it has rows. The key "" holds
-        the number of times that the user has deleted the database or emptied such a table.
+        For a table that calls write to, the value says only whether it has rows.
         """
         path, (generation, outputs) = self._ledger.path_of(file), self._outputs(file)
         version = _file_version(path), _file_version(f"{path}-wal")
@@ -103,6 +101,7 @@ class Databases:
         if self._reset_if_emptied(file, known[1]):
             del self._digests[file]
             return self._tables(file)
+        # The extra key changes when the user deletes the database or empties a table of results.
         return {_GENERATION: str(generation), **known[1]}
 
     def _reset_if_emptied(self, file: str, found: dict[str, str]) -> bool:

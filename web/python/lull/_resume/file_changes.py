@@ -62,15 +62,14 @@ class CallTrace:
 
     call: CallIdentity
     contexts: tuple[str, ...]
-    """Digests of the call's code, variables, packages and options, which prefix its result's key.
+    """The digests of the call's code, variables, packages and options, on donors and locally.
 
-    There can be two, one for running on a donor and one for running locally. Saved results are
-    looked up under both, and a new one is saved under the first.
+    `resume=` looks for a saved result under each, and saves a new one under the first.
     """
     place: str
-    """A digest that identifies the call among those of its function, regardless of random seeds.
+    """A digest of the call's arguments, and of how many identical calls came before it.
 
-    It covers the arguments, and how many calls with the same arguments came before.
+    It identifies the call in the next run, even if the random seeds have changed.
     """
     is_cancelled: Callable[[], bool]
     is_local: bool

@@ -1,11 +1,12 @@
 """Keeps a write-ahead log of the changes that calls make to the user's files, for `resume=`.
 
-In this module, a change is "lasting" if it is an append or an update in place, which must not
-happen twice. It is "ahead" if an earlier run made it, in a call that this run has not reached yet.
-A call raises an error if it would read or repeat a change that is both lasting and ahead.
+Suppose that a script's first map reads a file, and its second map overwrites it. When the script is
+resumed, the log shows that the change came later, so the first map's results are still reused. A
+change by another script does invalidate them.
 
-A change that is ahead does not invalidate a saved result, provided that the run which made it had
-already started calling that result's code. So a change by another script does invalidate it.
+In this module, a change is "ahead" if an earlier run made it, in a call that this run has not
+reached yet. It is "lasting" if it is an append or an update in place, which must not happen twice.
+A call raises an error if it would read or repeat a change that is both.
 """
 
 from __future__ import annotations
@@ -52,18 +53,16 @@ class FileLedger:
         self._copies = FileCopies(journal.copies_folder)
         self.lock, self.running = InterruptSafeCondition(), set[CallTrace]()
         self._by_file: dict[str, dict[str, FileChange]] = collections.defaultdict(dict)
+        # The outer key is a function's name with a digest of its code, variables and options, and
+        # the inner key identifies the call. Unlike `_by_file`, this keeps changes after `_forget`.
         self._lasting: dict[tuple[str, str], dict[str, list[FileChange]]] = {}
-        """An index of the appends and in-place updates that calls have made to files.
-
-        The outer key is a function's name with a digest of its code, variables and options. The
-        inner key identifies the call. Unlike `_by_file`, it keeps changes after `_forget`.
-        """
+        """The appends and in-place updates that each call has made, and must not make again."""
         contexts = filter(CONTEXT_KEY.fullmatch, journal.keys(""))
         self._last_runs = {context: journal.position(context)[0] for context in contexts}
         self._cleared_contexts: set[str] = set()
-        """Digests of the versions of code and options that have passed `refuse_repetition`.
+        """The digests of code and options whose calls were found not to repeat an append.
 
-        Their later calls skip the search for appends that another version of the function made.
+        This saves searching again for appends that the function made before the user edited it.
         """
         self._uncommitted: list[FileChange] = []
         self._edited_after_append: set[str] = set()
@@ -133,36 +132,33 @@ class FileLedger:
         return bool(self._by_file.get(file))
 
     def note_stage(self, trace: CallTrace) -> None:
-        """Records that this run has started making calls with this call's code and options.
+        """Logs that the script has reached this call's function, with its present code and options.
 
-        Files that the run writes from now on do not invalidate the saved results of those calls.
+        `resume=` then knows that files which this run writes later are not new inputs of the call.
         """
         if (key := _begun_key(self._journal.writer, trace.context)) not in self._journal:
             self._journal.put(key, True)
 
     def is_appended_to(self, file: str, trace: CallTrace) -> bool:
-        """Whether any call has appended to the file without invalidating this call's saved result.
+        """Whether this call's function or a later one appended to a file, so its growth is normal.
 
-        `_ignorable_changes` decides which writes are harmless.
+        `resume=` then does not take the longer file for a changed input.
         """
         changes = self._ignorable_changes(file, trace, includes_own=True)
         return any(change.start is not None for change in changes)
 
     def is_output(self, file: str, trace: CallTrace) -> bool:
-        """Whether any call has written to the file without invalidating this call's saved result.
-
-        `_ignorable_changes` decides which writes are harmless.
-        """
+        """Whether this call's function or a later one wrote a file, so it is no changed input."""
         return any(self._ignorable_changes(file, trace, includes_own=True))
 
     def has_lasting_change(self, trace: CallTrace) -> bool:
         return any(one.id in self._by_file[one.file] for one in self._lasting_changes_of(trace))
 
     def could_read(self, file: str, state: str, trace: CallTrace, includes_own: bool) -> bool:
-        """Whether a file has the digest `state` now, or had it before writes that can be ignored.
+        """Whether a file that a saved call read with the digest `state` can pass as unchanged.
 
-        Those are an earlier run's writes by calls that this run has not reached yet. With
-        `includes_own`, they are also all writes by calls with the same code and options as `trace`.
+        It can if only the script's later calls have changed it, in an earlier run. With
+        `includes_own`, calls with the same code and options may have changed it too.
         """
         if (present := self.state_of(file)) == state:
             return True
@@ -183,10 +179,10 @@ class FileLedger:
         return bool(due)
 
     def listing_without_outputs(self, folder: str, trace: CallTrace, includes_own: bool) -> str:
-        """Digests the names in a folder, leaving out files that an earlier run's calls created.
+        """Digests the names in a folder, so that `resume=` notices added or removed input files.
 
-        That applies only to calls that this run has not reached yet. With `includes_own`, it also
-        omits all files that were created by calls with the same code and options as `trace`.
+        It leaves out the files that the script's later calls created in an earlier run. With
+        `includes_own`, it also leaves out those from calls with the same code and options.
         """
 
         def is_input(name: str) -> bool:
@@ -211,7 +207,7 @@ class FileLedger:
     def redo(self, file: str, id: str, call: CallIdentity) -> None:
         """Restores the content that a call wrote to a file, when its saved result is reused.
 
-        It also records that this run has reached that write. An append is not repeated.
+        An append is not repeated.
         """
         self._reached[id] = call
         if (change := self._by_file[file][id]).start is None:
@@ -246,11 +242,10 @@ class FileLedger:
         )
 
     def note_read(self, trace: CallTrace, file: str) -> None:
-        """Records the digest of a file that a call reads.
+        """Records the digest of a file that a call reads, so that `resume=` notices changes to it.
 
-        It raises if an interrupted run has already appended to the file or updated it in place, in
-        a call that this run has not reached yet. The reading call would then see data that should
-        not exist yet.
+        It raises if the call would see data too early, for example lines that the script's later
+        calls appended before the last run was interrupted.
         """
         if file not in trace.reads and file not in trace.changes:
             state = self.state_of(file)
@@ -330,14 +325,14 @@ class FileLedger:
         return data[len(present) :]
 
     def commit(self, trace: CallTrace, key: str) -> list[FileChange]:
-        """Logs the final state of each file that a local call wrote, and returns the log records.
+        """Logs the files that a finished local call has written, and returns the log records.
 
-        It drops the records of appends, updates and new files that left no difference. The writes
-        count as committed once the call's result is saved under `key`.
+        The next run rolls these writes back, unless the call's result is then saved under `key`.
         """
         done = []
         for file, change in trace.changes.items():
             path = self.path_of(file)
+            # An append, update or new file that left no difference needs no record.
             if (change.is_lasting or change.before == ABSENT) and self._is_undone(change):
                 self._forget(change)
                 continue
@@ -354,12 +349,13 @@ class FileLedger:
         return done
 
     def end(self, trace: CallTrace) -> None:
-        """Unregisters a local call, and undoes its writes unless `commit` has logged them.
+        """Marks a local call as ended, and undoes its file writes unless it has succeeded.
 
         The call's process must have stopped running it.
         """
         self.running.discard(trace)
         self.lock.notify_all()
+        # `commit` has emptied this dictionary if the call's writes are to be kept.
         for file, change in reversed(trace.changes.items()):
             if file not in trace.contended:
                 with contextlib.suppress(OSError):
@@ -379,11 +375,10 @@ class FileLedger:
     def _ignorable_changes(
         self, file: str, trace: CallTrace, includes_own: bool
     ) -> Iterator[FileChange]:
-        """Yields the logged writes to a file that do not invalidate the call's saved result.
+        """Yields the script's own writes to a file, which are no reason to run a saved call again.
 
-        Those are writes by calls that this run has not reached yet, if their run had already
-        started calling this call's code. With `includes_own`, they are also all writes by calls
-        with the same code and options.
+        For example, the last run's second map may have overwritten a file that its first map read.
+        With `includes_own`, it also yields all writes by calls with the same code and options.
         """
         for change in self._by_file.get(file, {}).values():
             if change.context in trace.contexts:
@@ -393,11 +388,12 @@ class FileLedger:
                 yield change
 
     def _follows(self, change: FileChange, trace: CallTrace) -> bool:
-        """Whether a file was changed after the same run had started calling the code of `trace`.
+        """Whether the run that made `change` had by then reached the function that `trace` calls.
 
-        It is always true for changes that Lull 0.5.0 logged, since it did not record the order.
+        If not, the change may be a new input for that function, such as another script's output.
         """
         journal, keys = self._journal, [_begun_key(change.run, one) for one in trace.contexts]
+        # Lull 0.5.0 did not record the order, so all of its changes are taken to be later.
         return change.turn is None or any(
             key in journal and journal.position(key) < journal.position(change.id)
             for key in keys
@@ -409,9 +405,9 @@ class FileLedger:
         return [change for one in places for change in one.get(trace.place, ())]
 
     def _changes_under_other_keys(self, trace: CallTrace) -> Iterator[FileChange]:
-        """Yields the appends and in-place updates that may be this call's, under an old identity.
+        """Yields the appends and updates that this call may have made before an edit or an upgrade.
 
-        A call is identified differently after the user edits the code or upgrades Lull.
+        Editing the code or upgrading Lull changes a call's key, but it still must not append twice.
         """
         call, is_cleared = trace.call, trace.context in self._cleared_contexts
         if is_cleared and not call.was_ambiguous:
@@ -498,9 +494,9 @@ class FileLedger:
         return finished not in journal or journal.position(finished)[0] < change.run
 
     def _refuse_if_in_effect(self, change: FileChange, name: str, reason: str) -> None:
-        """Raises if a logged write is still in its file, and this run has yet to reach its call.
+        """Raises if a call would repeat an earlier run's write to a file, or read it too early.
 
-        Running the function `name` would then repeat that write, or see it too early.
+        `name` is the call's function. It does not raise if the write is no longer in the file.
         """
         self._forget_lost_appends(file := change.file)
         if not self._is_ahead(change) or change.id not in self._by_file[file]:

@@ -1,8 +1,7 @@
-"""Computes digests of the shared files that a saved result depends on.
+"""Digests the files of `shared=`, so that `resume=` runs calls again when one changes.
 
-Shared files outside the outputs are part of every result's key. Files inside the outputs cannot be,
-or a run would invalidate its own results by writing them. They count as inputs of individual calls
-instead.
+A change to most of them invalidates every result. A file that is also in `outputs=` is checked for
+each call separately, or a run would invalidate its own results by writing it.
 """
 
 from __future__ import annotations
@@ -43,9 +42,9 @@ class FileState:
         self.is_exact = True
         """Whether the digests describe what donors got. A change during upload makes it false."""
         self.in_outputs: dict[str, str] = {}
-        """The digest of each shared file in the outputs (or FOLDER_ENTRY), by real path."""
+        """The digest of each shared file in `outputs=` (or `FOLDER_ENTRY`), by real path."""
         self.fixed = fixed = dict[str, str]()
-        """The digest of each shared file outside the outputs (or FOLDER_ENTRY), by name."""
+        """The digest of each shared file outside `outputs=` (or `FOLDER_ENTRY`), by name."""
         for name, source in workspace.files.items():
             if self.is_in_outputs(name):
                 self.in_outputs[workspace.real_paths[name]] = shared_digest(source)

@@ -35,12 +35,7 @@ class StageRecord(NamedTuple):
     code: str
     context: str
     causes: list[dict[str, str]]
-    """Digests of everything whose change makes the calls run again, by labels for the user.
-
-    There are three dictionaries: the parts of the code and options, their overall digest, and the
-    first call's arguments. A change in one can alter the later ones too, so only the first that
-    differs is reported.
-    """
+    """Digests of all that can make the calls run again, by labels such as "the variable x"."""
     seeds: dict[str, str]
 
     def changes_since(self, last: StageRecord, drawn: set[str], is_same_context: bool) -> list[str]:
@@ -51,16 +46,16 @@ class StageRecord(NamedTuple):
 
 
 class RunHistory:
-    """Explains to the user why saved results are reused or not, and notes when a run finishes.
+    """Tells the user why saved results are reused or not, and records when a run finishes.
 
-    A "stage" is a function's calls with one version of its code, variables, packages and options.
-    The nth stage of a function is compared with its nth stage in the last run.
+    A script may map one function several times, with other variables or options. Each such "stage"
+    is compared with the one at the same position in the last run.
     """
 
     def __init__(self, journal: Journal, command: str) -> None:
         self._journal, self._command = journal, command
         self._contexts: dict[str, dict[str, CallIdentity]] = collections.defaultdict(dict)
-        """Maps a function's name and a digest of its code and options to the first such call."""
+        """The first call of each function in this run, for each version of its code and options."""
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
         self._drawing_turns: dict[str, set[object]] = {}
@@ -79,10 +74,8 @@ class RunHistory:
     ) -> list[str]:
         """Lists what has changed since the last run, to explain why a call has no saved result.
 
-        Each of `contexts` is a digest of the call's code, variables, packages and options.
-        `ingredients` has the separate digests behind `contexts[0]`, by labels such as "an option".
-        A changed seed is listed only if its generator is in `drawn`, the ones that saved calls
-        used.
+        An example is `["the variable x", "an option"]`. A changed seed is listed only if saved
+        calls used its generator, as `drawn` says.
         """
         commands = {self._journal.get(_command_key(call, context)) for context in contexts}
         if commands - {None, self._command}:
@@ -108,8 +101,7 @@ class RunHistory:
     ) -> None:
         """Tells the user why a call has to run, and saves its digests for the next run to compare.
 
-        `context` digests the call's code, variables, packages and options, and `ingredients` has
-        its parts by name. `reason` is why the saved result is not used, or "" if none is known.
+        `reason` is why the saved result is not used, or "" if none is known.
         """
         self._is_interrupted, name = False, call.name
         if call.obstacle:
@@ -132,8 +124,8 @@ class RunHistory:
     def announce_replay(self, call: CallIdentity, context: str, record: ResultRecord) -> None:
         """Tells the user that `resume=` is reusing saved results.
 
-        If the result drew its random numbers in another iteration of the script's loop, this warns.
-        It raises instead if the current iteration may be a new one, which needs new numbers.
+        It warns or raises if that would repeat random numbers, for example by giving `replicate=2`
+        of the script's loop the result that was saved for `replicate=1`.
         """
         self._notify_once(f"resuming with the results in {self._journal.folder.parent}")
         if record.is_unseeded and record.drawn_in is not None:
@@ -185,6 +177,7 @@ class RunHistory:
         return stage_key(call.name, len(self._contexts[call.name]))
 
     def _stage(self, call: CallIdentity, context: str, ingredients: dict[str, str]) -> StageRecord:
+        # A change in one group can alter the later ones too, so only the first is reported.
         causes = [ingredients, {"a variable": context}, {"the first call's input": call.arguments}]
         seeds = {name: digest_of(seed) for name, seed in call.seeds.items()}
         run = self._journal.writer, digest_of(sys.argv), call.loops
@@ -193,12 +186,12 @@ class RunHistory:
     def _may_be_replicate(self, call: CallIdentity, context: str, record: ResultRecord) -> bool:
         """Whether the call may be in a new iteration of a loop, and so needs new random numbers.
 
-        `record` is a saved result from another iteration. This is normally false for a retry, for a
-        loop whose variables were edited, and for an iteration that has saved random results.
+        If so, it must not reuse `record`, which an identical call saved in another iteration.
         """
         journal, turn, former = self._journal, call.turn, str(record.drawn_in)
         if round_key(call, former) in journal:
             return True
+        # Neither a retry nor a loop whose variables were edited is a new iteration.
         if turn == record.turn or _LOOP_VARIABLE.findall(turn) != _LOOP_VARIABLE.findall(former):
             return False
         if context not in self._drawing_turns:
@@ -207,6 +200,7 @@ class RunHistory:
             self._drawing_turns[context] = {
                 one.get("drawn_in") for one in saved if type(one) is dict
             }
+        # An iteration that has saved random results is not new.
         return turn not in self._drawing_turns[context]
 
 

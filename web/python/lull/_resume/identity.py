@@ -75,10 +75,10 @@ class CallIdentity:
     If so, that release saved the result under another key than the current one does.
     """
     occurrences: dict[str, object] = dataclasses.field(default_factory=dict)
-    """Maps each kind of random generator to its seed and the count of earlier identical calls.
+    """Tells identical calls apart, so that `resume=` saves a separate result for each.
 
-    The count covers calls with the same code, arguments and seed, and gives each its own saved
-    result. The entry under "" is used if the call draws no random numbers.
+    It maps a generator's name, such as "random", to its seed and the number of earlier calls with
+    the same code, arguments and seed. The key "" is for a call that draws no random numbers.
     """
     undo: Undo = dataclasses.field(default_factory=list)
     turn: str = ""
@@ -94,7 +94,7 @@ class CallIdentity:
 
 
 class Arguments(NamedTuple):
-    """The digest of a call's arguments, and the facts about them that `CallIdentity` needs."""
+    """The digest of a call's arguments, with details such as the libraries that they come from."""
 
     digest: str
     obstacle: str

@@ -112,9 +112,9 @@ class JournalEntry:
         self._journal.put(self.key, None)
 
     def _has_skipped_ahead(self, record: ResultRecord) -> bool:
-        """Whether the saved result is from a loop iteration that the script has already passed.
+        """Whether the script has skipped past the loop iteration in which the result was saved.
 
-        Files that were written since then count as changed inputs of this call.
+        If so, the call must run again if its input files were written since, even by the script.
         """
         if record.turn in (None, self.call.turn):
             return False
@@ -131,15 +131,13 @@ class JournalEntry:
         return self.inputs.change_since(record, self._has_skipped_ahead(record)) or next(lost, "")
 
     def _nonfatal_change_since(self, record: ResultRecord) -> str:
-        """Describes a changed input that may be harmless to the saved result, or returns "".
+        """Describes a minor change to a call's inputs for which it should run again, or returns "".
 
-        There are two kinds. A file that the call only checked, as with `os.path.exists`, may just
-        be a signal to stop. And if the result is from another iteration of the script's loop, an
-        input may differ only because this iteration is a retry.
-
-        The call normally runs again after such a change. But if it would then modify files a second
-        time, this warns and returns "", so that the saved result is reused.
+        An example is a new file that the call only checked with `os.path.exists`. If running again
+        would modify files a second time, this warns and returns "", so the saved result is reused.
         """
+        # Such changes may be harmless. A file that was only checked may be a signal to stop, and an
+        # input of another loop iteration may differ only because this iteration is a retry.
         is_other_turn = record.turn not in (None, self.call.turn)
         change = self.inputs.change_since(record, is_other_turn, of_tests=True) or (
             self.inputs.change_since(record, is_exact=True) if is_other_turn else ""

@@ -21,14 +21,14 @@ class CallNumbers:
         self._retried: dict[str, list[str]] = collections.defaultdict(list)
         """The loop iterations of interrupted or failed calls, by digest of code and arguments.
 
-        The next identical call counts as a retry, and is assigned to that iteration.
+        The next identical call is treated as a retry, and is assigned to that iteration.
         """
 
     def take(self, call: CallIdentity) -> None:
-        """Assigns a call its loop iteration, and its sequence numbers among identical calls.
+        """Numbers a call among identical ones, so that the next run finds the same result for it.
 
-        They are stored in `call.turn` and `call.occurrences`. It appends to `call.undo` the
-        callbacks that free them for a retry.
+        It sets `call.turn` and `call.occurrences`. The callbacks that it adds to `call.undo` free
+        the numbers for a retry.
         """
         text, take = call.text, self._occurrences.take
         call.turn = self._retried[text].pop() if self._retried.get(text) else call.loops
@@ -51,10 +51,10 @@ class CallNumbers:
             del self._first_turns[call.text]
 
     def _round_of(self, call: CallIdentity) -> object:
-        """Returns the call's loop iteration if an earlier iteration made an identical call.
+        """Returns the loop iteration, such as "replicate=2", if an earlier one made the same call.
 
-        Otherwise it returns None, which keeps the iteration out of the result's key. The result is
-        then still found if the next run makes the call in another iteration.
+        The two results are then saved apart. Otherwise it returns None, so that the result is still
+        found if the next run makes the call in another iteration.
         """
         first = self._first_turns.setdefault(call.text, call.turn)
         for turn, label in ((first, None), (call.turn, call.turn)):

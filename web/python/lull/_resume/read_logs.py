@@ -23,10 +23,9 @@ class ReadLogs:
         self._entries: dict[str, set[tuple[str, str]]] = collections.defaultdict(set)
         self.lengths: collections.Counter[str] = collections.Counter()
         self._confirmed: dict[str, list[CallIdentity]] = collections.defaultdict(list)
-        """Tracks how many records at the start of each log are known to be up to date.
+        """Remembers how far each log of a worker's reads is known to match the present files.
 
-        It maps a log's name to a list with one entry for each such record: the call that wrote or
-        checked the record in this run.
+        For each record that matches, it holds the call that wrote or checked it in this run.
         """
 
     def extend(self, log: str, reads: Iterable[tuple[str, str]], call: CallIdentity) -> None:

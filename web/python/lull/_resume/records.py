@@ -43,9 +43,9 @@ class ResultRecord(NamedTuple):
     reads: Mapping[str, str] = {}
     """The digest of each file or other input that the call has used, by its name."""
     read_logs: Sequence[tuple[str, int]] = ()
-    """The name of each log of inputs that the call's worker had read, and its length at the time.
+    """What the call's worker had read by then, as the name and length of each log of its reads.
 
-    The result may depend on any of those inputs, because the worker may have cached them.
+    The result may depend on any of those files, because the worker may have cached them.
     """
     changes: dict[str, str] | None = None
     """Maps each file that the call wrote to the id of that write in the `FileLedger`.
@@ -58,7 +58,7 @@ class ResultRecord(NamedTuple):
     line: dict[str, Any] | None = None
     """The result as a donor has sent it. It is decoded and validated again at each use."""
     numbers: str = ""
-    """The storage key of the list of ids by which a donor's result names functions and classes."""
+    """The key of a saved list that tells which function or class an id in a donor's result is."""
     author: str = ""
     """An id for the file writes in a donor's result, which keeps an append from being made twice.
 
@@ -82,8 +82,8 @@ class ResultRecord(NamedTuple):
     objection: str = ""
     """The reason why a result that an earlier release of Lull saved cannot be reused, or ""."""
     variables: list[str] | None = None
-    """The environment variables that the code mentions and that were set when a donor ran the call.
+    """The environment variables that the code mentions and that were set here when a donor ran it.
 
-    It is None for a local call. Donors get no such variables, so the result is not reused once the
-    user sets a further one that the code mentions.
+    Donors do not get them, so the result is not reused once the user sets a further one. It is None
+    for a local call.
     """

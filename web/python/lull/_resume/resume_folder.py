@@ -41,9 +41,9 @@ class ResumeFolder:
         """The lock that guards all of this folder's state."""
         self.logs, self.databases = ReadLogs(journal), Databases(journal, self.ledger)
         self.assumed: set[str] = set()
-        """The names of the workers' input logs to which the shared files have been added wholesale.
+        """The workers and jobs that are assumed to have read the shared files, by log name.
 
-        That is done once for each worker whose reads Lull cannot fully observe.
+        Lull assumes that if it cannot observe all of their reads.
         """
         self.links: dict[str, set[str]] = collections.defaultdict(set)
         """For each job, the digests of the reports in which donors list the files that they used.

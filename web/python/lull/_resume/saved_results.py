@@ -30,10 +30,9 @@ _opening_folder = threading.Lock()
 
 
 class Setting(NamedTuple):
-    """The contexts under which a call's result is saved and looked up.
+    """The digests of a call's code, variables, packages and options, by which results are found.
 
-    A context is a digest of a call's code, variables, packages and options. Donors and local
-    processes have different packages and files, so a call has a context for each.
+    Donors and local workers have different packages and files, so there is a digest for each.
     """
 
     contexts: tuple[str, ...]
@@ -42,7 +41,7 @@ class Setting(NamedTuple):
     New results are saved under the first.
     """
     ingredients: dict[str, str]
-    """The separate digests that `contexts[0]` combines, by labels such as "an option"."""
+    """Separate digests of the code, variables, packages and options, to say which has changed."""
 
 
 class SavedResults:
@@ -93,7 +92,7 @@ class SavedResults:
     def rewind(self, calls: list[CallIdentity] | None = None) -> None:
         """Marks `calls` (by default, all) as interrupted, after Ctrl-C or an error.
 
-        If the same calls are made again, they continue the run instead of counting as new calls.
+        If the script makes them again, as in a notebook, they reuse the results saved so far.
         """
         with self.folder.lock:
             calls = self._calls if calls is None else calls
@@ -115,10 +114,9 @@ class SavedResults:
         return self._settings[key]
 
     def verify(self, workspace: Workspace) -> None:
-        """Stops saving a strict job's results if a shared file has changed since the snapshot.
+        """With `strict=True`, stops saving results if a shared file changed while it was uploaded.
 
-        It is called after the upload, which reads the files again and so may have sent other
-        contents.
+        Donors may then have other contents than `resume=` has recorded.
         """
         files, ledger = self.file_state(workspace), self.ledger
         changed = filter(workspace.has_changed, workspace.versions)
@@ -163,21 +161,18 @@ class SavedResults:
         return Setting(contexts, {**code.ingredients, **common})
 
     def _donors_key(self, code: CodeVersion, files: FileState) -> str:
-        """Returns the storage key of the digest under which donors' results were last saved.
+        """Returns the key under which `resume=` stores where to find donors' results for `code`.
 
-        A run that is not connected to a site uses it to find the results that donors computed for
-        `code` and `files`.
+        The results' own keys depend on the site's Python, which an unconnected run cannot ask for.
         """
         packages = self._wheels_digest(()), _local_versions(code.libraries)
         return _DONORS_PREFIX + digest_of(code.digest, files.digest, self._options_digest, packages)
 
     def _rewind_for_other_limits(self) -> None:
-        """Lets a pool or map with different `limits` retry this one's calls after a failure.
-
-        It declines if a failed call is identical to a finished one. If only the failed calls were
-        repeated, they would get the results of the finished ones.
-        """
+        """Lets a new pool with other limits, such as a longer timeout, resume this failed one."""
         finished = {call.text for call in self._calls if call.undo and call not in self._failed}
+        # If only the failed calls were repeated, they would get the results of identical calls that
+        # have finished.
         if any(call.text in finished for call in self._failed.copy()):
             notify("these calls count as new ones, because a failed call equals a finished one.")
         else:

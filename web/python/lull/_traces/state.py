@@ -27,7 +27,7 @@ _unreadable_values = itertools.count()
 class State(NamedTuple):
     """The digests of the variables, settings, function and arguments that a call can see.
 
-    Compare two of its dictionaries with `changed_name` rather than `==`, since filling a cache or
+    Compare `variables` or `settings` with `changed_name` rather than `==`, since filling a cache or
     importing a module adds keys to them.
     """
 
@@ -87,10 +87,9 @@ class StateReader:
         return _variable_digests(self._read_variables(map(module_variable, own_modules())))
 
     def fits(self, state: State, origin: Mapping[str, bytes]) -> bool:
-        """Whether another process has the same variables and settings as `state`.
+        """Whether a call would see the variables and settings of `state` in another process too.
 
-        `origin` maps names to that process's digests, for its settings and for all that `read_all`
-        returned there.
+        `origin` has that process's digests, by the name of each variable or setting.
         """
         undefined = _variable_digests([(self._walk(()), StateVariable("", 0, ()))])[""]
         entries = {**state.variables, **state.settings}.items()
@@ -124,20 +123,15 @@ class StateReader:
 
 
 def argument_parts(args: Iterable[object], kwargs: Mapping[str, object] | None) -> list[object]:
-    """Returns a call's positional and keyword argument values as one list.
-
-    If `kwargs` is None, `args` has the arguments of a whole chunk of calls, and becomes one
-    element.
-    """
+    """Returns the values of a call's positional and keyword arguments as one list."""
+    # Without `kwargs`, `args` has the arguments of a whole chunk of calls, and is kept together.
     return [args] if kwargs is None else [*args, *kwargs.values()]
 
 
 def changed_name(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> str:
-    """Returns the name of a variable or setting whose digest differs in two snapshots, or "".
-
-    A name that is in only one snapshot counts only if both cover its whole module or class, which
-    shows that it was really added or deleted.
-    """
+    """Returns the name of a variable or setting whose digest differs in two snapshots, or ""."""
+    # A name may be missing from one snapshot merely because no code reached it. So an addition or a
+    # deletion is detected by an entry such as `Model.*`, which digests all names in its owner.
     changed = [name for name, digest in before.items() if after.get(name, digest) != digest]
     name = min(changed, key=lambda one: one.endswith(ALL_NAMES), default="")
     if not name.endswith(ALL_NAMES):
@@ -193,7 +187,7 @@ def _variable_digests(readings: list[tuple[Reading, StateVariable]]) -> dict[str
 
 
 def _sentinel_sharing(readings: list[tuple[Reading, StateVariable]]) -> dict[str, set[bytes]]:
-    """Returns an entry for a state's digests that records which variables share an `object()`.
+    """Digests which variables hold the same sentinel, such as `MISSING = object()`.
 
     The variables' own digests cannot show that, since all such sentinels have the same digest.
     """

@@ -214,10 +214,8 @@ class ValueWalk:
         self._reading.variables += variables
 
     def _add_cache_entry(self, label: str, key: bytes, cache: object, entry: object) -> None:
-        """Records an entry of a cache as a variable, so that a change to its value is detected.
-
-        The variable's name includes the entry's key, so adding an entry does not count as a change.
-        """
+        """Records a value in a cache, so that Lull notices if a call mutates it."""
+        # The name includes the entry's key, so adding another entry does not look like a change.
         name, place = f"{label} #{key[:6].hex()}", (id(cache), id(entry))
         self._reading.variables.append(StateVariable(name, place, (entry,), is_cache_entry=True))
 

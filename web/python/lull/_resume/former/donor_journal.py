@@ -137,19 +137,18 @@ class DonorJournal:
         is_upgraded: bool,
         files: FileState | None,
     ) -> str:
-        """Returns a file that the call may have appended to or updated under an earlier release.
+        """Returns a file that the call may have appended to or updated under an older Lull, or "".
 
-        It returns "" if there is none. The call may have run even though no saved result was found,
-        because a new release can compute other keys, for example by sending other packages.
-
-        `is_doubtful` means that the key may differ even for the same code and options.
-        `is_upgraded` means that only Lull or its packages have changed, so finished runs count too.
+        The call may have run even though no saved result was found, because a new release can
+        compute other keys, for example by sending other packages.
         """
         if f"finished:{command}" in self._journal:
             return ""
+        # `is_upgraded` means that only Lull or its packages changed, so finished runs matter too.
         suspects = {**self._changed_by_stages(call, is_upgraded), **self._changed_by_pickle_keys}
         own = self._continued.intersection(suspects)
         for context, paths in suspects.items():
+            # `is_doubtful` means that the key may differ even for the same code and options.
             is_continued = context in own and not is_doubtful
             for path in () if is_continued else filter(os.path.isfile, paths):
                 if files is None or files.workspace.is_output(os.path.realpath(path)):
@@ -166,8 +165,8 @@ class DonorJournal:
     ) -> dict[str, list[str]]:
         """Finds files that the call's function appended to or updated in place under Lull 0.5.0.
 
-        The result maps the digest of each version of the code and options to a list with one such
-        file. Runs that finished count only with `includes_finished`.
+        It returns one such file for each version of the code and options. It skips the runs that
+        finished, unless `includes_finished` is set.
         """
         get = self.records.get
         found = (get(stage_key(call.name, number)) for number in itertools.count())
@@ -184,9 +183,10 @@ class DonorJournal:
     def _changed_by_pickle_keys(self) -> dict[str, list[str]]:
         """The files that unfinished runs of Lull 0.4.0 may have appended to or updated in place.
 
-        They are grouped by the digest of the code and options. That release did not record which
-        function wrote a file, or how, so any file that was both sent to donors and written counts.
+        They are grouped by the digest of the code and options.
         """
+        # That release did not record which function wrote a file, or how, so any file that was both
+        # sent to donors and written is included.
         records = self.records
         listings = (records.get(key) for key in records.keys("") if len(key) == len(digest_of()))
         paths = {path for listing in listings if isinstance(listing, dict) for path in listing}
@@ -227,12 +227,12 @@ class DonorJournal:
     def _compare_listing(
         self, stage: str, key: str, files: FileState
     ) -> list[tuple[str, str, bool, bool]]:
-        """Lists the paths under `outputs=` that differ from a listing that an old release saved.
+        """Lists the files in `outputs=` that have changed since an older Lull saved its results.
 
-        `key` identifies the listing, and `stage` the group of calls that it was saved for. Each
-        entry is a tuple of the relative path, the absolute path, whether the listing had it as a
-        file, and whether a call wrote it after that group had started.
+        Each entry has the relative path, the absolute path, whether it was a file then, and whether
+        a later call wrote it.
         """
+        # `key` identifies the saved listing, and `stage` the group of calls that it was saved for.
         workspace, now = files.workspace, dict(files.in_outputs)
         shared: dict[str, str] = {}
         for name in filter(files.is_in_outputs, workspace.files):
@@ -249,9 +249,9 @@ class DonorJournal:
         ]
 
     def _follows(self, name: str, stage: str) -> bool:
-        """Whether a call wrote the file's current content after the calls of `stage` had started.
+        """Whether a run of an older Lull wrote a file itself, after starting a group of calls.
 
-        `stage` identifies a group of calls in an earlier release's records, by code and files.
+        If so, the file is not a changed input of those calls. `stage` is the group's key.
         """
         if os.path.isdir(name):
             return self.wrote(os.path.abspath(name))
@@ -263,9 +263,9 @@ class DonorJournal:
         return False
 
     def _may_have_used(self, fields: dict[str, Any], name: str) -> bool:
-        """Whether the donor of an old saved result may have accessed the file `name`.
+        """Whether the donor of an old saved result may have read, sought or listed the file `name`.
 
-        `fields` is the result's record. Looking for the file or listing its folder counts too.
+        `fields` is the result's record.
         """
         uses, has_gap = self._chain_uses
         if not (head := fields.get("chain", "lost")):

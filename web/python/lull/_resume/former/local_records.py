@@ -33,10 +33,10 @@ def local_record(fields: list[Any], code: CodeVersion) -> ResultRecord:
 def _unobserved_use(code: CodeVersion, has_written: bool) -> str:
     """Returns why a result that Lull 0.5.0 saved cannot be reused safely, or "" if it can.
 
-    That release did not track inputs such as `os.environ`, so this searches the code for their
-    names. Checks such as `os.path.exists` are ignored if the call has written files, since it then
-    usually looks for its own outputs, or for a file that tells it to stop.
+    That release did not track inputs such as `os.environ`, so this searches the code for them.
     """
+    # A call that has written files usually uses checks such as `os.path.exists` to look for its own
+    # outputs, or for a file that tells it to stop.
     unobserved = _UNOBSERVED_NAMES if has_written else _UNOBSERVED_NAMES | _FILE_TEST_NAMES
     names = unobserved.intersection(name for one in code.objects for name in _used_names(one))
     return f"Lull 0.5.0 did not note what they read through {min(names)}" if names else ""
