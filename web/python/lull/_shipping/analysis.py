@@ -72,7 +72,7 @@ def callee_of(call: ast.Call) -> str:
 class Usage:
     def __init__(self, tree: ast.AST, package: str | None) -> None:
         self.chains: dict[tuple[str, ...], None] = {}
-        """The dotted names that the code uses, in full, such as ("os", "path", "join")."""
+        """The dotted names in the code, such as ("os", "path", "join") for `os.path.join`."""
         self.imports: dict[str, bool] = {}
         """Maps each module that the code imports to whether the code can do without it."""
         self.aliases: list[tuple[str, tuple[str, ...]]] = []

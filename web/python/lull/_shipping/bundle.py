@@ -45,11 +45,10 @@ class JobContents(NamedTuple):
 
 
 class Bundle:
-    """A function and its items, converted into a job's code, shared files and encoded input.
+    """A function and its items, converted into the code, files and input that donors receive.
 
-    `function` may also be the source text of a module, and `seeded` says that the job has a seed. A
-    path that `files` covers is sent without its file. With `is_stable`, the same code and values
-    have the same `digest` in every run.
+    `function` may also be a module's source text. With `is_stable`, which `resume=` needs, the same
+    code and values have the same `digest` in every run.
     """
 
     def __init__(
@@ -64,6 +63,7 @@ class Bundle:
         is_passive: bool = False,
     ) -> None:
         self._has_own_wheels = bool(wheels)
+        # A path that belongs to `shared=` or `outputs=` may have to be sent without its file.
         self.may_send_file = lambda path: not (files and files.covers(path))
         self.filters = export_filters()
         self._revision_check = ""
@@ -111,9 +111,9 @@ class Bundle:
         )
 
     def settings_digest(self) -> str:
-        """Returns a hash of the parts of the job that belong to no function or class.
+        """Returns a hash of the job's settings, so that `resume=` notices when they change.
 
-        These are the settings of Python and of libraries, the sources of whole modules, and files.
+        It includes the settings of Python and of libraries, and the modules and files sent whole.
         """
         job, (_, context, *limits) = self.job, self._interpreter.call
         (context := context.copy()).clear_flags()
@@ -128,7 +128,7 @@ class Bundle:
         return self._library_settings.unsent()
 
     def changed_settings(self) -> list[str]:
-        """Returns the names of the settings that the script has changed since they were sent."""
+        """Returns the names of Python's and libraries' settings that changed after being sent."""
         sent = _settings_by_name(self._interpreter, self.filters)
         now = _settings_by_name(interpreter_settings(), export_filters())
         libraries = [f"The setting of {target}" for target in self._library_settings.changed()]

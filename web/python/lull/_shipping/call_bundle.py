@@ -49,7 +49,10 @@ class Invocation(NamedTuple):
 
 
 class Moment:
-    """A cache of the script's variables as of one map or single call, so each is read only once."""
+    """Caches the digests of the script's variables during one `map` or `apply` of a pool.
+
+    A large global is then hashed once for the whole map, rather than once for each call.
+    """
 
     def __init__(self, expected_calls: int, is_map: bool) -> None:
         self.expected_calls = expected_calls
@@ -103,7 +106,10 @@ class _ArgumentEncoder(ItemEncoder):
 
 
 class CodeSnapshot(NamedTuple):
-    """The pickles, sources and imports from which one version of a job's code was built."""
+    """What a pool has prepared for donors so far: pickles, function sources and imports.
+
+    Comparing two snapshots shows whether donors can be sent just the additions.
+    """
 
     pickles: bytes
     sources: list[str]
@@ -127,8 +133,7 @@ class CallBundle(Bundle):
     """The code and variables that a pool sends to donors, which grow as calls need more.
 
     Each function and global is pickled once, when a call first needs it. With `is_passive`,
-    pickling has no side effects on the script: it imports no module, and runs no method of the
-    user's classes. Instances of those classes are then copied attribute by attribute, as in a fork.
+    pickling has no side effects: it imports no module, and runs no method of the user's classes.
     """
 
     def __init__(
@@ -167,9 +172,8 @@ class CallBundle(Bundle):
     ) -> tuple[bytes, Capture] | None:
         """Adds the code and variables that a call needs to those that the pool sends to donors.
 
-        Returns the encoded call and the `Capture` of what it uses, or None if the call needs a new
-        `CallBundle`. That includes a call whose code fails to pickle, for which the new bundle then
-        raises the error.
+        Returns the call as bytes, and a record of the code and variables that it uses. Returns None
+        if the call needs a new job, as when the script has changed a function's code.
         """
         if self._is_damaged:
             return None
@@ -194,6 +198,7 @@ class CallBundle(Bundle):
             self._roll_back(size, sources)
             if is_first or isinstance(error, Warning):
                 raise
+            # A new bundle for this call will raise the error if it recurs.
             return None
         bytes_max = min(_CHANGES_BYTES_MAX, _CHANGES_COPIED_BYTES_MAX // moment.expected_calls)
         fits = not capture.is_outdated and sum(len(data) for data in capture.changes) <= bytes_max

@@ -52,7 +52,7 @@ class Seed:
     def note_draws(self, key: bytes, drawn: Sequence[str]) -> None:
         """Warns if two calls drew the same numbers from a random generator in a list or dict.
 
-        `key` identifies a call, and `drawn` has digests of the generator states that it drew from.
+        `key` identifies one call, and `drawn` has a digest of each generator that the call used.
         """
         generators = set(drawn[:_LABELLED_ELEMENTS_MAX]).difference(RANDOM_SOURCES)
         if [state for state in generators if self._owners.setdefault(state, key) != key]:

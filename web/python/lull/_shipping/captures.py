@@ -87,20 +87,18 @@ class CapturedVariable(NamedTuple):
         )
 
     def is_cheap_to_reset(self, spared: Set[int]) -> bool:
-        """Whether the value is a container small enough to resend in case donors use it as a cache.
-
-        A container does not qualify if it holds an object whose id is in `spared`.
-        """
+        """Whether the value is a small container, cheap to resend to reset a cache on donors."""
         now = self.now
         is_container = issubclass(type(now.value), (MutableMapping, MutableSequence, MutableSet))
         is_small = is_container and now.size <= _RESET_BYTES_MAX and not now.generators
+        # Resending would replace the objects in `spared`, which donors must keep.
         return is_small and spared.isdisjoint(now.parts)
 
     def written_parts(self, names: frozenset[str]) -> list[Any]:
-        """Returns the parts of this variable's value that code on donors may have modified.
+        """Returns the objects in this variable that calls may have modified on a donor.
 
-        `names` are the names that the code may write to. A part is the value itself, an attribute
-        or a dictionary entry, and is returned if its name is among them.
+        For example, if code writes to `model.cache` and `names` has "cache", that object is
+        returned.
         """
         value, parts = self.now.value, self.now.parts.values()
         if not names or issubclass(type(value), DEFINITION_TYPES):
@@ -127,9 +125,9 @@ class Capture:
     changes: list[bytes] = dataclasses.field(default_factory=list)
     """Pickles of the variables that have changed since the job was sent. Each call carries them."""
     visited: set[object] = dataclasses.field(default_factory=set)
-    """A key for each function, class and variable that the search has found so far.
+    """Identifies the functions, classes and variables that a call is so far known to use.
 
-    A function or class is keyed by its id, and a variable by its owner's id and its name.
+    A function or class appears as its id, and a variable as its owner's id and its name.
     """
     is_outdated: bool = False
     """Whether the calls need a new job, because the code already sent to donors is outdated.
@@ -137,9 +135,9 @@ class Capture:
     This happens when a function's code or a library's setting changes, or a variable is deleted.
     """
     links: list[tuple[object, object]] = dataclasses.field(default_factory=list)
-    """The edges (a, b) of the reference graph, where function, class or variable a refers to b.
+    """Pairs (a, b) in which the function, class or variable a refers to b.
 
-    Both are given by their keys in `visited`.
+    They show which code depends on a changed variable.
     """
     source_of: Callable[[types.FunctionType], str] = dataclasses.field(default=lambda _: "")
     initialized: frozenset[str] = frozenset()
@@ -155,10 +153,7 @@ class Capture:
 
     @functools.cached_property
     def affected(self) -> set[object]:
-        """The changed variables, and all code and variables that depend on them.
-
-        Each is given by its key in `visited`.
-        """
+        """The keys of the variables that the script changed, and of all that depends on them."""
         affected: set[object] = {one.slot.key() for one in self.variables if one.differs}
         while readers := {source for source, target in self.links if target in affected} - affected:
             affected |= readers
@@ -171,9 +166,9 @@ class Capture:
         return names - self.initialized
 
     def written_by(self, counts: Callable[[types.FunctionType], bool]) -> frozenset[str]:
-        """Returns the names of the variables and attributes that some functions may write to.
+        """Returns the names of the variables and attributes that a call's functions may write to.
 
-        The predicate `counts` selects those functions from `definitions`.
+        Only the writes of functions for which `counts(function)` is true are included.
         """
         functions = [one for one in self.definitions if type(one) is types.FunctionType]
         return written_names(*((f.__code__, self.source_of(f), counts(f)) for f in functions))
@@ -214,8 +209,7 @@ class SentVariables:
         self._sent: dict[_Place, Fingerprint | None] = {}
         """The digest of each variable's value at the time when it was sent with the job.
 
-        An entry is None if the value contains an object that was sent earlier and may have changed
-        since.
+        An entry is None if donors may have got an outdated copy of an object inside the value.
         """
         self._first_holders: dict[int, Fingerprint] = {}
         self._code: dict[int, list[object]] = {}
@@ -229,7 +223,7 @@ class SentVariables:
         """The digest of each random generator's state when it was sent with the job, by its id."""
 
     def record(self, known: dict[int, Fingerprint]) -> None:
-        """Records a digest of each variable that has been newly pickled for the job.
+        """Stores a digest of each variable just pickled for donors, to detect later changes to it.
 
         The digests are also added to the cache `known`, under the ids of the values.
         """
@@ -250,11 +244,7 @@ class SentVariables:
     def capture_initializer(
         self, function: Callable[..., object], args: tuple[object, ...]
     ) -> Capture:
-        """Returns the functions, classes and variables that a pool's initializer can use.
-
-        The result's `visited` has the globals that the initializer assigns. Calls must not
-        overwrite those with the script's values.
-        """
+        """Returns the functions, classes and variables that a pool's initializer can use."""
         first = self.fingerprint((function, args))
         self._is_as_sent(first)
         capture = self.capture(first.references, {}, keeps_values=True)
@@ -266,6 +256,8 @@ class SentVariables:
             self._initializer_parts.update(variable.now.parts)
         steps = dis.get_instructions(function) if type(function) is types.FunctionType else ()
         names = [step.argval for step in steps if step.opname == "STORE_GLOBAL"]
+        # These are the globals that the initializer assigns. Calls must not overwrite them with the
+        # script's values.
         capture.visited = {(id(function.__globals__), name) for name in names}
         return capture
 
@@ -369,20 +361,22 @@ class SentVariables:
             yield job.text_of(definition)
 
     def _is_as_sent(self, first: Fingerprint) -> bool:
-        """Records a newly pickled value, and returns whether donors get its current state.
+        """Whether donors will get the current contents of a variable that was just pickled.
 
-        They may get an older state, because the job's pickler never sends an object twice, even if
-        the object has changed.
+        If it holds a list that was pickled before and has changed since, they get the old list,
+        because pickle writes each object only once.
         """
+        # The value's arrays and other parts are remembered, for comparison with later values.
         for key, array in first.arrays.items():
             self._arrays.setdefault(key, array)
         holders = {self._first_holders.setdefault(key, first) for key in first.parts} - {first}
         return all(self.fingerprint(holder.value).equals(holder) for holder in holders)
 
     def _slots_of(self, definition: Any) -> Iterator[tuple[_Place, Slot, object]]:
-        """Yields a key, a picklable address and the value of each variable of a function or class.
+        """Yields a key, the location and the value of each variable that a function or class uses.
 
-        If `definition` is None, it yields the globals that code may look up by a computed name.
+        If `definition` is None, it yields the globals that code may look up dynamically, as with
+        `eval`.
         """
         if definition is not None and not self._job.has_copy_of(definition):
             return
@@ -407,10 +401,8 @@ class SentVariables:
             yield (id(owner), name), slot, read_place(owner, name)
 
     def _attribute_slots(self, holder: object, names: Iterable[str]) -> list[Slot]:
-        """Returns a picklable address for each of the named attributes of `holder`.
-
-        Attributes that were sent to donors earlier are included too, even if since deleted.
-        """
+        """Returns references to the named attributes of `holder`, by which donors can set them."""
+        # Attributes that were sent to donors earlier are included too, even if since deleted.
         names = dict.fromkeys([*names, *self._attributes.setdefault(id(holder), [*names])])
         return [Slot(holder, "attribute", name) for name in names if name != "__firstlineno__"]
 

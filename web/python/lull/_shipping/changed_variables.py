@@ -80,10 +80,10 @@ class ChangedVariables:
                 _entries_of(parent)[path[-1]] = entry
 
     def _entries(self) -> dict[_EntryPath, tuple[object, int]]:
-        """Returns the value and a size of each of the job's variables and their nested entries.
+        """Takes a snapshot of the job's variables, to find what a pool's initializer changes.
 
-        Each key is a path: the owner's id, the variable's name, and then the nested keys. The size
-        reveals growth in a container whose entries are not listed individually, such as a list.
+        Nested values have entries of their own, keyed by a path such as (module's id, "config",
+        "db").
         """
         scopes = {id(vars(module)): vars(module) for module in self._loader.modules.values()}
         for holder in self._loader.objects.values():
@@ -100,6 +100,7 @@ class ChangedVariables:
             inner = _entries_of(value)
             is_leaf = len(path) > _ENTRY_DEPTH_MAX or len(pending) + len(inner) > _ENTRIES_MAX
             pending += () if is_leaf else [((*path, key), part) for key, part in inner.items()]
+            # The size reveals growth in a container whose entries are not listed, such as a list.
             size = len(value) if type(value) in (list, set) else is_leaf * len(inner)
             entries[path] = value, size
         return entries

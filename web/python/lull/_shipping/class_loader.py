@@ -1,4 +1,4 @@
-"""Creates the classes that lull/_shipping/classes.py describes."""
+"""Rebuilds the user's classes from a job's pickle, without importing their modules."""
 
 from __future__ import annotations
 

@@ -54,7 +54,10 @@ def check_class(cls: type, is_own: Callable[[str], bool]) -> None:
 
 
 def class_skeleton(cls: Any, number: int) -> Step:
-    """Returns the step that creates a class without its attributes, which may refer back to it."""
+    """Returns the instruction for a donor to create an empty version of one of the user's classes.
+
+    The attributes are set afterwards, because they may refer back to the class.
+    """
     own = vars(cls)
     header = {name: own[name] for name in _SKELETON_NAMES if name in own}
     header["__qualname__"] = cls.__qualname__
@@ -112,9 +115,9 @@ def _is_generated(cls: Any, name: str, value: Any) -> bool:
 
 
 def registration_steps(cls: type) -> list[Step]:
-    """Returns the steps that repeat the `ABC.register` calls that involve a class.
+    """Returns instructions for donors to repeat the `ABC.register` calls that involve a class.
 
-    They cover the class's own virtual subclasses, and its registrations with standard ABCs.
+    Both `cls.register(Other)` and calls such as `Sequence.register(cls)` are repeated.
     """
     pairs = [(cls, subclass) for subclass in _virtual_subclasses(cls)]
     pairs += [(base, cls) for base in _STANDARD_ABCS if cls in _virtual_subclasses(base)]
@@ -151,9 +154,10 @@ def dataclass_step(cls: Any, is_own: Callable[[str], bool]) -> Step | None:
 
 
 def enum_text_step(cls: type) -> Step | None:
-    """Returns a step that preserves what str() and format() give for an enum's members, if needed.
+    """Returns an instruction that makes an enum's members print on donors as they do here.
 
-    Python 3.11 changed both for enums of ints and strings, so only older clients need the step.
+    Python 3.11 changed str() and format() for enums of ints and strings. Returns None from that
+    version on, and for other classes.
     """
     if sys.version_info >= (3, 11) or not issubclass(cls, enum.Enum):
         return None

@@ -117,9 +117,9 @@ def _reduce_spline(value: Any) -> Reduced | None:
 
 
 def _kd_tree_step(tree: Any, state: Any) -> Step | None:
-    """Returns the step that restores a `cKDTree` from its nodes, or None for an unknown layout.
+    """Returns an instruction for donors to restore a `cKDTree`, or None if its layout is unknown.
 
-    The nodes are sent because a tree rebuilt from its points would break ties differently.
+    The tree's nodes are sent, because a tree rebuilt from its points would break ties differently.
     """
     layout = kd_node_layout()
     if type(state) is not tuple or len(state) != 10 or len(state[0]) != tree.size * layout.itemsize:

@@ -47,10 +47,10 @@ class ComputedImports:
     def new_files(
         self, values: object, sources: Iterable[str]
     ) -> Iterator[tuple[str, pathlib.Path]]:
-        """Yields the user's modules that may be imported dynamically, and were not found before.
+        """Yields the user's modules, not found before, that `import_module(name)` may load.
 
         Each is a pair of its path relative to an entry of `sys.path`, and its full path. `sources`
-        must be the user's own code, because the strings in it are trusted.
+        must be the user's own code, because its strings decide which files donors may get.
         """
         parts = walk_parts(values) if "*" in self.patterns else ()
         names = {part for _, part in parts if type(part) is str and _MODULE_NAME.fullmatch(part)}

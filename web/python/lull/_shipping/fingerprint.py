@@ -34,9 +34,7 @@ _BLOCK_BYTES = 2**16
 class Fingerprint(pickle.Pickler):
     """A digest of a value's data, used to detect changes to the value.
 
-    Functions, classes and random generators in the value are listed separately. `scratch` is a
-    pickler that decides how objects are reduced for sending. It must not be the job's own pickler,
-    because it also records the modules that the objects need.
+    Functions, classes and random generators in the value are listed beside the digest.
     """
 
     def __init__(self, value: object, scratch: JobPickler, is_array: bool = False) -> None:
@@ -47,6 +45,8 @@ class Fingerprint(pickle.Pickler):
             digest.update(condense(raw))
 
         super().__init__(types.SimpleNamespace(write=update), 5)
+        # `scratch` decides how objects are reduced for sending. It must not be the job's own
+        # pickler, because it also records the modules that the objects need.
         self.value, self._scratch, self._is_array = value, scratch, is_array
         self._substituted: list[object] = []
         self.references: list[Any] = []
@@ -79,13 +79,11 @@ class Fingerprint(pickle.Pickler):
         """The approximate size of the value's pickle, in bytes."""
 
     def obstacle(self, is_local: bool) -> str:
-        """Describes a part of the value that the digest does not cover, or returns "".
-
-        An object that cannot be sent is reported only if `is_local`: a local call can use the real
-        object, whereas a donor gets only a placeholder.
-        """
+        """Describes a part of the value whose changes `resume=` would miss, or returns ""."""
         if self.failure:
             return f"a value that cannot be read ({self.failure})"
+        # An object that cannot be sent matters only to a local call, which can use the real object.
+        # A donor gets only a placeholder.
         kinds = self.placeholders if is_local else []
         return with_article(kinds[0].__name__) if kinds else ""
 

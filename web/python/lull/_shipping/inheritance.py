@@ -53,12 +53,12 @@ class Inheritance:
     ) -> Capture | None:
         """Returns the code and the globals that a call would see in a forked worker.
 
-        The function `take` collects them, unless a recent result is cached under `key`. Returns
-        None if the script has redefined code, or if a forked worker could not find the functions
-        and classes in `roots` by name, as with a lambda.
+        Returns None if the script has since redefined code, or if such a worker could not find the
+        functions and classes in `roots` by name, as with a lambda.
         """
         if not self.has_code(roots):
             return None
+        # Collecting the globals with `take` is slow, so a recent result is reused.
         if (began := time.monotonic()) > self._next_look_at:
             self._recent.clear()
         elif (recent := self._recent.get(key)) and not recent.changes and _is_still_bound(recent):

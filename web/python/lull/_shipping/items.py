@@ -49,11 +49,7 @@ class ItemEncoder(Encoder):
         return data
 
     def tree(self, value: Any) -> Any:
-        """Converts a value to the tree of nodes that is encoded.
-
-        The whole value becomes one pickle if pickling its parts separately would copy an object
-        twice, as with `self.f = self.g`.
-        """
+        """Converts an item to nested lists of plain values, ready to be written as bytes."""
         self._pickled_parts: list[dict[int, Any]] = []
         self._has_files = False
         tree = super().tree(value)
@@ -61,10 +57,11 @@ class ItemEncoder(Encoder):
         ids = [key for part in parts for key in part]
         if self._has_files or (len(set(ids)) == len(ids) and self._nodes.keys().isdisjoint(ids)):
             return tree
+        # Pickling the parts separately would copy an object twice, as with `self.f = self.g`.
         return ["pickle", self._pickle(value, {"item": value}), label_of(value)]
 
     def pickle_captured(self, values: list[Any], names: list[str]) -> bytes:
-        """Pickles a list of captured values, with placeholders for those that cannot be sent."""
+        """Pickles the values of script variables, with placeholders for what cannot be sent."""
         output = io.BytesIO()
         _ItemPickler(output, self, dict(zip(names, values))).dump(values)
         return output.getvalue()
@@ -167,10 +164,10 @@ def _reduce_path(value: Any) -> Reduced | None:
 
 
 class _ItemPickler(pickle.Pickler):
-    """Pickles an item, or a part of one, with references to the objects that the job has already.
+    """Pickles an item, or a part of one, with references to the objects that donors already have.
 
-    If it is given the `captured` variables that it pickles, a value that cannot be sent becomes a
-    placeholder instead of raising an error.
+    It also pickles the script's variables, which are then given in `captured`. In those, a value
+    that cannot be sent becomes a placeholder instead of raising an error.
     """
 
     def __init__(self, output: io.BytesIO, encoder: ItemEncoder, captured: dict[str, Any]) -> None:

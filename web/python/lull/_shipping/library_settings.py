@@ -72,22 +72,18 @@ class LibrarySettings:
         self._lost_targets: set[str] = set()
 
     def steps(self) -> list[Step]:
-        """Returns the steps that repeat the script's library settings on donors.
-
-        A setting that has changed since it was sent is omitted, because its new value would also
-        affect the job's earlier calls.
-        """
+        """Returns instructions for donors to apply the library settings that the script made."""
         changed = self.changed() if self._used else []
+        # A setting that has changed since it was sent is omitted, because its new value would also
+        # affect the job's earlier calls.
         steps = {target: step for target, step in self._search().items() if target not in changed}
         self.sent.update((target, repr(step.call)) for target, step in steps.items())
         return list(steps.values())
 
     def changed(self) -> list[str]:
-        """Returns the names of the settings whose values differ from those that were sent.
-
-        To be cheap enough for every call, it reads only the settings that the last search found. It
-        searches again only after another notebook cell has run.
-        """
+        """Returns the names of the library settings that changed after being sent to donors."""
+        # This runs for every call, so it reads only the settings that are already known, unless
+        # another notebook cell has run.
         if self._cells != _notebook_cells():
             self._search()
         steps = {one: options_step(one) or _assignment_step(one) for one in self._assigned}
@@ -98,7 +94,10 @@ class LibrarySettings:
         return sorted({target for target, _ in now.items() ^ self.sent.items()})
 
     def unsent(self) -> list[Any]:
-        """Lists the changes that donors lack, followed by the changed settings' current values."""
+        """Describes the script's changes to libraries that donors cannot repeat.
+
+        The list ends with the current values of the settings concerned.
+        """
         found: list[Any] = sorted(self.lost)
         for target in sorted(self._lost_targets):
             with contextlib.suppress(Exception):
@@ -106,9 +105,9 @@ class LibrarySettings:
         return found
 
     def _search(self) -> dict[str, Step]:
-        """Searches for changed settings, and returns the steps that repeat them, by setting.
+        """Maps each library setting that the script changed to an instruction for donors to set it.
 
-        It warns of the changes that no step can repeat.
+        It warns of the changes that donors cannot repeat.
         """
         self._cells = _notebook_cells()
         steps: dict[str, Step] = {}
@@ -133,7 +132,10 @@ class LibrarySettings:
         return steps
 
     def _settings(self) -> Iterator[tuple[str, Step | str]]:
-        """Yields each changed setting's name, with a step that repeats it or else a description."""
+        """Yields the name of each library setting that the script changed, and how donors set it.
+
+        If they cannot, the name comes with text for a warning instead.
+        """
         job = self._job
         sources = list(script_sources(job.file_aliases, job.namespaces.is_own))
         for source in sources:
@@ -182,7 +184,7 @@ def _notebook_cells() -> int:
 
 
 def _known_settings(job: JobPickler, used: set[str]) -> Iterator[tuple[str, Step]]:
-    """Yields the name and step of each setting of mpmath, csv and Matplotlib that the job needs.
+    """Yields the mpmath, csv and Matplotlib settings, as names and instructions for donors.
 
     These settings are read from the libraries, so it does not matter how the script made them.
     """
@@ -272,10 +274,10 @@ def _library_of(value: Any) -> str:
 
 
 def _assignment_step(target: str) -> Step | None:
-    """Returns the step that repeats an assignment to a library's attribute, or None.
+    """Returns an instruction for donors to copy a library's attribute, such as `mpmath.mp.prec`.
 
-    The value must be None, a number, or a function or class of the same library. A string is never
-    sent, because it may be a password.
+    Returns None unless the value is None, a number, or a function or class of the same library. A
+    string is never sent, because it may be a password.
     """
     with contextlib.suppress(Exception):
         value = _loaded_value(target)

@@ -1,7 +1,7 @@
-"""Rebuilds what the client has pickled. A `Step` in a pickle calls a public method of `Loader`.
+"""Rebuilds a job's functions, classes and variables from the pickle that the client made.
 
-Copies of lull.py and stored jobs refer to these methods, so their names and arguments must not
-change.
+The pickle calls the public methods of `Loader` by name. Stored jobs and older copies of lull.py
+make such pickles too, so these methods' names and arguments must not change.
 """
 
 from __future__ import annotations
@@ -61,13 +61,12 @@ class Loader(ClassLoader):
         self.sources: list[str] = []
         self.first_lines: Sequence[int] = ()
         self.skipped = b""
-        """One byte for each item's index, which is nonzero if the client has the result already."""
+        """A byte for each item, nonzero if an earlier run has its result and donors skip it."""
         self.entry_point: Any = None
         self.uses_getstate = False
-        """Whether results are encoded through their `__getstate__` methods.
+        """Whether donors call `__getstate__` on the objects that they return as results.
 
-        This is true for a pool's calls, because a local pool pickles its results and a loop does
-        not.
+        They do for a pool, as `multiprocessing` would, but not for a map that replaces a loop.
         """
         self.pickles_results = False
         self.default_seeds: dict[str, int] = {}
@@ -78,7 +77,7 @@ class Loader(ClassLoader):
         self._keeps_globals = False
 
     def extend(self, sources: Sequence[str], data: bytes, first_lines: Sequence[int]) -> None:
-        """Loads more of a pool's pickles, which may refer to any object in the earlier ones."""
+        """Loads further functions and variables that a pool has sent since its job began."""
         self.sources += sources
         self.first_lines = [*self.first_lines, *first_lines]
         self._keeps_globals = self._job_stream is not None
@@ -239,15 +238,13 @@ class Loader(ClassLoader):
     # What cannot be sent
 
     def placeholder(self, message: str, is_callable: bool) -> Any:
-        """Returns a stand-in for a value that could not be sent.
-
-        On donors, the stand-in detects any use. A simple one is enough here, because this class
-        only repeats calls that have succeeded on a donor.
-        """
+        """Returns a stand-in for a value that could not be sent, such as an open socket."""
+        # On donors, a subclass's stand-in detects any use. A simple one is enough here, because
+        # this class only repeats calls that have succeeded on a donor.
         return (lambda *_: sys.exit(message)) if is_callable else object()
 
     def withhold(self, name: str, message: str) -> None:
-        """Makes reading `sys.argv` or an environment variable fail. Only donors implement this."""
+        """Does nothing here. On donors, it makes reading `sys.argv` or `os.environ[name]` fail."""
 
     def recreate(
         self, variable: tuple[Any, int, str], path: Any, kind: str, message: str, is_callable: bool

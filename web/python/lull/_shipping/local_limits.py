@@ -15,12 +15,10 @@ _TOO_LARGE_TO_SEND = "brings its variables above 100 MB. Read such data from a f
 
 
 class LocalLimits:
-    """Rejects shared memory, and variables that are too large to send to donors.
-
-    There is no size limit if local workers are not forked, since they may need the same pickles.
-    """
+    """Keeps a function off donors if it uses shared memory, or variables too large to send."""
 
     def __init__(self, can_fork: bool) -> None:
+        # Local workers that are not forked may need the same pickles, so no size limit applies.
         self._bytes_max = _CAPTURED_BYTES_MAX if can_fork else math.inf
 
     def check(self, value: Any, pickled_bytes: int) -> None:

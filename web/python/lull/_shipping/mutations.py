@@ -14,7 +14,7 @@ _ACCUMULATING_METHODS = {"append", "appendleft", "extend", "insert", "add", "upd
 
 
 def _accumulated_objects(tree: ast.AST) -> list[str]:
-    """Returns the dotted names of the objects that the code adds to.
+    """Returns the dotted names of the objects that code accumulates into, as `log.append(x)` does.
 
     An object that the code also assigns or clears is taken to start afresh, and is omitted.
     """
@@ -48,15 +48,17 @@ def _dotted_name(node: ast.AST) -> str:
 def lasting_updates(
     function: types.FunctionType, tree: ast.AST, outer: Mapping[str, object], is_entry_method: bool
 ) -> Iterator[str]:
-    """Yields the names of the objects that a function adds to, and that outlive its call.
+    """Yields the names of the objects in which a function accumulates data from call to call.
 
-    Such an object belongs to a global or closure variable (`outer`), a default argument or a class.
-    With `is_entry_method`, the function is the mapped method, and its `self` counts too.
+    An example is a global list that it appends to. The script would not see such updates if they
+    happened on a donor.
     """
     accumulated = _accumulated_objects(tree)
     if not accumulated or function.__name__ == "__init_subclass__":
         return
     parameters = inspect.signature(function, follow_wrapped=False).parameters
+    # Classes, globals and closure variables (`outer`) and mutable defaults outlive a call. So does
+    # `self` if the function is the method being mapped.
     lasting = {"cls", *outer, *list(parameters)[:is_entry_method]}
     lasting |= {k for k, one in parameters.items() if has_type(one.default, (list, dict, set))}
     for name in accumulated:

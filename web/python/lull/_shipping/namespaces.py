@@ -37,7 +37,7 @@ _ZONE_KEY = re.compile(r"UTC|[A-Z][a-z]+(/[A-Z][\w+-]{1,30}){1,2}|US/[A-Z][a-z]+
 
 
 class Namespaces:
-    """Creates the steps that rebuild the modules and global variables that a job's code uses.
+    """Writes the instructions by which donors rebuild the modules and globals that a job uses.
 
     The callback `named(name, module, value)` wraps a value so that errors can say where it was
     found.
@@ -85,9 +85,9 @@ class Namespaces:
         return is_own_module(name) and name.partition(".")[0].lower() not in self._wheels
 
     def module(self, module: types.ModuleType) -> Step:
-        """Returns the step that provides a module on a donor.
+        """Returns an instruction for donors to import a library, or to create a user's module.
 
-        The step imports a library, but creates a user's module empty, for `bind` to fill.
+        The user's module starts empty, and its variables are sent separately.
         """
         name = module.__name__
         if id(module) not in self._modules:
@@ -138,7 +138,7 @@ class Namespaces:
         return [once(name) for name in named if name in variables]
 
     def note_new_variables(self) -> None:
-        """Adds to `reached` the variables that are new in the modules that are sent whole."""
+        """Finds newly created globals in modules that code may read freely, as with `getattr`."""
         for reader, names in self.whole_modules.items():
             self.reader = reader
             for scope in (vars(sys.modules[name]) for name in sorted(names & sys.modules.keys())):
@@ -163,7 +163,7 @@ class Namespaces:
     def follow(
         self, usage: Usage, roots: Mapping[str, Any], user: str, is_entry: bool = False
     ) -> list[Any]:
-        """Returns the steps that give donors the modules and module attributes that code uses."""
+        """Returns instructions that give donors the modules and their variables that code uses."""
         steps: list[Any] = []
         for name, optional in usage.imports.items():
             module = self._import_own(name)
@@ -211,7 +211,7 @@ class Namespaces:
         return steps
 
     def offer(self, path: str, file: pathlib.Path) -> list[Any]:
-        """Returns the steps that let donors import one of the user's modules by a computed name.
+        """Returns instructions that let donors load one of the user's modules with `import_module`.
 
         A module that is not imported yet is sent as a file, because it must not run on this
         machine.
@@ -228,9 +228,9 @@ class Namespaces:
         return [parent, *self.follow(usage, {}, name)]
 
     def _resolve(self, value: Any, path: list[str], steps: list[Any]) -> Any:
-        """Follows a path of attributes while they belong to modules, and returns the value reached.
+        """Looks up a dotted name such as `utils.config.SIZE`, for as long as its parts are modules.
 
-        It appends to `steps` whatever donors need to follow the same path.
+        It appends to `steps` the instructions that make the same lookup work on donors.
         """
         for name in path:
             if not has_type(value, types.ModuleType) or name == "__dict__":
@@ -298,7 +298,7 @@ class Namespaces:
 
 
 def _named_submodules(package: str, usage: Usage) -> list[Step]:
-    """Returns steps that import a package's loaded submodules whose names appear in the code.
+    """Returns instructions for donors to import the loaded submodules that the code mentions.
 
     The code may reach them indirectly, as in `getattr(xml, "dom").minidom`.
     """

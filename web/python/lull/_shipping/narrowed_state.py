@@ -1,4 +1,4 @@
-"""Restores a compiled object that a machine with wider indexes has pickled."""
+"""Restores on a 32-bit donor an extension type's instance that a 64-bit machine pickled."""
 
 from __future__ import annotations
 

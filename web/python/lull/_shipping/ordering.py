@@ -1,8 +1,7 @@
 """Orders a job's pickle so that a donor loads code before data.
 
 Loading an instance can run the user's code, such as `__hash__`, whose globals must be in place by
-then. So the outermost function or class collects the remaining steps, and emits those for code
-first.
+then.
 """
 
 from __future__ import annotations
@@ -38,13 +37,15 @@ class LoadOrder:
     def define(self, skeleton: Step, *state: Any) -> tuple[Any, ...]:
         if self._queues is not None:
             return skeleton.then(*state)
+        # The outermost function or class collects the remaining steps, and emits those for code
+        # first.
         self._queues = [[], [], []]
         return skeleton.then(*state, Lazy(self._drain))
 
     def defer(self, value: Any, step: Any) -> Lazy:
-        """Postpones `step`, which stores or completes `value`, until values of its kind are loaded.
+        """Moves `step`, an instruction for donors that involves `value`, later in the job's pickle.
 
-        Code is loaded first, then plain data, and then instances of the user's classes.
+        Donors must load code first, then plain data, and then instances of the user's classes.
         """
 
         def enqueue() -> list[Any]:

@@ -211,10 +211,10 @@ class _Selection:
         )
 
     def _follows_zoneinfo(self, name: str) -> tuple[bool, ...]:
-        """Returns whether a package takes its time zones from `zoneinfo`, locally and on the site.
+        """Returns whether pandas or dateutil uses `zoneinfo`, as a pair: here, and on donors.
 
-        pandas and dateutil both do from version 3. The result is a pair, or is empty unless the
-        site's version replaces a local one.
+        Both do from version 3. The result is empty unless donors get the site's version in place of
+        a local one.
         """
         local, theirs = package_named(name), self.from_site.get(name)
         versions = [local.version, theirs] if local and theirs else []

@@ -101,7 +101,7 @@ class JobPickler(pickle.Pickler):
         self.sources: list[str] = []
         self.file_aliases: dict[str, str] = {}
         self.objects: dict[int, Any] = {}
-        """The objects that items and results can refer to, by number."""
+        """The objects sent with the job, by the number that items and results use for them."""
         self.numbers: dict[int, int] = {}
         self.visited: set[int] = set()
         self.sent_cells: set[int] = set()
@@ -113,9 +113,9 @@ class JobPickler(pickle.Pickler):
         self.entry_method: Any = None
         """The method behind the mapped callable, if any. All items share that method's `self`."""
         self.introspects = False
-        """Whether any of the job's code may find classes or modules without naming them."""
+        """Whether the job's code may find classes or modules by introspection, not by name."""
         self.substitutes: dict[int, Step] = {}
-        """Maps the id of each value that cannot be sent to the step that creates its substitute."""
+        """For each value that cannot be sent, by id, how donors create a replacement for it."""
         self.local_limits: LocalLimits | None = None
         self._entry: Any = None
         self.trial = TrialPickler(self._is_separate)
@@ -124,7 +124,7 @@ class JobPickler(pickle.Pickler):
         self._code: dict[int, _Code] = {}
         self._filled: set[int] = set()
         self._called: set[int] = set()
-        """The ids of the functions that the job is certain to call, besides its entry."""
+        """The ids of the functions that are certain to be called by the job's main function."""
         self._undefined: list[Any] = []
         self._unscanned: list[Any] = []
         self._computed_imports, self._unsearched = ComputedImports(), list[Any]()
@@ -133,7 +133,7 @@ class JobPickler(pickle.Pickler):
 
     @property
     def reads_arguments(self) -> bool:
-        """Whether a string in a call's arguments may name a variable or module to be sent."""
+        """Whether code may use a string argument as a name, as with `eval` or `import_module`."""
         return bool(self.namespaces.dynamic or self._computed_imports.patterns)
 
     def number(self, value: Any) -> int:
@@ -163,9 +163,10 @@ class JobPickler(pickle.Pickler):
         return [text for at, text in enumerate(self.sources) if at not in of_functions]
 
     def entry_variable(self, function: Any) -> Any:
-        """Marks `function` as the job's entry point, and returns an object that pickles as it.
+        """Marks `function` as the one that the job calls, and returns an object that pickles as it.
 
-        The entry point is checked more strictly than other code, because it is certain to run.
+        Since it is certain to run, failing to send it is an error rather than cause for a
+        placeholder.
         """
         self._entry = function
         name, module, _ = _own_variable(function)
@@ -195,7 +196,7 @@ class JobPickler(pickle.Pickler):
             warn("\n".join(hazards))
 
     def persistent_id(self, value: Any) -> object:
-        """Returns a persistent id for a NaN, and with `is_stable` for a set, or else None.
+        """Gives special pickles to NaNs, to keep their identity, and to sets, to fix their order.
 
         This is the only hook that pickle calls for floats and sets.
         """
@@ -230,7 +231,11 @@ class JobPickler(pickle.Pickler):
         return self.reduce_captured(value)
 
     def reduce_captured(self, value: Any) -> Any:
-        """Reduces a value like `reduce_data`, but raises now if pickling or loading would fail."""
+        """Returns the reduce tuple for data in one of the script's variables, after testing it.
+
+        It raises now if pickling or loading would fail, while a placeholder can still be sent
+        instead.
+        """
         if self.local_limits:
             self.local_limits.check(value, self.output.tell())
         self.trial.check(value)
@@ -335,10 +340,8 @@ class JobPickler(pickle.Pickler):
         return self.namespaces.is_own(module) or not (is_builtin or is_importable(definition))
 
     def _require(self, module: str, value: Any) -> None:
-        """Records that the job needs the library `module` for `value`, and whether that is certain.
-
-        A function or class in a variable may never be called, but data needs its library to load.
-        """
+        """Records that the job needs the library `module`, because it sends `value` to donors."""
+        # A function or class in a variable may never be called, but data needs its library to load.
         is_code = isinstance(value, type) or inspect.isroutine(value)
         is_certain = value is self._entry or not (is_code and self.order.trail)
         self.requirements.add_library(import_name(module), is_certain=is_certain)
@@ -441,7 +444,7 @@ class JobPickler(pickle.Pickler):
         return steps
 
     def _note_call(self, code: _Code, roots: dict[str, Any]) -> None:
-        """Records which imports and calls are certain to happen, given that `code` will run."""
+        """Records the imports and calls that are certain to happen when a given function runs."""
         libraries = (name for name in leading_imports(code.tree) if self._is_library(name))
         self.requirements.imported.update(libraries)
         if not code.usage.has_branches:
@@ -468,9 +471,9 @@ class JobPickler(pickle.Pickler):
         return [step for file in files for step in self.namespaces.offer(*file)]
 
     def _dynamic_globals(self, items: list[Any]) -> list[Any]:
-        """Returns steps that send the globals that a string in the job could name.
+        """Returns instructions that give donors the globals that `eval` or `globals()` may look up.
 
-        Code may look such variables up with `eval` or `globals()`.
+        A global is sent if a string in the job could name it.
         """
         if not self.namespaces.dynamic:
             return []
@@ -528,11 +531,9 @@ class JobPickler(pickle.Pickler):
         ]
 
     def _substitute(self, value: Any, error: Exception) -> Step:
-        """Returns the step that replaces a value that cannot be pickled.
+        """Returns an instruction for donors to create a replacement for an unpicklable value.
 
-        Donors recreate the value by running its module if they can, and otherwise get a
-        placeholder. If only a placeholder is possible and the value is certain to be used, this
-        raises `error`.
+        They recreate the value by running its module if they can, and otherwise get a placeholder.
         """
         trail = self.order.trail
         is_certain_to_be_used = not trail or value is self._entry
@@ -560,6 +561,7 @@ class JobPickler(pickle.Pickler):
             if isinstance(value, type):
                 self.number(value)
         elif is_certain_to_be_used:
+            # A placeholder would only postpone the failure.
             raise error
         self.requirements.add_revision(10)
         self.substitutes[id(value)] = step
@@ -585,7 +587,7 @@ class JobPickler(pickle.Pickler):
         return None
 
     def _named(self, name: str, module: str | None, value: Any) -> Any:
-        """Wraps a variable's value so that the variable is on `order.trail` while it is pickled."""
+        """Wraps a variable's value so that an error in pickling it can name the variable."""
         if value is None:
             return None
         self._unscanned.append(value)

@@ -110,9 +110,10 @@ def published_wheel(
 
 
 def _is_installed_at(root: pathlib.Path, files: Mapping[str, bytes], required: list[str]) -> bool:
-    """Whether `files` includes all the `required` names, and matches the files under `root`.
+    """Whether a downloaded wheel's `files` equal those installed under `root`.
 
-    Line endings are ignored, because they may differ in builds for Windows.
+    The wheel must also have every file in `required`. Line endings are ignored, because they may
+    differ in builds for Windows.
     """
     return files.keys() >= set(required) and all(
         (root / name).is_file() and (root / name).read_bytes().splitlines() == data.splitlines()

@@ -24,10 +24,10 @@ from lull._shipping.captures import Capture, SentVariables
 from lull._shipping.fingerprint import Fingerprint
 
 DERIVED_REPETITION_MIN = 2**52
-"""The boundary between two kinds of number with which a call reseeds a list of random generators.
+"""Separates the counts from the hashes among the numbers that reseed a call's generators.
 
-A smaller number counts the equal calls that came before. A number from here up is a hash, used when
-another function or an earlier map may have drawn from the same generators.
+A call that picks a random generator from a list reseeds it, so as not to repeat earlier draws. It
+uses a count of equal calls, or a hash if another function or map may have drawn from the list.
 """
 
 
@@ -36,19 +36,18 @@ class _History:
 
     def __init__(self, *_identity: object) -> None:
         self.turns = 0
-        """How many maps or single calls have used this list of random generators.
+        """How many maps have used this list of random generators, so each gets different draws.
 
-        The count stays 0 until one map has made as many calls as the list has generators.
+        Counting starts once a map has made enough calls to have used every generator.
         """
         self._functions: dict[str, list[str]] = {}
         self._places: dict[str, tuple[int, int]] = {}
 
     def place(self, call: str, function: str, item: str, turn: int) -> tuple[int, int]:
-        """Records a call that can use a list of random generators, and returns two seed inputs.
+        """Records a call, and returns two numbers that keep its random draws distinct from others'.
 
-        The first is how many other functions were called with the first argument `item` before this
-        function was. The second is the number of the map (`turn`) in which this call, or an equal
-        one, was first made.
+        After `f(3)`, the first number is 1 for `g(3)`, since both may draw from `generators[3]`.
+        The second tells in which map (`turn`) this call, or an equal one, was first made.
         """
         if len(self._places) >= CALLS_COUNTED_MAX:
             self._functions, self._places = {}, {}
@@ -76,10 +75,10 @@ class Repetitions:
     def take(
         self, chunk: Invocation, capture: Capture, sent: SentVariables, undo: Undo | None
     ) -> list[int]:
-        """Returns a number for each call in `chunk`, to reseed random generators in lists with.
+        """Returns a number for each call, with which donors reseed lists of random generators.
 
-        The number 0 leaves the generators unchanged. Returns [] if the calls use no list or
-        dictionary of generators.
+        This keeps two calls from drawing the same random numbers. 0 means no reseeding, and the
+        result is [] if the calls use no list or dictionary of generators.
         """
         values = [variable.seen for variable in capture.variables]
         if not (groups := [value.generators for value in values if len(value.generators) > 1]):
@@ -115,10 +114,10 @@ class Repetitions:
                 yield history, len(value.generators)
 
     def _turn(self, history: _History, size: int) -> int:
-        """Counts a call that can use a list of `size` random generators, and numbers its map.
+        """Returns a number that gives this map other random draws than earlier maps got.
 
-        Returns 0 until an earlier map has made `size` calls, and so may have used every generator.
-        Later maps get 1, 2 and so on.
+        It is 0 until an earlier map has made `size` calls, and so may have used every generator in
+        a list of that size. Later maps get 1, 2 and so on.
         """
         if history not in self._turns:
             self._turns[history] = history.turns

@@ -42,11 +42,10 @@ class Requirements:
     def add_library(
         self, module: str, optional: bool = False, is_certain: bool = True, is_lazy: bool = False
     ) -> None:
-        """Records that the job uses a library's module.
+        """Records that the job uses a library's module, so that donors load its package.
 
-        Unless `is_certain`, the job may never use the library, so a placeholder can replace it.
-        `is_lazy` says that a function imports the module when called, so loading the job does not
-        need it.
+        `is_certain` is false if the code that uses it may never run. `is_lazy` says that the import
+        is inside a function, so that the job can load without it.
         """
         top = module.partition(".")[0]
         if not (optional or is_lazy):

@@ -7,12 +7,15 @@ from typing import Any, Callable
 
 
 def _lull_step(name: str, *arguments: Any) -> Any:
-    """Marks a call of a loader's method in a pickle. The loader substitutes its own dispatcher."""
+    """A name in pickles that donors replace with a call of the `Loader` method `name`."""
     raise RuntimeError("Only a donor can load this pickle.")
 
 
 class Step:
-    """An instruction that unpickles as the result of calling the loader's method `name`."""
+    """An instruction for donors, in a job's pickle: unpickling it calls `Loader`'s method `name`.
+
+    For example, `Step("library", "numpy")` unpickles as the imported module.
+    """
 
     def __init__(self, name: str, *arguments: Any) -> None:
         self.call = (name, *arguments)
@@ -21,9 +24,10 @@ class Step:
         return _lull_step, self.call
 
     def then(self, *steps: Any) -> tuple[Any, ...]:
-        """Returns a reduce tuple that creates an object with this step, and then runs `steps`.
+        """Returns a reduce tuple by which donors create an object, and then complete it.
 
-        The object exists by then, so `steps` may refer back to it.
+        `self` is the instruction that creates the object, so the later `steps` may refer back to
+        it.
         """
         if not steps:
             return self.__reduce__()
@@ -32,7 +36,7 @@ class Step:
 
 
 class Lazy:
-    """A list of steps that is computed only when the pickler reaches this object."""
+    """Calls a function when the pickler reaches this object, and pickles the list it returns."""
 
     def __init__(self, compute: Callable[[], list[Any] | None]) -> None:
         self._compute = compute

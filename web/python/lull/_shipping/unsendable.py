@@ -99,8 +99,7 @@ class TrialPickler(pickle.Pickler):
     """Pickles a library's object without keeping the bytes, to find out whether it can be sent.
 
     Such an object is sent whole or not at all: a database connection without its socket is useless,
-    and may hold a password. Containers, code and objects for which `is_separate` is true are not
-    tested, because their unsendable parts can be replaced one by one with placeholders.
+    and may hold a password.
     """
 
     def __init__(self, is_separate: Callable[[object], bool]) -> None:
@@ -108,6 +107,8 @@ class TrialPickler(pickle.Pickler):
         self._is_separate = is_separate
 
     def check(self, value: object) -> None:
+        # Containers, code and objects for which `is_separate` is true are not tested, because their
+        # unsendable parts can be replaced one by one with placeholders.
         if type(value).__module__ in _CONTAINER_MODULES or has_type(value, (dict, list, tuple)):
             return
         try:

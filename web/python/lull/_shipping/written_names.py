@@ -1,7 +1,6 @@
 """Finds the variables, attributes and entries that code may write to, as when it fills a cache.
 
-The analysis ignores the order of statements, and follows aliases by name. Within a function `f`, it
-calls a local variable `x` "f:x", the first argument "f:0", and the result "f:return".
+The analysis ignores the order of statements, and follows aliases such as `a = b` by name.
 """
 
 from __future__ import annotations
@@ -46,6 +45,8 @@ class _AliasFinder:
     """Finds the writes in one function, and the names that may refer to the same object."""
 
     def __init__(self, code: types.CodeType) -> None:
+        # Within a function `f`, a local variable `x` is called "f:x", the first argument "f:0", and
+        # the result "f:return".
         self._code, self._scope = code, f"{code.co_name}:"
 
     def flows(self, source: str) -> Iterator[tuple[str, list[str]]]:
