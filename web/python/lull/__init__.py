@@ -195,7 +195,7 @@ def storage() -> dict[str, Any]:
 
 
 def host(code: str | os.PathLike[str], **options: Any) -> App:
-    """Starts an app in the tabs of donors.
+    """Starts an app: a long-running service in the tabs of donors, which clients can call.
 
     `code` is JavaScript that exports onCall(call, state), as text or a path; with `programs`, it is
     a command line. `shared` and `programs` are as for `run`. Other options are those of the SDK.

@@ -31,14 +31,13 @@ class Verdict(NamedTuple):
 def compare_call(
     donated_value: object, effects: Effects, value: object, watch: Watch, outputs: Sequence[str]
 ) -> Verdict:
-    """Compares a call's result and output files on a donor with those of a local run.
+    """Checks a donor's run of a call against a local run that has just ended.
 
-    If there are neither, the printed text is compared instead. `effects` holds what the donor wrote
-    and printed. `value` is the result of the local run, which must have just ended, and `watch` has
-    recorded what the local run wrote and printed.
+    It compares their results and output files or, if there are neither, their printed text.
     """
     try:
         result = Comparison(donated_value, value, tolerance=ORDERED)
+        # `effects` holds what the donor wrote and printed, and `watch` what the local run did.
         donated_files = _donated_files(effects, outputs)
         difference = result.difference or _files_difference(donated_files, watch.written)
         has_files = any(data for data, _ in donated_files.values())

@@ -42,14 +42,15 @@ _WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 
 
 class Isolation:
-    """Makes this process discard writes to files and refuse other side effects, permanently.
+    """Makes this process discard file writes and refuse other side effects, permanently.
 
-    `began_at` is when the original calls were made, on the same clock as files' modification times.
+    A donor's call can then be repeated here, as a check, without doing anything twice.
     """
 
     def __init__(self, began_at: float) -> None:
         self.doubt: str | None = None
         """The reason why the code may have behaved differently here than on a donor, or None."""
+        # This is when the original calls were made, on the clock of files' modification times.
         self._began_at = began_at
         self._discarded: set[str] = set()
         self._stat, self._open = os.stat, io.open
@@ -94,16 +95,14 @@ class Isolation:
             return None
 
     def _observe(self, path: Any) -> None:
-        """Sets `doubt` if the call uses a file whose content may differ from what a donor saw.
-
-        A donor sees the files as they were when the call was made, plus the call's own writes,
-        which are discarded here.
-        """
+        """Marks the check of a donor's result as unreliable if this file may differ there."""
         if isinstance(path, int):
             return
         # Libraries read these folders to count the cores and to find their BLAS.
         if (name := os.path.abspath(os.fsdecode(path))).startswith(("/proc/", "/sys/")):
             return
+        # A donor sees the files as they were when the call was made, plus the call's own writes,
+        # which are discarded here.
         with contextlib.suppress(OSError):
             if name in self._discarded or self._stat(path).st_mtime > self._began_at:
                 self.doubt = "it uses a file that was written after the call was made"

@@ -47,9 +47,9 @@ _MEMORY_BYTES_MAX = 8 * 2**30
 class CheckRequest(NamedTuple):
     contents: JobContents
     items: list[tuple[int, Any]]
-    """The items to recompute, as pairs of a number and the item in the gateway's `encoded` form.
+    """The inputs to run again locally, as (number, input) pairs, serialized as for donors.
 
-    If `are_calls` is set, each item is the bytes of a pool's call, including its `CallContext`.
+    If `are_calls` is set, each input is a pool's whole call, including its `CallContext`.
     """
     are_calls: bool = False
     initializer: int | None = None
@@ -60,7 +60,7 @@ class CheckRequest(NamedTuple):
 class LocalOutcome(NamedTuple):
     label: str
     snapshots: list[Any]
-    """The snapshots of the call's result from two separate runs."""
+    """Simplified copies of the call's result from two local runs, to compare with a donor's."""
     error: str | None = None
 
 
@@ -153,25 +153,21 @@ class _LocalJob:
 
 
 def _attempt(function: Any, args: Any, kwargs: Any) -> tuple[Any, str | None]:
-    """Makes a call, and returns a snapshot of its result and the text of any `ArithmeticError`.
-
-    Other exceptions propagate, because they may be caused by this machine's setup.
-    """
+    """Runs a call locally, and returns its result, simplified, and any arithmetic error."""
     try:
         if inspect.iscoroutine(value := function(*args, **kwargs)):
             import asyncio
 
             value = asyncio.run(value)
+    # Other exceptions propagate, because they may be caused by this machine's setup.
     except ArithmeticError as error:
         return Omitted("it fails in one of two runs"), f"{error!r:.200}"
     return snapshot(value), None
 
 
 def _local_outcomes(request: CheckRequest, called_at: float) -> Iterator[LocalOutcome | str]:
-    """Runs each item twice, and yields its outcome or the reason why it cannot be compared.
-
-    A reason that also rules out all later items is yielded forever.
-    """
+    """Yields each item's results from two local runs, or why a donor's result cannot be checked."""
+    # A reason that also rules out all later items is yielded forever.
     contents = request.contents
     if "ctypes" in contents.modules:
         yield from itertools.repeat("it uses ctypes, whose effects cannot be withheld")

@@ -76,9 +76,9 @@ class Repeatability:
         return value
 
     def _watch_twisters(self, mtrand: Any) -> None:
-        """Records each Mersenne Twister that NumPy creates, so that unused entropy can be ignored.
+        """Tracks NumPy's new generators, so that `RandomState(0)` is not taken to be unseeded.
 
-        `RandomState(0)`, which scikit-learn uses, draws entropy and then discards it.
+        That call, which scikit-learn makes, reads the system's entropy and then discards it.
         """
         twister, created = getattr(mtrand, "_MT19937", object), self._twisters
 
@@ -93,14 +93,11 @@ class Repeatability:
         mtrand._MT19937 = Watching("MT19937", (), {})
 
     def _watch_hashes(self) -> None:
-        """Patches `hash` to set `doubt` when the user's code hashes anything other than numbers.
-
-        A string's hash differs in every process. A number's hash differs only on donors, which is a
-        real mismatch that the check should report.
-        """
+        """Patches `hash` to detect user code whose results vary by process, as with `hash("a")`."""
         original = hash
 
         def watched(value: Any, /) -> int:
+            # A number's hash differs only on donors, which is a real mismatch to report.
             if self._is_own(sys._getframe(1).f_code) and not _has_only_numbers(value):
                 self.doubt = "it uses a hash() that differs in every process"
             return original(value)
@@ -108,10 +105,8 @@ class Repeatability:
         vars(builtins)["hash"] = watched
 
     def _is_own(self, code: Any) -> bool:
-        """Whether a code object belongs to the user's code and is not a `__hash__` method.
-
-        Those methods are exempt because they affect only the order of sets.
-        """
+        """Whether a code object is the user's, and so is watched for causes of varying results."""
+        # `__hash__` methods are exempt because they affect only the order of sets.
         return getattr(code, "co_filename", None) in self._own_files and code.co_name != "__hash__"
 
     def _asks_the_machine(self, entry: Any) -> bool:
@@ -149,13 +144,11 @@ def _entropy_draws(entry: Any) -> int:
 
 
 def _reveal_entropy() -> None:
-    """Patches `random.Random.seed` to draw its entropy through `os.urandom`.
-
-    Otherwise `Random()` draws entropy in compiled code, where the profiler cannot see it.
-    """
+    """Makes an unseeded `random.Random()` call `os.urandom`, so that Lull can detect it."""
     seed = random.Random.seed
 
     def seed_visibly(self: random.Random, a: Any = None, version: int = 2) -> None:
+        # Given None, `seed` would draw entropy in compiled code, which the profiler cannot see.
         seed(self, os.urandom(16) if a is None else a, version)
 
     random.Random.seed = seed_visibly  # type: ignore[method-assign]

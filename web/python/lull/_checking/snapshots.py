@@ -152,7 +152,7 @@ def is_numeric_array(value: Any) -> bool:
 
 
 def snapshot_label(copy: Any) -> str:
-    """Returns a snapshot as text, with floats rounded so that rounding errors do not change it."""
+    """Formats a simplified result as text, with rounded floats so that near-equal results match."""
     if type(copy) is list or is_numeric_array(copy):
         return f"({', '.join([snapshot_label(part) for part in plain_form(copy)])})"
     if type(copy) is dict:

@@ -28,7 +28,7 @@ class Activity:
         self.display.logs_caveat = "; a pool keeps it only with expiresAt="
 
     def _status(self) -> Any:
-        """Returns the status of the oldest job, with progress figures that cover all calls."""
+        """Returns the status for a pool's progress bar: its oldest job's, with pool totals."""
         jobs = self.jobs
         status: Any = jobs[0].status() if jobs else {"state": "queued", "reason": ""}
         if activity_kind(status) == "awaiting-input":

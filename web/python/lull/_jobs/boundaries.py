@@ -48,12 +48,13 @@ def boundaries_in(item: bytes, bytes_min: int) -> list[int]:
 
 
 def _pickle_blocks(item: bytes, start: int, end: int) -> list[int]:
-    """Returns the start and end offsets of the frames and large strings in an embedded pickle.
+    """Returns the offsets at which to cut a pickle, so that data which calls share is sent once.
 
-    This makes the array in `partial(fit, data, alpha=0.1)` a separate piece, for example.
+    For example, the array in `partial(fit, data, alpha=0.1)` is cut from the rest.
     """
     offsets, at = [], start + 2
     if _PICKLE_START.match(item, start):
+        # The cuts are at both ends of the pickle's frames and large strings.
         while block := _PICKLE_BLOCK.match(item, at, end):
             at = block.end() + int.from_bytes(block[1] or block[2], "little")
             offsets += [block.end(), at] if at <= end else []

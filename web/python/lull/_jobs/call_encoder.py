@@ -52,10 +52,10 @@ class CallEncoder:
         self.splitter = ItemSplitter(lambda: options.is_local or gateway.has("itemPieces"))
 
     def inherit(self) -> Inheritance | None:
-        """Returns the record of the globals that a standard pool's forked workers would inherit.
+        """Records the script's globals on first use, which must be when a standard pool would fork.
 
-        Returns None for interfaces that do not imitate forked workers, such as joblib's backend.
-        The record is created on first use, so call this method when a standard pool would fork.
+        Returns that record, or None for interfaces that do not imitate forked workers, like
+        joblib's.
         """
         if self._inheritance is None and self.options.front_end.inherits_globals:
             # With local processes, time spent on warnings delays calls that could already run.

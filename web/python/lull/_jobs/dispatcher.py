@@ -376,9 +376,6 @@ class Dispatcher(CallEncoder):
 
 
 def _weight(call: Call) -> int:
-    """Returns the number of bytes that a queued call adds to a batch.
-
-    Large values that several calls share are sent only once, so they are not counted. The exception
-    is a call so large that the job may refuse it, which is counted in full.
-    """
+    """Returns the bytes that a call adds to a batch, without data that other calls share."""
+    # A call so large that the job may refuse it is counted in full.
     return call.item.size if call.item.size > BATCH_BYTES_MAX else call.item.weight

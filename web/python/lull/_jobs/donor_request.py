@@ -25,9 +25,9 @@ class DonorRequest(Request):
         self._dispatcher = dispatcher
 
     def declare(self, function: Callable[..., Any], is_only: bool = False) -> None:
-        """Records a function's code and the current values of its variables, for later calls.
+        """Captures a function's code and variables now, although its calls will be submitted later.
 
-        With `is_only`, the caller promises that all calls of this request are to this function.
+        `is_only` promises that this map calls no other function.
         """
         with contextlib.suppress(LullError), self._dispatcher.encoding:
             bundle, _, capture = self._dispatcher.encode(Invocation(function, (), {}), self._moment)
@@ -42,10 +42,10 @@ class DonorRequest(Request):
             yield
 
     def submit(self, invocation: Invocation, position: int = 0) -> CallFuture:
-        """Encodes a call, queues it for donors, and returns its future.
+        """Serializes a call, queues it for donors, and returns its future.
 
-        `position` gives equal calls distinct, reproducible seeds where their order may vary, as in
-        a Dask graph.
+        `position`, such as a task's place in a Dask graph, gives equal calls different random seeds
+        that do not depend on the order of submission.
         """
         if self.calls.is_interrupted:
             raise LullError("The calls were cancelled by an interrupt.", "job-ended")

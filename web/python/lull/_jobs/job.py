@@ -219,11 +219,8 @@ class Job:
             self.stream.compare(index, compare)
 
     def link_to_earlier_run(self) -> None:
-        """Tells the gateway which earlier job this one resumes, so that its page can link to it.
-
-        No count of reused results is sent, because this job also contains the items that were
-        saved.
-        """
+        """Makes this job's web page link to the earlier job that `resume=` continues."""
+        # No count of reused results is sent, because this job also contains the saved items.
         _, earlier = self._receiver.reused.take(self.id)
         if earlier and self._gateway.has("withdrawals"):
             body = json.dumps({"ranges": [], "resumedFrom": earlier}).encode()

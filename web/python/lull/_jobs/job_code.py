@@ -1,7 +1,4 @@
-"""Decides whether an open job can run calls with new code, and which code must be sent along.
-
-An open job is one that calls are appended to. An increment is code that is added to it later.
-"""
+"""Decides whether a pool's running job can take calls that need new code, and what to send."""
 
 from __future__ import annotations
 
@@ -35,10 +32,10 @@ class JobKey(NamedTuple):
     spec: dict[str, Any]
     code: CodeSnapshot
     context: object
-    """Further values that a job and a batch of calls must agree on.
+    """Further values that must be equal for a pool to reuse a running job for new calls.
 
-    They are the lines that Lull puts before the user's code, the `name` option and, in strict mode,
-    the versions of the shared files.
+    They are the lines that Lull puts before the user's code, the `name` option and, with
+    `strict=True`, the versions of the `shared=` files.
     """
 
     def setup(self) -> object:
@@ -54,7 +51,7 @@ class JobKey(NamedTuple):
 
 
 class BundleCode(NamedTuple):
-    """An immutable record of a `CallBundle`'s code and requirements at one moment."""
+    """An immutable copy of the code and requirements collected so far for a pool's calls."""
 
     name: str
     text: str
@@ -67,7 +64,7 @@ class BundleCode(NamedTuple):
 
 
 def job_key(session: Session, prelude: str, code: BundleCode, owner: object) -> JobKey:
-    """Returns the `JobKey` for calls that run `code` with the settings of `session`.
+    """Describes the code and settings that a job needs in order to run a pool's next calls.
 
     This may download packages, so do not call it while holding a lock that calls need.
     """
@@ -97,7 +94,7 @@ class JobCode:
         return self._increments_for(key, calls, is_idle) is not None
 
     def adopt(self, key: JobKey, calls: int, is_idle: bool) -> list[ItemPart] | None:
-        """Switches the job to the code of `key`, and returns the code updates that each call needs.
+        """Updates a running job's code for new calls, and returns the code to send with each.
 
         Returns None, and changes nothing, if the calls need another job.
         """
@@ -165,9 +162,10 @@ def _normalized(package: str) -> str:
 
 
 def _increment(code: CodeSnapshot, earlier: CodeSnapshot | None) -> list[ItemPart]:
-    """Packs the code added since `earlier` as a list of one piece, or [] if nothing is new."""
+    """Serializes the code that a running job lacks, as a list of one element, or [] if none."""
     if code == earlier:
         return []
+    # An increment is the code that has been added since `earlier`.
     increment = Increment(
         code.declaration,
         code.sources[len(earlier.sources) if earlier else 0 :],

@@ -41,12 +41,12 @@ _KEPT_ITEM_BYTES_MAX = 16 * 1024
 class OpenJob:
     """A job that accepts further calls while it runs, and delivers each result as it arrives.
 
-    If `is_optional` is set, this machine may compute the same calls, and `conclude` must be told
-    for each call whether the donor's result was used.
+    `is_optional` means that this machine may compute the same calls, as with `local=True`.
     """
 
     def __init__(self, key: JobKey, calls: Sequence[JobCall], is_optional: bool = False) -> None:
         self.key, self._is_optional = key, is_optional
+        # In an optional job, `conclude` must be told for each call whether its result was used.
         self._undecided: dict[JobCall, int] = {}
         self._withdrawn: set[int] = set()
         self._computed_locally = self._reused = 0
@@ -116,9 +116,10 @@ class OpenJob:
         return bool(self._undecided)
 
     def conclude(self, is_used: Mapping[JobCall, bool], computed_locally: int) -> None:
-        """Records which calls' results were used, and withdraws the other given calls from donors.
+        """Tells donors to drop calls that a `local=True` pool no longer needs from them.
 
-        `computed_locally` is how many items this machine has computed since the previous report.
+        `is_used` says for each call whether the donor's result was used. `computed_locally` is how
+        many items this machine has computed since the previous report.
         """
         for call in is_used.keys() & self._undecided.keys():
             if not is_used[call]:
@@ -251,10 +252,8 @@ class OpenJob:
         self._release()
 
     def _try_to_release(self) -> None:
-        """Tells the gateway which calls have returned, and ignores a failure to do so.
-
-        No retry is needed, because each such request repeats the earlier ones.
-        """
+        """Lets donors delete the inputs of finished calls, and ignores a failure to tell them."""
+        # No retry is needed, because each such request repeats the earlier ones.
         with contextlib.suppress(LullError):
             self._release()
 

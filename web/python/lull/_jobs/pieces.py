@@ -1,8 +1,8 @@
-"""Sends each large piece of data only once per job.
+"""Sends large data that many calls share, such as an array argument, only once per job.
 
-The first item that needs a piece is its carrier. Later items refer to the piece by its hash and its
-carrier's index. A donor's kernel joins the pieces (web/kernel/lib/jobs/item-pieces.ts) before
-Python decodes the item, so each call still gets its own copy.
+The first call that needs such a piece of data contains it, and is called its carrier. Later calls
+name the piece's hash and its carrier. Donors put the data back before Python decodes a call
+(web/kernel/lib/jobs/item-pieces.ts), so each call still gets its own copy.
 """
 
 from __future__ import annotations
@@ -36,9 +36,9 @@ ItemPart = Union[bytes, Piece]
 
 
 class SplitItem:
-    """An encoded call, split into plain bytes and large pieces that other calls can share.
+    """A serialized call, split so that large data which other calls share can be sent only once.
 
-    `weight` is its size in bytes, without the pieces that were already counted for another call.
+    `weight` is its size in bytes, without the data that an earlier call already brings.
     """
 
     def __init__(
@@ -108,7 +108,7 @@ class Carriers:
         """Maps each unfinished call's index to the indices of the items whose data it needs."""
 
     def encode(self, index: int, parts: Sequence[ItemPart]) -> bytes:
-        """Encodes the item with this index, with references in place of pieces already sent."""
+        """Returns the bytes to send for a call, with references to large data sent before."""
         if all(isinstance(part, bytes) for part in parts):
             return joined_parts(parts)
         with self._lock:
@@ -120,7 +120,7 @@ class Carriers:
             return item
 
     def trim(self) -> None:
-        """Forgets the least recently used items that hold shared data, to limit what is kept."""
+        """Stops referring to the least recently used data on donors, so they can delete it."""
         with self._lock:
             recent = self._recent
             size = sum(recent.values())
@@ -130,7 +130,7 @@ class Carriers:
             self._by_digest = {key: at for key, at in self._by_digest.items() if at in recent}
 
     def forget(self) -> None:
-        """Forgets which pieces have been sent, so that later calls send them again."""
+        """Forgets which large values donors already have, so that later calls send them again."""
         with self._lock:
             self._by_digest, self._recent = {}, {}
 

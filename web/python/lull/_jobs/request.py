@@ -46,10 +46,10 @@ _SHARED_BYTES_MIN = 256
 
 
 class Request:
-    """The calls that a script makes in one step: a map, a Dask graph, or a single call.
+    """The calls that a script asks for at once: a map, a Dask graph, or a single call.
 
-    The calls see the script's variables and seeds as they were when the request was created.
-    `inputs` are the iterables of a map, and are empty otherwise.
+    The calls see the script's variables and random seeds as they were at that moment. `inputs` are
+    the iterables of a map, and are empty otherwise.
     """
 
     def __init__(self, encoder: CallEncoder, *inputs: Iterable[object]) -> None:

@@ -1,4 +1,4 @@
-"""Reads the options that say how a job treats the user's files. Each controls one behaviour."""
+"""Reads the options that say how a job treats the user's files, such as `outputs=`."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ class FrontEnd(NamedTuple):
     exceptions, and show a progress bar only on request.
     """
     implies_outputs: bool = False
-    """Whether calls' files are handled as with the `outputs=` option, even if it is omitted."""
+    """Whether `strict=` and `mirror=` are on by default, as they otherwise are with `outputs=`."""
     inherits_globals: bool = False
     """Whether calls see the globals as they were at the first call, as forked workers do."""
     shares_jobs: bool = False
@@ -29,7 +29,7 @@ class FrontEnd(NamedTuple):
     is_daemon: bool = False
     """Whether the script may exit without waiting for the results of its calls."""
     shares_memory_maps: bool = True
-    """Whether a call shares a memory-mapped array with the script, instead of getting a copy."""
+    """Whether the script expects to see a call's writes to a memory-mapped array argument."""
     watches_arguments: bool = False
     """Whether Lull checks if a call modifies its arguments.
 

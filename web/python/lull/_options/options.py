@@ -94,16 +94,14 @@ class Options:
 
     @functools.cached_property
     def donor_view(self) -> str:
-        """A key that is equal for two pools if their options make no difference to donors."""
+        """A key that is equal for two pools if donors would run their calls the same way."""
         files = self.files.shared, self.files.outputs, self.files.mirrors
         wheels = list(self.packages) if isinstance(self.packages, dict) else self.packages
         return ascii([files, self.semantics, self.limits, self.unpickles, wheels])
 
     def for_worker(self) -> Options:
-        """Returns the options with which a local worker process encodes calls for donors.
-
-        The options name no shared or output files, so the worker need not read or list any.
-        """
+        """Returns the options that a local worker process needs to prepare calls for donors."""
+        # They name no shared or output files, so the worker need not read or list any.
         raw = {"local": True, "mirror": self.files.mirrors, "streams": self.has_streams}
         return Options(self.front_end, raw)
 

@@ -18,30 +18,28 @@ generator objects in the script's variables.
 """
 STREAM_KEY_BYTES = 8
 UNNAMED_FOLLOW = "unnamed"
-"""Separates the script's random generators from unseeded ones, in the list sent with a call.
+"""A separator in the list of random generators that a local worker sends to donors with a call.
 
-The generators before it get the call's seed for `CAPTURED`, and those after it get the seed for
-`ENTROPY`. Only local workers send it. If it is present, donors do not reseed unlisted generators.
+Those before it get the call's seed for the script's generators (`CAPTURED`), those after it get the
+seed for unseeded ones (`ENTROPY`), and unlisted ones are not reseeded.
 """
 UNKNOWN_REPETITION = -1
-"""A value for `RowKeys.repetition` that makes a call fail on the donor.
+"""A marker, sent among a call's random seeds, that makes the donor refuse the call.
 
-A local worker sends it when the call uses a list or dictionary of random generators whose correct
-states the donor could not reproduce.
+A local worker sends it as `RowKeys.repetition` if the call uses a list or dictionary of random
+generators whose states the donor could not reproduce.
 """
 ITEM_TASK = "lull:task"
-"""The key of a one-entry dictionary that is sent in place of a `lull.map` item's `task` argument.
+"""Marks the placeholder that is sent for `task` when `lull.map` calls `fn(item, task)`.
 
-The entry's value holds the `index` and `args` from which the real `task` object is built.
+The real object is built from the placeholder, which is `{ITEM_TASK: (index, args)}`.
 """
 
+# The list has an entry for each of `RANDOM_SOURCES`, with the calls' seeds concatenated. An empty
+# entry means that the seeds of `ENTROPY` apply. The number is the `RowKeys.repetition` of all the
+# calls, unless an extra entry at the end of the list gives one for each call.
 PackedKeys = tuple[list[bytes], int]
-"""The random seeds of a chunk of calls in compact form, as a pair of a list and a number.
-
-The list has an entry for each of `RANDOM_SOURCES`, with the calls' seeds concatenated. An empty
-entry means that the seeds of `ENTROPY` apply. The number is the `RowKeys.repetition` of all the
-calls, unless an extra entry at the end of the list gives one for each call.
-"""
+"""The random seeds of a chunk of calls, in the compact form that is sent to donors."""
 
 
 class RowKeys(NamedTuple):
@@ -68,10 +66,8 @@ class RowKeys(NamedTuple):
 
 
 def keyed_rows(packed: PackedKeys) -> int:
-    """Returns how many calls of a chunk have their own random seeds in `packed`.
-
-    Any further calls need no seeds, and continue drawing where the previous call stopped.
-    """
+    """Returns how many calls at the start of a chunk are sent with their own random seeds."""
+    # Any further calls need no seeds, and continue drawing where the previous call stopped.
     return max(len(keys) for keys in packed[0]) // STREAM_KEY_BYTES
 
 
@@ -90,12 +86,10 @@ class CallContext(NamedTuple):
 
     code: bytes
     """The code that this call needs and that was not sent with the job, in encoded form."""
+    # Each entry is a pickled list: the new values, then the addresses of their variables, and then
+    # the cached functions whose caches must be cleared.
     changes: list[bytes]
-    """The script's variables whose values have changed since they were sent with the job.
-
-    Each entry is a pickled list: the new values, then the addresses of their variables, and then
-    the cached functions whose caches must be cleared.
-    """
+    """The script's variables whose values have changed since they were sent with the job."""
     generators: list[str]
     """Digests that identify the random generators in the variables that the call uses.
 
@@ -129,10 +123,9 @@ def has_item_task(args: Sequence[object]) -> bool:
 def with_item_task(
     function: Callable[..., Any], args: Sequence[object], create: Callable[[int, Any], object]
 ) -> Callable[..., Any]:
-    """Wraps the function of a `lull.map` item so that it receives a real `task` object.
+    """Wraps `fn(item, task)` so that it gets a real `task`, not the placeholder that was sent.
 
-    `create` builds that object from the placeholder dictionary in `args`. If `args` has no such
-    placeholder, the function is returned unchanged.
+    `create` builds that object. If `args` has no placeholder, the function is returned unchanged.
     """
     if has_item_task(args):
         return lambda item, task: function(item, create(*task[ITEM_TASK]))

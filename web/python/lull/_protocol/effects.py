@@ -11,7 +11,7 @@ from lull._values.registry import require_type
 PATH_CHARS_MAX = 1024
 RESULT_BYTES_MAX = 256 * 2**20
 SKIPPED = "lull:skipped"
-"""The only key of the placeholder dict that is returned for an item which a resumed job skips."""
+"""Marks the placeholder result, `{SKIPPED: True}`, of an item that `resume=` already has."""
 WITH_EFFECTS = "lull:effects"
 """The only key of a dict that wraps a result with its side effects.
 
@@ -25,7 +25,7 @@ If a job has this file, its items return their effects with their results.
 
 
 class TraceError(RuntimeError):
-    """The error for a call that has a side effect, in a job that does not allow side effects.
+    """Raised on a donor if a call has a side effect, such as changing a global, that would be lost.
 
     Its message is a sentence for the user.
     """
@@ -52,29 +52,21 @@ class Effects(NamedTuple):
     left_behind: Sequence[str] = ()
     removed: Sequence[str] = ()
     outputs: Sequence[str] = ()
-    """The base names of the job's `outputs`, so that another process can check its own list."""
+    """The base names of the job's `outputs=`, so that `lull.job` can check the list it gets."""
+    # This has the form of one link of a `UseChain`.
     uses: Sequence[str] = ()
-    """The output files that the donor has newly used since its last result, for `resume=`.
-
-    They have the form of one link of a `UseChain`.
-    """
+    """The output files that the donor has first used since its previous result, for `resume=`."""
+    # Generators in a list or dict appear as digests. With `resume=`, names from `RANDOM_SOURCES`
+    # appear too. If the call is for a local worker without per-call random streams, the list names
+    # the global generators that the call drew from without seeding them.
     drawn: Sequence[str] = ()
-    """The sources of random numbers that the call drew from.
-
-    Generators in a list or dict appear as digests. With `resume=`, names from `RANDOM_SOURCES`
-    appear too. If the call is for a local worker without per-call random streams, the list names
-    the global generators that the call drew from without seeding them.
-    """
+    """The random generators that the call drew numbers from, by name or by digest."""
+    # This is filled only if the call is for a local worker without per-call random streams.
     seeded: Sequence[tuple[str, bytes]] = ()
-    """The name and the final state of each global random generator that the call seeded.
-
-    It is filled only if the call is for a local worker without per-call random streams.
-    """
+    """The name and final state of each global random generator that the call seeded."""
+    # The positions are in `argument_parts`. Only a job that forbids side effects fills this in.
     changed_arguments: Sequence[int] = ()
-    """The positions, in `argument_parts`, of the arguments that the call has modified.
-
-    It is filled only in a job that does not allow side effects.
-    """
+    """The positions of the arguments that the call modified, a change that stays on the donor."""
 
 
 NO_EFFECTS = Effects()

@@ -17,7 +17,7 @@ _CONTEXT_HEAD = pack([b"", None, None, None])[:2]
 _LIST_HEAD = b"\xdd"
 
 OWN_CODE = pack(None)
-"""A marker that, as the first increment, stands for the code that the job was submitted with."""
+"""Stands for a job's original code, at the start of the list of code that a call needs."""
 
 
 class CodeLoadError(Exception):
@@ -25,36 +25,32 @@ class CodeLoadError(Exception):
 
 
 class Increment(NamedTuple):
-    """The sources and pickles that a pool has added to a job's code since an earlier version.
-
-    Its pickles continue the earlier pickle stream, and share its memo.
-    """
+    """New code and pickled objects that a pool sends to its running job, for later calls."""
 
     declaration: str
     sources: list[str]
+    # These continue the job's earlier pickle stream, and share its memo.
     pickles: bytes
     first_lines: list[int]
 
 
 def context_header(sizes: list[int], other_bytes: int) -> bytes:
-    """Returns the bytes that begin an item whose call has a `CallContext`.
-
-    They must be followed by packed increments of the given `sizes`, then `other_bytes` bytes with
-    the context's other fields, and then the call.
-    """
+    """Returns the header for a call that is sent with extra code, changed variables or seeds."""
 
     def length(number: int) -> bytes:
         return number.to_bytes(_LENGTH_BYTES, "big")
 
     array = _LIST_HEAD + length(len(sizes))
     head = _CONTEXT_HEAD + length(len(array) + sum(sizes)) + array
+    # The header must be followed by packed increments of the given `sizes`, then `other_bytes`
+    # bytes with the other fields of the `CallContext`, and then the call.
     return _WITH_CODE + length(len(head) + sum(sizes) + other_bytes) + head
 
 
 def split_code(item: bytes) -> tuple[bytes, bytes]:
-    """Splits an item into its packed `CallContext` (or list of increments) and its encoded call.
+    """Splits what a donor receives into the extra code, variables and seeds, and the call itself.
 
-    The first part is empty if the item needs only the code that the job was submitted with.
+    The first part, a packed `CallContext` or list of increments, is empty if there are no extras.
     """
     if not item.startswith(_WITH_CODE):
         return b"", item
@@ -64,5 +60,5 @@ def split_code(item: bytes) -> tuple[bytes, bytes]:
 
 
 def increments_in(code: bytes) -> list[Increment | None]:
-    """Unpacks a list of increments, in which None stands for the job's original code."""
+    """Unpacks the additions to a job's code that a call needs, with None for the original."""
     return [fields and Increment(*fields) for fields in unpack(code)] if code else [None]

@@ -14,7 +14,7 @@ _CODE_TYPES = (type, types.FunctionType, types.ModuleType)
 _SHARED_FROM = ("random.", "numpy.random.", "pyodide.", "_pyodide.")
 
 _being_copied: list[object] = []
-"""The objects that `JobArgs.copy` shares rather than copies, kept here while it unpickles."""
+"""The objects, such as functions, that all copies of `args=` share, while one is being made."""
 
 
 def _shared_object(index: int) -> object:
@@ -22,17 +22,14 @@ def _shared_object(index: int) -> object:
 
 
 class _ArgsPickler(pickle.Pickler):
-    """Pickles a job's `args=` value to copy it, but leaves out objects that all copies must share.
-
-    It replaces those with references in `reducer_override`, which unlike `persistent_id` is not
-    called for every number, list and the like.
-    """
+    """Pickles a job's `args=` value to copy it, but keeps functions and the like by reference."""
 
     def __init__(self, file: io.BytesIO, is_kept: Callable[[object], bool]) -> None:
         super().__init__(file, pickle.HIGHEST_PROTOCOL)
         self._is_kept = is_kept
         self.shared: list[object] = []
 
+    # Unlike `persistent_id`, this method is not called for every number, list and the like.
     def reducer_override(self, value: object) -> Any:
         classes = type(value).__mro__
         is_shared = (

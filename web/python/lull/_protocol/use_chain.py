@@ -1,7 +1,7 @@
-"""Records which output files a donor's interpreter has used, as a hash chain through its results.
+"""Tells `resume=` which output files a donor's result may depend on, even through a cache.
 
-A call may rely on a file that an earlier call has read and cached. If the earlier call's result is
-lost, the gap in the chain reveals that.
+A call may rely on a file that an earlier call has read and cached. Each result therefore carries a
+hash of the earlier reports, a chain in which a lost result leaves a visible gap.
 """
 
 from __future__ import annotations
@@ -13,21 +13,15 @@ CHAIN_START = ""
 
 
 def link_digest(link: Sequence[str]) -> str:
-    """Returns the digest of the chain up to and including `link`.
-
-    A link consists of the previous link's digest, followed by the new uses, such as `read:out/a`.
-    """
+    """Returns a hash of a donor's report on the files that it used, and of its earlier reports."""
+    # A link is the previous link's digest, followed by the new uses, such as `read:out/a`.
     if len(link) <= 1:
         return link[0] if link else CHAIN_START
     return hashlib.sha256(ascii(list(link)).encode()).hexdigest()[:32]
 
 
 class UseChain:
-    """Collects an interpreter's uses of output files, and makes a link of them for each result.
-
-    If `is_checked`, several donors must return identical results, so each result starts a new
-    chain.
-    """
+    """Collects the output files that a donor uses, to report with each result for `resume=`."""
 
     def __init__(self, is_checked: bool) -> None:
         self._is_checked = is_checked
@@ -39,8 +33,13 @@ class UseChain:
         self._pending.update(use for use in uses if use not in self._linked)
 
     def take_link(self) -> Sequence[str]:
-        """Returns the link to send with the next result. It is empty until a file is used."""
+        """Returns a hash of the earlier reports and the newly used files, for the next result.
+
+        It is empty until a file is used.
+        """
         link = [self._head, *sorted(self._pending)]
+        # In a checked job, several donors must return identical results, so each result starts a
+        # new chain.
         if not self._is_checked:
             self._head = link_digest(link)
             self._linked |= self._pending

@@ -47,10 +47,9 @@ def _quiet_subclass(name: str, bases: list[Any], namespace: dict[str, Any]) -> A
 
 
 class OutcomeDecoder(ResultDecoder):
-    """Decodes a donor's result for a pool's call into its value, or the exception that it raised.
+    """Decodes a donor's result for a pool's call into its exact value, or the exception it raised.
 
-    It refuses a value that it could only approximate. It adds each path object that it builds to
-    `paths`, so that a file which a donor has named is not sent later.
+    If the value could only be approximated, the call fails.
     """
 
     def __init__(
@@ -60,6 +59,8 @@ class OutcomeDecoder(ResultDecoder):
         trusts_donors: Callable[[], bool] | None,
     ) -> None:
         super().__init__(bundle, trusts_donors)
+        # Each path object in a result is added here, so that a donor cannot get a file sent to it
+        # later by naming that file.
         self._paths = paths
 
     def outcome(self, job: str, line: dict[str, Any], name: str, chunk_size: int | None) -> Outcome:

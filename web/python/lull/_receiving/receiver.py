@@ -124,12 +124,10 @@ class Receiver:
         return outcome._replace(line={**logs, **outcome.line}, effects=effects)
 
     def write(self, call: Expected, outcome: Outcome) -> None:
-        """Writes the output files that came with a call's result.
-
-        If another process may receive the same result, a log on disk ensures that data is appended
-        to a file only once.
-        """
+        """Writes the output files that came with a call's result."""
         subject = f"{call.name}()" if call.name else "The code"
+        # If another process may receive the same result, a log on disk ensures that data is
+        # appended to a file only once.
         if call.saved:
             call.saved.write(outcome.effects, subject)
         elif self.outputs:

@@ -1,10 +1,9 @@
-"""Implements `resume=` for one call: reuses its saved result, or saves the result of a new run.
+"""Implements `resume=` for one call: reuses its saved result, or saves the result of a new run."""
 
-A call in a local process writes the user's files directly, so each write is checked and logged
-before it happens, and is undone if the call never finishes. Without `local=True`, files arrive with
-a donor's result. The result is saved before they are written, so that the next run can finish
-writing them if this one is killed.
-"""
+# A call in a local process writes the user's files directly, so each write is checked and logged
+# before it happens, and is undone if the call never finishes. Without `local=True`, files arrive
+# with a donor's result. The result is saved before they are written, so that the next run can
+# finish writing them if this one is killed.
 
 from __future__ import annotations
 
@@ -63,9 +62,9 @@ class SavedCall:
         self._trace, self._inputs = entry.trace, entry.inputs
         self._author = self._refusal = ""
         self._changes: dict[str, str] | None = None
-        """Maps each file that the saved call changed to the id of that change in the write log.
+        """The files that this call changed in an earlier run, with the id of each logged change.
 
-        It is None unless the saved result of a call with `local=True` has been loaded.
+        It is None until `resume=` has loaded the call's result in a pool with `local=True`.
         """
         self.printed: list[tuple[str, bytes]] = []
         """What the call printed, as pairs of "stdout" or "stderr" and the bytes written there."""
@@ -140,7 +139,7 @@ class SavedCall:
                 raise
 
     def receive(self, outcome: Outcome, line: dict[str, Any], is_valid: bool) -> None:
-        """Records which files and random generators a donor's call used, and saves a valid result.
+        """Saves a donor's valid result for `resume=`, with the files and random generators it used.
 
         Call this for failed calls too, since one may have cached a file's contents for later calls.
         """
@@ -197,9 +196,9 @@ class SavedCall:
             self._inputs.begin_in(process)
 
     def permit(self, use: tuple[str, str]) -> str:
-        """Records an access that a local call is about to make, such as `("append", path)`.
+        """Tells `resume=` that a local call is about to use a file, as in `("append", path)`.
 
-        Returns the reason if `resume=` cannot allow the access, or else "".
+        Returns the reason if `resume=` cannot allow that, or else "".
         """
         kind, name = use
         try:
@@ -250,10 +249,10 @@ class SavedCall:
         return self._files.workspace if self._files else self._saved.workspace
 
     def _prepare_to_run(self, stale: ResultRecord | None, reason: str) -> str:
-        """Checks that a call without a usable saved result can safely run.
+        """Raises if running a call that `resume=` cannot skip would repeat a change to a file.
 
-        Returns the reason why no earlier result is reused, or "". Raises if running the call would
-        repeat a change to a file. `stale` is the call's outdated saved result, if it has one.
+        Otherwise it returns why no saved result is reused, or "". `stale` is an outdated one, if
+        any.
         """
         call, entry, folder, changes = self._call, self._entry, self._folder, list[str]()
         if call.obstacle:
@@ -278,12 +277,10 @@ class SavedCall:
         return decoder.outcome(record.job, record.line or {}, self._name, self._rows)
 
     def _why_invalid(self, record: ResultRecord) -> str:
-        """Returns the reason why a saved result is invalid, or "" if it is valid.
-
-        With `local=True`, a saved result from a donor is decoded and checked here. Other pools do
-        so later, when they reuse the result.
-        """
+        """Returns why `resume=` cannot reuse a saved result, or "" if it can."""
         is_valid = record.line is None or record.numbers in self._folder.journal
+        # With `local=True`, a saved result from a donor is decoded and checked here. Other pools do
+        # so later, when they reuse the result.
         if is_valid and record.line and not self._files:
             outcome, files = self.load(), self._saved.session.files.effects
             is_valid = outcome.error is None and files.accepts(outcome.effects, self._workspace)

@@ -61,14 +61,12 @@ def find_command() -> LullCommand | None:
 
 
 def command_environment() -> dict[str, str]:
-    """Returns the environment in which to run Lull's command line.
-
-    The command may be a script that searches for Node in turn, so the working folder is kept out of
-    that search.
-    """
+    """Returns the environment variables with which to run Lull's command line."""
     return {
         **_system_certificate_settings(),
         **os.environ,
+        # The command may be a script that searches for Node in turn, so the working folder is kept
+        # out of that search.
         "PATH": os.pathsep.join(path_folders()),
         "NoDefaultCurrentDirectoryInExePath": "1",
         "DENO_NO_UPDATE_CHECK": "1",
@@ -116,10 +114,8 @@ def run_command() -> NoReturn:
 
 
 def _npm_script() -> pathlib.Path | None:
-    """Returns the npm package's script, if the working folder or this file is in a project with it.
-
-    The script can be trusted, because donors can write neither node_modules nor package.json.
-    """
+    """Finds the `lull` command in an npm project around the working folder or this file."""
+    # The script can be trusted, because donors can write neither node_modules nor package.json.
     for start in (pathlib.Path.cwd(), _THIS_FILE.parent):
         for folder in (start, *start.parents):
             if os.path.isfile(script := folder / "node_modules/lull" / _NPM_SCRIPT):

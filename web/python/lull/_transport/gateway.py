@@ -39,12 +39,10 @@ class DefaultSite(str):
 
 class Gateway:
     def __init__(self, site: str, network: str | None = None, saved_link: str = "") -> None:
-        """Creates a client for the gateway of `site`, without connecting yet.
-
-        `network` and `saved_link` are for unpickling: a pickle has a private network's digest and a
-        reference to its invite link, but never its key.
-        """
+        """Creates a client for the helper process that talks to `site`, but does not connect."""
         self._site = site if isinstance(site, DefaultSite) else Sensitive(site)
+        # `network` and `saved_link` are for unpickling: a pickle has a private network's digest and
+        # a reference to its invite link, but never its key.
         self._network = network or _network_digest(site)
         self._saved_link = saved_link
         self._lock = threading.Lock()
@@ -74,9 +72,9 @@ class Gateway:
         return self._address is not None
 
     def connect_to_site(self) -> None:
-        """Connects to a gateway. It starts a new one only if the site is running.
+        """Connects to the site through a gateway process, which it starts only if the site is up.
 
-        When there is no site, other requests instead start a browser that computes on this machine.
+        Unlike other requests, it never falls back to a browser that computes on this machine.
         """
         self._connect(needs_site=True)
 
@@ -245,11 +243,9 @@ def current_gateway() -> Gateway:
 
 
 def _serves(info: dict[str, Any], site: str, network: str | None, exactly: bool) -> bool:
-    """Whether the gateway that `info` describes serves this site and private network.
-
-    Unless `exactly` is set, a site that was named without an invite link also matches a gateway
-    that the user started with one.
-    """
+    """Whether a running gateway, described by `info`, is connected to this site and network."""
+    # Unless `exactly` is set, a site that was named without an invite link also matches a gateway
+    # that the user started with one.
     is_same_network = info.get("network", "unknown") == network or not (network or exactly)
     return is_same_network and _origin(info["site"]) == _origin(site)
 

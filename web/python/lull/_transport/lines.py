@@ -1,6 +1,6 @@
-"""Reads the gateway's streamed responses, which consist of lines of typed JSON.
+"""Reads the gateway's streamed responses, such as a job's results, as one JSON value per line.
 
-Each line follows its binary attachments, if it has any.
+Binary data that belongs to a value is sent just before its line.
 """
 
 from __future__ import annotations

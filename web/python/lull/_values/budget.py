@@ -1,6 +1,6 @@
-"""Limits the memory and time that decoding an untrusted value may take.
+"""Limits the memory and time that decoding a donor's untrusted result may take.
 
-A small encoding can be costly through array padding, copies of aliased objects, and hashing.
+A few bytes could otherwise describe a huge array, or a key that takes hours to hash.
 """
 
 from __future__ import annotations
@@ -21,10 +21,8 @@ _cpu_seconds = getattr(time, "thread_time", time.process_time)
 
 
 def expansion_max(encoded_bytes: int) -> int:
-    """Returns how many bytes a value of this encoded size may allocate or read when decoded.
-
-    The limit allows any string array of up to 1 GiB whose dtype is as wide as its longest string.
-    """
+    """Returns how many bytes decoding an untrusted result of this size may allocate or read."""
+    # The limit allows any string array of up to 1 GiB whose dtype is as wide as its longest string.
     return min(2**24 + 2**15 * encoded_bytes, 2**31 + 64 * encoded_bytes)
 
 
@@ -37,12 +35,11 @@ def cpu_seconds_max(encoded_bytes: int) -> float:
 
 
 class Budget:
-    """The allowance for decoding one value. Exceeding it raises ValueError.
-
-    `limit` counts bytes allocated or read, and `seconds` counts CPU time from the first time check.
-    """
+    """Limits the memory and CPU time for decoding one untrusted result, by raising ValueError."""
 
     def __init__(self, limit: float, seconds: float = math.inf) -> None:
+        # `limit` counts bytes allocated or read, and `seconds` counts CPU time from the first time
+        # check.
         self._left, self._seconds = limit, seconds
         self._deadline: float | None = None
         self._key_count = 0
@@ -57,9 +54,9 @@ class Budget:
             raise ValueError("it expands to far more than its encoded size")
 
     def key(self, value: Any) -> Any:
-        """Charges the cost of hashing and comparing `value` as a key, and returns `value`.
+        """Returns a dict key or set element from a donor, but raises if it is too costly to hash.
 
-        Aliases can make that cost huge: forty nested pairs can hold 2**40 elements.
+        With shared references, forty nested pairs can hold 2**40 elements.
         """
         self._key_count += 1
         if self._key_count % _KEYS_PER_TIME_CHECK == 0:
@@ -73,10 +70,8 @@ class Budget:
         return value
 
     def labels(self, index: Any) -> None:
-        """Charges the cost of hashing the labels of a pandas index.
-
-        Each index is charged once, because pandas hashes it once however many values share it.
-        """
+        """Raises if the labels of a pandas index in a donor's result are too costly to hash."""
+        # Each index is charged once, because pandas hashes it once however many values share it.
         if id(index) not in self._label_sets:
             self._label_sets[id(index)] = index
             self.spend(8 * len(index))
@@ -87,10 +82,8 @@ class Budget:
                 self._hash_samples(index)
 
     def invalidate(self, instance: Any) -> None:
-        """Discards the cached costs of keys if `instance`, which has just changed, is among them.
-
-        In a reference cycle, an instance can be used as a key before it has all its attributes.
-        """
+        """Forgets the estimated costs of hashing keys, if the modified `instance` is a key."""
+        # In a reference cycle, an instance can be used as a key before it has all its attributes.
         if id(instance) in self._keys:
             self._keys.clear()
 

@@ -1,10 +1,9 @@
-"""Encodes and rebuilds results whose class is on a list of data-only SciPy and scikit-learn types.
+"""Lets donors return certain SciPy and scikit-learn objects that are safe to rebuild from data."""
 
-A class may be listed only if its methods pass no attribute to compiled code that trusts it, or if
-this module checks those attributes. For example, `OneHotEncoder` builds a sparse matrix from its
-attributes, and `SVC` and `BallTree` store indexes, so they are not listed. Validation keeps the
-job's functions and classes out of the attributes.
-"""
+# A class may be listed only if its methods pass no attribute to compiled code that trusts it, or if
+# this module checks those attributes. For example, `OneHotEncoder` builds a sparse matrix from its
+# attributes, and `SVC` and `BallTree` store indexes, so they are not listed. Validation keeps the
+# job's functions and classes out of the attributes.
 
 from __future__ import annotations
 

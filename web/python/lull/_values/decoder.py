@@ -1,6 +1,6 @@
-"""Decodes untrusted values: it validates the whole encoded tree, and only then builds objects.
+"""Rebuilds Python values from a donor's untrusted bytes, which it first validates as a whole.
 
-Validation allows the job's functions and classes only where building will not call them.
+A result may refer to the user's functions and classes only where rebuilding will not call them.
 """
 
 from __future__ import annotations
@@ -100,11 +100,9 @@ class Decoder:
             raise ValueError(f"The value cannot be decoded: {error!r:.200}") from None
 
     def unwrap(self, value: Any) -> Any:
-        """Decodes a result that was requested from the gateway with `form=encoded`.
-
-        Encoded Python values and table rows arrive as tagged dicts. Anything else is returned as
-        is.
-        """
+        """Turns a result or table row, as the gateway delivers it, into the Python value."""
+        # With `form=encoded`, Python values and table rows arrive as tagged dicts. Anything else is
+        # returned as is.
         if isinstance(value, dict) and _TABLE_ROW in value:
             return {name: float(v) if is_float else v for name, v, is_float in value[_TABLE_ROW]}
         is_encoded = isinstance(value, dict) and ENCODED_VALUE in value
@@ -178,10 +176,7 @@ class _Assembly:
         return value
 
     def _value(self, node: list[Any]) -> Any:
-        """Builds the object for one node of the tree.
-
-        A container is registered for aliases before it is filled, so that reference cycles resolve.
-        """
+        """Builds the Python object that one serialized node, such as `["set", 1, 2]`, describes."""
         number = None
         if node[0] == "shared":
             _, number, node = node
@@ -194,6 +189,7 @@ class _Assembly:
         if tag == "frozenset":
             return frozenset(budget.key(part) for part in list(parts))
         value: Any
+        # A container is registered for aliases before it is filled, so that cycles resolve.
         if tag == LIST:
             value = shared[number] = []
             value.extend(parts)

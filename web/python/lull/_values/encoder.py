@@ -72,7 +72,10 @@ class Encoder:
         return attributes_of(value)
 
     def reduce(self, value: Any) -> Reduced | None:
-        """Returns the tag and parts that encode `value`, or None to encode it by its attributes."""
+        """Describes `value` as a type name followed by its contents, much as `__reduce__` does.
+
+        Returns None for an instance that is to be serialized attribute by attribute.
+        """
         if reduced := reduce_library_value(value):
             return reduced
         if isinstance(value, type) and (kind := class_kind(value)):

@@ -165,9 +165,9 @@ def defines_hook(cls: type, names: Iterable[str]) -> bool:
 
 
 def aliased_dict(value: Any) -> Any:
-    """Returns `value.__dict__` if that dict is also reachable in another way, or else None.
+    """Returns `value.__dict__` if it has a second reference, as after `self.__dict__ = self`.
 
-    It may be the object itself, or an attribute of the object or of its class.
+    It looks at the object, its attributes and those of its class, and otherwise returns None.
     """
     own = _instance_dict(value)
     if own is None or own is value:
@@ -222,11 +222,9 @@ def _new_exception(cls: Any, arguments: tuple[Any, ...]) -> Any:
 
 
 def _inert_arguments(base: type, arguments: tuple[Any, ...]) -> tuple[Any, ...]:
-    """Returns arguments with which the built-in exception `base` runs none of the job's code.
-
-    Most built-in exceptions only store their arguments, but a few iterate over or convert them.
-    Such an argument is replaced by a plain copy, or refused with ValueError.
-    """
+    """Makes a donor's arguments safe to pass to the built-in exception `base`, or raises."""
+    # Most built-in exceptions only store their arguments, but a few iterate over or convert them,
+    # which could run the job's code. Such an argument is replaced by a plain copy, or refused.
     if issubclass(base, _ITERATING_ERRORS) and len(arguments) == 2:
         message, details = arguments
         if type(details) not in (list, tuple, str, collections.deque):
@@ -251,9 +249,9 @@ def _converts_itself(value: Any) -> bool:
 
 
 def copied_bytes(cls: Any, content: Any) -> int:
-    """Returns how many bytes `new_instance` copies from `content`.
+    """Returns the bytes copied to rebuild an instance of, say, a list subclass from `content`.
 
-    The content may be an alias, whose encoded size says nothing about this cost.
+    A small result could refer to one large list many times, so its own size does not show this.
     """
     if type(content) is tuple and isinstance(cls, type) and issubclass(cls, _ITERATING_ERRORS):
         content = content[-1] if content else None

@@ -1,4 +1,4 @@
-"""Encodes and rebuilds Pillow images and SciPy sparse matrices as results. Items use pickle."""
+"""Lets donors return Pillow images and SciPy sparse matrices without pickle, which is unsafe."""
 
 from __future__ import annotations
 

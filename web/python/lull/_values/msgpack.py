@@ -20,9 +20,9 @@ _NAN = _float64.pack(0xCB, float("nan"))
 
 
 class FloatBuffer:
-    """A buffer of little-endian floats, which unpacks as plain bytes.
+    """Little-endian floats that are serialized as bytes, but marked as being floats.
 
-    It is tagged as floats so that `compare={"close": x}` can round them.
+    The mark lets `compare={"close": x}` ignore rounding errors between two donors' results.
     """
 
     def __init__(self, data: bytes, itemsize: int) -> None:

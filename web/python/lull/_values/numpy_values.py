@@ -88,9 +88,9 @@ def reduce_mapped_array(value: Any) -> Reduced | None:
 
 
 def _record_layout(dtype: Any) -> str:
-    """Returns a suffix for the name of a padded or aligned record dtype, with its field offsets.
+    """Describes the padding of a structured dtype as text, so that the receiver can reproduce it.
 
-    It is empty for other dtypes. Older decoders ignore the suffix.
+    The text is appended to the dtype's name, where older decoders ignore it. It may be empty.
     """
     # The sizes of a pointer and of the default integer differ on donors.
     if dtype.names is None or dtype.hasobject or _has_narrow_default(dtype):
@@ -111,10 +111,8 @@ def _dtype_name(dtype: Any) -> str:
 
 
 def _is_narrow_default(dtype: Any) -> bool:
-    """Whether this process is a donor, and `dtype` is its 32-bit default integer.
-
-    On donors, `long` is the default and `intc` is an explicit int32 (see lull_worker/numerics).
-    """
+    """Whether `dtype` is a donor's 32-bit default integer, which the user gets as their default."""
+    # On donors, `long` is the default and `intc` is an explicit int32 (see lull_worker/numerics).
     is_donor = sys.platform == "emscripten" and _numpy().int32 is _numpy().intc
     return bool(is_donor and dtype.char == "l" and dtype.isnative)
 
@@ -299,7 +297,8 @@ def _charge_seeds(budget: Budget, *seeds: Any) -> None:
 
 
 def charge_arrays(budget: Budget, *arrays: Any) -> None:
-    """Charges `budget` for a copy of each array, since an alias takes few bytes to encode."""
+    """Deducts a copy of each array from the memory that decoding a donor's result may use."""
+    # An array may be an alias, which takes few bytes to encode however large the array is.
     for values in arrays:
         if hasattr(values, "itemsize"):
             budget.spend(max(values.size, 1) * max(values.itemsize, 1))
@@ -309,10 +308,8 @@ def charge_arrays(budget: Budget, *arrays: Any) -> None:
 
 
 def _charge_fields(budget: Budget, dtype: Any) -> None:
-    """Charges `budget` for each field of a record dtype, including nested fields.
-
-    Through aliases, nested records can have exponentially many fields, even if they hold no data.
-    """
+    """Deducts each field of a structured dtype from the memory that decoding a result may use."""
+    # Through aliases, nested records can have exponentially many fields, even if they hold no data.
     for name in getattr(dtype, "names", None) or ():
         budget.spend(_FIELD_COST + math.prod(dtype[name].shape))
         _charge_fields(budget, dtype[name].base)

@@ -107,10 +107,8 @@ def _explicit_dtype(values: Any) -> Any:
 
 
 def _require_zone(zone: Any) -> Any:
-    """Returns `zone` after checking that it is a tzinfo.
-
-    A donor could refer to any object that was sent with the job in its place.
-    """
+    """Returns the time zone in a donor's result, and raises if it is not really a tzinfo."""
+    # A donor could refer to any object that was sent with the job in its place.
     return require_subclass(zone, datetime.tzinfo)
 
 

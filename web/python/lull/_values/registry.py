@@ -1,4 +1,4 @@
-"""Holds the allowlist of types that decoding may construct, each with its tag and its builder."""
+"""Lists the types that a donor's result may contain, and how to rebuild each from its contents."""
 
 from __future__ import annotations
 
@@ -14,32 +14,29 @@ Builder = Callable[..., Any]
 class Signature(NamedTuple):
     shapes: tuple[Shape, ...]
     kind: Any
-    """The kind of value that is built, which is its tag by default.
+    """The name or type under which validation knows the rebuilt value, by default its type's name.
 
-    Another signature accepts such a value as a part by listing this name or type in its `shapes`.
+    A type that may contain such a value lists this in its `shapes`.
     """
 
 
+# The first signature that matches applies.
 SIGNATURES: dict[str, list[Signature]] = {}
-"""The signatures (allowed shapes of the parts) of each tag. The first one that matches applies."""
+"""Maps a serialized type's name, such as "datetime", to the contents that a donor may send."""
+# Only builders that can cost more than their encoded size have such a function. It takes the
+# `Budget` and the parts.
 CHARGES: dict[str, Callable[..., Any]] = {}
-"""The functions that charge a `Budget` for a builder's work, by tag.
-
-Only builders that can cost more than their encoded size have one. It takes the budget and the
-parts.
-"""
+"""Maps a serialized type's name to a function that raises if rebuilding a value costs too much."""
 _BUILDERS: dict[str, Builder] = {}
 
 
 class UnsupportedValue(TypeError):
-    """Raised for a value that cannot be encoded.
-
-    `path` leads to the offending part, innermost step first.
-    """
+    """Raised for a value that cannot be sent to or from a donor."""
 
     def __init__(self, reason: str) -> None:
         super().__init__(reason)
         self.reason = reason
+        # This leads to the offending part of the value, innermost key or attribute first.
         self.path: list[str] = []
 
     def describe(self, root: str) -> str:
@@ -64,7 +61,10 @@ def add_signature(tag: str, *shapes: Shape, kind: Any = None) -> None:
 
 
 def build(tag: str, *parts: Any) -> Any:
-    """Builds the value of type `tag`. Untrusted parts must have passed `validate_tree` first."""
+    """Rebuilds a value from its serialized type's name, such as "datetime", and its contents.
+
+    Contents from a donor must have passed `validate_tree` first.
+    """
     if tag not in _BUILDERS:
         raise ValueError(f"unknown type {tag!r:.40}")
     return _BUILDERS[tag](*parts)

@@ -133,12 +133,10 @@ def _build_distribution(name: str, arguments: Any, keywords: Any, generator: Any
 
 
 def _extent(array: Any) -> int:
-    """Returns the size of a numeric array, counting each empty axis as having length 1.
-
-    Even an empty array can be costly, because it may be broadcast along its other axes.
-    """
+    """Returns an array's size, with empty axes taken as 1, as an estimate of its cost to use."""
     if array.dtype.kind not in "biufc":
         raise ValueError("expected numbers")
+    # Even an empty array can be costly, because it may be broadcast along its other axes.
     return math.prod(side or 1 for side in array.shape)
 
 

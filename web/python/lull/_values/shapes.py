@@ -21,14 +21,14 @@ NoneType = type(None)
 LIST, TUPLE, DICT = 0, 1, 2
 
 OPAQUE = object()
-"""The shape that matches any value, even one of the job's functions.
+"""The validation pattern that accepts any value from a donor, even one of the user's functions.
 
-A builder may store, hash and compare such a value, but must not otherwise use it.
+Code that rebuilds a result may store, hash and compare such a value, but not otherwise use it.
 """
 STR_SUBCLASS = (str, "numpy.scalar", "instance")
-"""The shape of a string that may be of a subclass, such as a member of a StrEnum.
+"""The validation pattern for a string that may be of a subclass, such as a StrEnum's member.
 
-The builder must pass the value through `exact_str`.
+Code that rebuilds a result must pass such a string through `exact_str`.
 """
 
 
@@ -52,9 +52,9 @@ def exact_str(text: str) -> str:
 
 
 def has_shape(node: Any, shape: Shape, kinds: Mapping[int, Any]) -> bool:
-    """Whether an encoded node matches `shape`.
+    """Whether a serialized value from a donor matches a pattern, such as "a tuple of ints".
 
-    `kinds` maps the `id` of a node to the kind of value that it builds, where that is not its tag.
+    `kinds` gives, by `id`, the type of each nested value whose first element does not name it.
     """
     if shape is type(node) or shape is OPAQUE:
         return True

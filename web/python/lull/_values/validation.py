@@ -1,6 +1,6 @@
-"""Validates a whole encoded tree before any object is built from it.
+"""Checks that a donor's serialized result is well formed, before any object is built from it.
 
-At that point the tree is plain data, and a reference to one of the job's objects is only a number.
+At that point it is plain data, in which the user's functions and classes are only numbers.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ class _Validator:
         self._code_count = 0
 
     def visit(self, node: list[Any]) -> int:
-        """Validates a node and its descendants, and returns a depth of nesting.
+        """Validates a serialized value, and returns its depth in types such as `deque` and `slice`.
 
-        The depth counts only the types that Python frees by recursion in C, such as `deque`.
+        Python frees those by recursion in C, so a deep chain of them could crash it.
         """
         tag = node[0]
         if tag == "shared" or tag == "alias":
