@@ -25,8 +25,9 @@ _JOURNAL_SECONDS = 92 * 24 * 3600
 class OutputJournal:
     def __init__(self, file: pathlib.Path) -> None:
         self._file = file
+        # An item is also listed once Lull has checked the files that it failed to find.
         self.items: set[int | str] = set()
-        """The job's items that the log mentions, because a process has handled their files."""
+        """The items whose output this or another process has begun to write to the user's files."""
         # For each file, where each write of an item starts, in ascending order.
         self._offsets: dict[str, dict[tuple[int | str, int], int]] = {}
         self._bytes_read = 0

@@ -102,10 +102,12 @@ class Carriers:
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._by_digest: dict[bytes, int] = {}
+        # The least recently used comes first.
         self._recent: dict[int, int] = {}
-        """The size of each item whose data later calls may refer to, least recently used first."""
+        """The size of each sent call whose large arguments donors keep for later calls."""
+        # Calls are given by their indices.
         self._needed_by: dict[int, set[int]] = {}
-        """Maps each unfinished call's index to the indices of the items whose data it needs."""
+        """Maps each unfinished call to the calls with which its large arguments were sent."""
 
     def encode(self, index: int, parts: Sequence[ItemPart]) -> bytes:
         """Returns the bytes to send for a call, with references to large data sent before."""

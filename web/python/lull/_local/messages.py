@@ -107,10 +107,12 @@ class Precondition(NamedTuple):
 
     variables: dict[str, bytes]
     arguments: bytes
+    # The order is that of `State.definitions`, which also has sentinels. An object that donors were
+    # not sent has None.
     numbers: list[int | None]
-    """The number by which a donor's result refers to each function, class or sentinel.
+    """The ids by which a donor's result names the user's functions and classes.
 
-    The order is that of `State.definitions`. An object that donors were not sent has None.
+    A result may hold an instance of the user's class, but only the class's id is sent back.
     """
     file_aliases: dict[str, str]
     context: bytes
@@ -152,6 +154,6 @@ class PollReply(NamedTuple):
     next_stop: int | None = None
     """The index of the next call for which the worker must ask whether a donor has the result."""
     wants_next_task: bool = False
-    """Whether the worker must poll the script before its next task, even if it has just polled."""
+    """Whether the worker must ask the script for donors' results as its next task begins."""
     answer: Answer | None = None
     order: EncodingOrder | None = None

@@ -53,8 +53,9 @@ class Payoff:
 
     def __init__(self) -> None:
         self.computed = self.donated = self.spent = 0.0
+        # It is updated whenever a pool becomes idle.
         self.in_earlier_rounds = 0.0
-        """The seconds of work that local workers had done when a pool last became idle."""
+        """The seconds that local workers spent on earlier maps, used to predict further work."""
 
     def knows_pace(self, processes: int) -> bool:
         """Whether the workers have computed for long enough to tell how long calls take."""

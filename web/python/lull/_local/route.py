@@ -28,7 +28,7 @@ class Route:
     scope: Scope
     # The functions and classes that appear directly in the calls have separate, negative numbers.
     objects: Mapping[int, object] = dataclasses.field(default_factory=dict)
-    """The objects, such as classes, that workers already have, so pickles hold only their keys."""
+    """The user's classes and functions that workers already have, by the id used in pickles."""
     bundle: CallBundle | None = None
     forks: TaskExecutor | None = None
     """An executor whose workers were forked for these calls, and so have their code and values."""

@@ -61,8 +61,9 @@ class Router:
         self._script_names: set[str] | None = None
         self._check_results: dict[Hashable, tuple[object, bool]] = {}
         self._routes: weakref.WeakValueDictionary[Hashable, Route] = weakref.WeakValueDictionary()
+        # The cache `_routes` is weak, and would otherwise lose this entry between calls.
         self._last_route: Route | None = None
-        """Keeps the latest entry of the weak cache `_routes` alive between calls of `submit`."""
+        """The latest choice of how to send code to workers, kept so that `submit` can reuse it."""
 
     @property
     def awaits_initial_state(self) -> bool:

@@ -63,11 +63,9 @@ class Sender:
         self._queue: collections.deque[tuple[TaskTracker, BundleCode, list[Span]]] = (
             collections.deque()
         )
+        # A batch stays here until donors are told that it is done or unwanted.
         self._out: dict[Span, TaskTracker] = {}
-        """The ranges of calls that donors were sent and have yet to be told are done or unwanted.
-
-        Each is mapped to the `TaskTracker` of its pool.
-        """
+        """The batches of calls on offer to donors, each with the `TaskTracker` of its pool."""
         self._jobs: list[OpenJob] = []
         self._current: OpenJob | None = None
         self._local_items, self._reported_at = 0.0, 0.0
@@ -100,7 +98,7 @@ class Sender:
         self.wake()
 
     def wake(self) -> None:
-        """Has the sender's thread do its pending work, and returns without waiting for it."""
+        """Has a background thread offer queued calls to donors, and withdraw unneeded ones."""
         with self._lock:
             # A busy thread may be submitting the first job, whose calls are then to be withdrawn.
             self._is_due = bool(self._queue or self._jobs) or not self._is_idle.is_set()

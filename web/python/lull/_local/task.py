@@ -49,11 +49,11 @@ class Task:
 
     route: Route | None = None
     objects: Mapping[int, object] = {}
-    """The objects, such as classes, that the task's pickles refer to by key, instead of copying."""
+    """The user's classes and functions, by the ids that replace them in the task's pickles."""
     saved: SavedCall | None = None
     group: CallGroup | None = None
     outcome: tuple[object, BaseException | None] | None = None
-    """The task's `(value, error)` with `resume=`, where the script has it before the pool does."""
+    """The task's `(value, error)`, if `resume=` has already unpickled it to save or reuse it."""
     failure: Exception | None = None
     """The error that keeps the task from being sent to a worker."""
     local_reason = ""

@@ -185,10 +185,11 @@ class LocalStreams:
     def donor_context(
         self, streams: PackedKeys | None, start: int, end: int | None = None
     ) -> bytes:
-        """Serializes the random seeds that a donor needs for a task's calls from `start` to `end`.
+        """Serializes the seeds with which a donor reproduces the random numbers of a task's calls.
 
-        They are valid only if the donor also gets a fresh copy of this worker's variables.
+        It covers the calls from index `start` up to `end`, or one call if `end` is None.
         """
+        # The seeds are valid only if the donor also gets a fresh copy of this worker's variables.
         end, indexed = end or start + 1, self._calls.indexed
         part = slice(start * STREAM_KEY_BYTES, end * STREAM_KEY_BYTES)
         keys = {s: own[part] for s, own in zip(RANDOM_SOURCES, streams[0])} if streams else {}

@@ -23,12 +23,10 @@ UNNAMED_FOLLOW = "unnamed"
 Those before it get the call's seed for the script's generators (`CAPTURED`), those after it get the
 seed for unseeded ones (`ENTROPY`), and unlisted ones are not reseeded.
 """
+# A local worker sends it as `RowKeys.repetition` if the call uses a list or dictionary of random
+# generators whose states the donor could not reproduce.
 UNKNOWN_REPETITION = -1
-"""A marker, sent among a call's random seeds, that makes the donor refuse the call.
-
-A local worker sends it as `RowKeys.repetition` if the call uses a list or dictionary of random
-generators whose states the donor could not reproduce.
-"""
+"""A marker that makes a donor refuse a call, because it would draw the wrong random numbers."""
 ITEM_TASK = "lull:task"
 """Marks the placeholder that is sent for `task` when `lull.map` calls `fn(item, task)`.
 

@@ -55,7 +55,10 @@ class Effects(NamedTuple):
     """The base names of the job's `outputs=`, so that `lull.job` can check the list it gets."""
     # This has the form of one link of a `UseChain`.
     uses: Sequence[str] = ()
-    """The output files that the donor has first used since its previous result, for `resume=`."""
+    """The output files that the donor's calls began to use since it last sent a result.
+
+    `resume=` needs them to tell whether a saved result is still valid.
+    """
     # Generators in a list or dict appear as digests. With `resume=`, names from `RANDOM_SOURCES`
     # appear too. If the call is for a local worker without per-call random streams, the list names
     # the global generators that the call drew from without seeding them.

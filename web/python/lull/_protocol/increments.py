@@ -16,8 +16,9 @@ _LENGTH_BYTES = 4
 _CONTEXT_HEAD = pack([b"", None, None, None])[:2]
 _LIST_HEAD = b"\xdd"
 
+# It comes first in the list of code that a call needs.
 OWN_CODE = pack(None)
-"""Stands for a job's original code, at the start of the list of code that a call needs."""
+"""A placeholder for the code that a job began with, as opposed to functions sent later."""
 
 
 class CodeLoadError(Exception):

@@ -14,7 +14,7 @@ _CODE_TYPES = (type, types.FunctionType, types.ModuleType)
 _SHARED_FROM = ("random.", "numpy.random.", "pyodide.", "_pyodide.")
 
 _being_copied: list[object] = []
-"""The objects, such as functions, that all copies of `args=` share, while one is being made."""
+"""The functions and other objects to leave uncopied while `args=` is deep-copied for an item."""
 
 
 def _shared_object(index: int) -> object:

@@ -52,11 +52,9 @@ class CallStreams:
 
         If it is false, a generator that is created without a seed uses the system's entropy.
         """
+        # Only seeding before this worker's first call is considered.
         self.seeded_tests: dict[str, Callable[[], bool]] = {}
-        """Maps "random" and "numpy.random" to functions that tell whether the program seeded them.
-
-        They describe the time before this worker's first call.
-        """
+        """Maps "random" and "numpy.random" to tests of whether the program has seeded them."""
         self._shared: list[RandomGenerator] = []
         self._loaded: dict[int, tuple[RandomGenerator, str, Callable[[], bool]]] = {}
         """Remembers each generator that calls share, such as a global `rng`, by its id.

@@ -34,7 +34,7 @@ class IndexedGenerators:
         self._starts: list[tuple[RandomGenerator, GeneratorState]] = []
         """Pairs each random generator with the state that it must have at the next item's start."""
         self._owners: dict[int, int] = {}
-        """Maps the id of each random generator to the first item that drew from it."""
+        """The first item to use each random generator (by id), to detect items that share one."""
 
     def load(self, generators: list[RandomGenerator], keeps_owners: bool = True) -> None:
         self.set_repetition(0)

@@ -34,7 +34,7 @@ class ItemStream:
         """
 
     def look_up(self, identify: Callable[[int], CallIdentity], count: int) -> None:
-        """Adds to `arrived` the results that `resume=` has saved for the first `count` items."""
+        """Loads an earlier run's results for a map's first `count` items, if `resume=` has any."""
         indexes = range(len(self._expected), count)
         new = [Expected("", self._decoder, identity=identify(at)) for at in indexes]
         self._receiver.look_up(new, self._receiver.session.files.workspace)

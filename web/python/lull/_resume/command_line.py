@@ -1,4 +1,4 @@
-"""Tells runs apart by their command lines, so `sim.py 1` and `sim.py 2` draw different numbers."""
+"""Keeps `resume=` from reusing the random results of `sim.py 1` when the user runs `sim.py 2`."""
 
 from __future__ import annotations
 

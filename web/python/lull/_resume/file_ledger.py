@@ -59,11 +59,10 @@ class FileLedger:
         """The appends and in-place updates that each call has made, and must not make again."""
         contexts = filter(CONTEXT_KEY.fullmatch, journal.keys(""))
         self._last_runs = {context: journal.position(context)[0] for context in contexts}
+        # Each is a digest of code and options. This saves searching again for appends that the
+        # function made before the user edited it.
         self._cleared_contexts: set[str] = set()
-        """The digests of code and options whose calls were found not to repeat an append.
-
-        This saves searching again for appends that the function made before the user edited it.
-        """
+        """The versions of the user's code for which `resume=` found no risk of appending twice."""
         self._uncommitted: list[FileChange] = []
         self._edited_after_append: set[str] = set()
         self._remove_partial_files = functools.cache(

@@ -59,10 +59,11 @@ class RunHistory:
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
         self._drawing_turns: dict[str, set[object]] = {}
+        # This holds if the folder has an earlier run's results, and this run has made no call yet.
         self._is_first_stage = any(
             map(RESULT_KEY.match, journal.keys("") + journal.untrusted.keys(""))
         )
-        """Whether the folder has an earlier run's results, and this run has not made a call yet."""
+        """Whether Lull may yet warn that the `resume=` folder holds results of other code."""
         atexit.register(self.finish)
 
     def changes(

@@ -37,8 +37,12 @@ class CodeVersion(NamedTuple):
     libraries: tuple[str, ...]
     objects: list[object]
     """The functions and classes that a result may refer to, in the same order in every run."""
+    # The order is that of `objects`.
     numbers: list[int | None]
-    """The id by which donors refer to each function or class in `objects` during this run."""
+    """The ids that replace the user's functions and classes in what donors send back.
+
+    An instance in a result names its class by such an id, which may differ in the next run.
+    """
     generators: frozenset[str]
     """The modules, "random" or "numpy.random", whose global random generators the code uses."""
     variables: frozenset[str]

@@ -22,11 +22,10 @@ class ReadLogs:
         self._journal = journal
         self._entries: dict[str, set[tuple[str, str]]] = collections.defaultdict(set)
         self.lengths: collections.Counter[str] = collections.Counter()
+        # For each record that matches the present files, it holds the call that wrote or checked it
+        # in this run.
         self._confirmed: dict[str, list[CallIdentity]] = collections.defaultdict(list)
-        """Remembers how far each log of a worker's reads is known to match the present files.
-
-        For each record that matches, it holds the call that wrote or checked it in this run.
-        """
+        """The part of each worker's log of file reads that `resume=` need not check again."""
 
     def extend(self, log: str, reads: Iterable[tuple[str, str]], call: CallIdentity) -> None:
         entries, length = self._entries[log], self.lengths[log]

@@ -58,7 +58,10 @@ class ResultRecord(NamedTuple):
     line: dict[str, Any] | None = None
     """The result as a donor has sent it. It is decoded and validated again at each use."""
     numbers: str = ""
-    """The key of a saved list that tells which function or class an id in a donor's result is."""
+    """The storage key of the table of class and function ids that is needed to decode the result.
+
+    A donor names the user's classes and functions by ids, which may differ in the next run.
+    """
     author: str = ""
     """An id for the file writes in a donor's result, which keeps an append from being made twice.
 

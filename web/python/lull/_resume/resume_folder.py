@@ -40,10 +40,11 @@ class ResumeFolder:
         self.lock = self.ledger.lock
         """The lock that guards all of this folder's state."""
         self.logs, self.databases = ReadLogs(journal), Databases(journal, self.ledger)
+        # Each is given by the name of its log of reads.
         self.assumed: set[str] = set()
-        """The workers and jobs that are assumed to have read the shared files, by log name.
+        """The workers and jobs for which `resume=` treats all `shared=` files as inputs.
 
-        Lull assumes that if it cannot observe all of their reads.
+        It does so if it cannot observe which files they really read.
         """
         self.links: dict[str, set[str]] = collections.defaultdict(set)
         """For each job, the digests of the reports in which donors list the files that they used.

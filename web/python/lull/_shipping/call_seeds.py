@@ -62,9 +62,9 @@ class Seed:
             )
 
     def repetition(self, label: str, undo: Undo | None) -> int:
-        """Counts a call, and returns how many equal calls came before it.
+        """Returns how often a call was made before, so that a repeat gets new random numbers.
 
-        Calls are equal if they have the same `label`, a digest of their function and arguments.
+        `label` is a digest of the call's function and arguments. Each use adds one to its count.
         """
         return self._calls.take(label, undo)
 

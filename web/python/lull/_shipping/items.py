@@ -39,7 +39,7 @@ class ItemEncoder(Encoder):
         super().__init__(job.numbers)
         self.job, self._may_send_file = job, may_send_file
         self.generators: dict[int, Any] = {}
-        """The random generators found in earlier items, by id."""
+        """The random generators in a map's earlier items, by id, to refuse items that share one."""
         self._generators_of_item: dict[int, Any] = {}
 
     def encode(self, value: Any) -> bytes:

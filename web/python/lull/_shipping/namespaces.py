@@ -55,7 +55,7 @@ class Namespaces:
         self.dynamic: dict[int, dict[str, Any]] = {}
         """The namespaces in which code looks up names at run time, as `eval` does, by id."""
         self.is_passive = False
-        """Whether to avoid importing those of the user's modules that are not loaded yet."""
+        """Whether Lull must not import more of the user's modules while collecting code to send."""
         self.mirrors_folders = False
         """Whether donors have the user's files at the same absolute paths."""
         self.reached: dict[object, dict[tuple[int, str], dict[str, Any]]] = {}

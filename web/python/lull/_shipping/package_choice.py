@@ -250,11 +250,12 @@ def _compiled_names(modules: tuple[str, ...]) -> list[str]:
 def local_wheels(
     modules: Iterable[str], requested: Iterable[str], site: SiteIndex, uses: Set[str] = frozenset()
 ) -> dict[str, bytes]:
-    """Returns the wheels of local packages that donors need to import `modules`, by file name.
+    """Builds wheels from packages installed here, so that donors can import `modules`.
 
-    `requested` has the file names of the wheels that the user passed in `packages=`. `uses` has the
-    names in the code that need compiled modules, such as PyYAML's "CLoader".
+    It returns each wheel's content by its file name. `requested` names the wheels that the user
+    passed in `packages=`.
     """
+    # `uses` has the names in the code that need compiled modules, such as PyYAML's "CLoader".
     # Donors have their own part of Lull.
     libraries = sorted(one for one in set(modules) - {"lull"} if not is_standard_module(one))
     names, overruled = _packages_in(requested), dict[str, str]()

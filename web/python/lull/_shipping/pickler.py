@@ -105,13 +105,13 @@ class JobPickler(pickle.Pickler):
         self.numbers: dict[int, int] = {}
         self.visited: set[int] = set()
         self.sent_cells: set[int] = set()
-        """The ids of the closure cells that were sent for a pool's earlier calls.
+        """The ids of the closure cells that donors already have from a pool's earlier calls.
 
-        They are not filled again, because those calls must keep the contents that they saw.
+        Their contents are not sent again, as that would change what those calls see.
         """
         self.generators: list[Any] = []
         self.entry_method: Any = None
-        """The method behind the mapped callable, if any. All items share that method's `self`."""
+        """The method that the user passed to the map, if any. All items share its `self`."""
         self.introspects = False
         """Whether the job's code may find classes or modules by introspection, not by name."""
         self.substitutes: dict[int, Step] = {}

@@ -23,12 +23,10 @@ from lull._shipping.call_seeds import CALLS_COUNTED_MAX, Seed, captured_seed, pl
 from lull._shipping.captures import Capture, SentVariables
 from lull._shipping.fingerprint import Fingerprint
 
+# A call that picks a random generator from a list reseeds it, so as not to repeat earlier draws. It
+# uses a count of equal calls, or a hash if another function or map may have drawn from the list.
 DERIVED_REPETITION_MIN = 2**52
-"""Separates the counts from the hashes among the numbers that reseed a call's generators.
-
-A call that picks a random generator from a list reseeds it, so as not to repeat earlier draws. It
-uses a count of equal calls, or a hash if another function or map may have drawn from the list.
-"""
+"""The smallest hash used to reseed a list of random generators, so that none equals a counter."""
 
 
 class _History:

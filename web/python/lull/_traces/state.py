@@ -38,7 +38,7 @@ class State(NamedTuple):
     """The digest of the called function, including its closure, `partial` arguments or `self`."""
     arguments: bytes
     argument_ids: set[int]
-    """The ids of the mutable objects that the arguments reach."""
+    """The ids of the mutable objects in the arguments, to detect calls that share one."""
     definitions: list[object]
     """The user's functions, classes and `object()` sentinels that the call can reach.
 

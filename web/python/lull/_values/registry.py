@@ -13,11 +13,10 @@ Builder = Callable[..., Any]
 
 class Signature(NamedTuple):
     shapes: tuple[Shape, ...]
+    # It defaults to the name of the serialized type. A type that may contain such a value lists
+    # this in its `shapes`.
     kind: Any
-    """The name or type under which validation knows the rebuilt value, by default its type's name.
-
-    A type that may contain such a value lists this in its `shapes`.
-    """
+    """The type, or a name for it, of the value that is rebuilt from a donor's data."""
 
 
 # The first signature that matches applies.

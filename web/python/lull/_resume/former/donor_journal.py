@@ -67,7 +67,7 @@ class DonorJournal:
             self._written[context].update(uses["written"])
         self._written_paths = {os.path.abspath(one) for k in self._written.values() for one in k}
         self._continued: set[str] = set()
-        """A digest for each version of code, variables and options that this run has called."""
+        """Digests of this run's code and options, to tell whether it continues an older run."""
         self._append_starts: dict[tuple[object, int, str], int] = {}
         for path, starts in OutputJournal(journal.folder / "appends").read().items():
             size, path = size_or_zero(path), os.path.abspath(path)
