@@ -41,9 +41,10 @@ class FileSession:
         )
 
     def begin_stage(self) -> None:
-        """Lets the calls of a pool that was idle overwrite earlier output files without a warning.
+        """Starts a new stage: the calls that a pool gets after all its earlier calls have finished.
 
-        With `strict=True`, those calls also see the shared files as they are now.
+        They may overwrite the output files of earlier stages without a warning. With `strict=True`,
+        they also see the shared files as they are now.
         """
         self._needs_scan = self.is_strict
         self.effects.writer.written.clear()
@@ -55,7 +56,11 @@ class FileSession:
         return self.workspace
 
     def detect_conflict(self, effects: Effects, workspace: Workspace) -> bool:
-        """Whether `strict=True` makes a call run again, as files that it used have changed."""
+        """Whether a call must run again because the donor's copy of a file that it needed is stale.
+
+        That is so if anyone, such as the script or another call, has changed or created the file
+        here since the snapshot `workspace` was taken. It is always False without `strict=True`.
+        """
         try:
             has_conflict = self.is_strict and is_outdated(effects, workspace)
         except Exception:

@@ -1,4 +1,7 @@
-"""Tells the user about the hidden files and links of a shared folder."""
+"""Warns that donors can read a shared folder's hidden files, and that its links are left out.
+
+In a terminal, it also asks before sending files that often hold credentials, such as `.env`.
+"""
 
 from __future__ import annotations
 

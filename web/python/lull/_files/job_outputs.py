@@ -20,7 +20,10 @@ class JobOutputs:
         self.session = session
         has_other_names = session.workspace.layout.keys() & {"aliases", "ignores", "links"}
         self.code = f"\n{revision_check(10 if has_other_names else 5)}"
-        """Source to append to the job's code. It raises on donors whose Lull is too old."""
+        """A version check to append to the job's code.
+
+        It raises on a donor whose Lull is too old to handle the job's `outputs=`.
+        """
         self._is_submitter = False
         self._written: set[int] = set()
         self._journal: OutputJournal | None = None
@@ -53,7 +56,11 @@ class JobOutputs:
         self._written.add(index)
 
     def _check_collection(self, effects: Effects) -> None:
-        """Raises LullError if `lull.job` was given outputs in the wrong number or order."""
+        """Raises LullError if the `outputs=` paths differ in number or order from the submitter's.
+
+        It applies when a process uses `lull.job` to collect the results of a job that it did not
+        submit.
+        """
         # Outputs are matched by position, so their names may differ from the submitter's.
         outputs, theirs = self.session.workspace.outputs, list(effects.outputs)
         ours = [os.path.basename(path) for path in outputs]

@@ -44,7 +44,11 @@ class OutputJournal:
 
     @contextlib.contextmanager
     def locked(self) -> Iterator[None]:
-        """Locks the log of appends and reads what is new, as other processes write to it too."""
+        """Locks the journal's file against other processes for the duration of a `with` block.
+
+        On entry, it updates `items` and the known offsets with the records added since it last read
+        the file. So it knows what other processes have appended to the job's output files.
+        """
         with contextlib.ExitStack() as stack:
             # If the journal cannot be written, `record` says so.
             with contextlib.suppress(OSError):

@@ -149,9 +149,11 @@ class CallInputs:
         return [(log, lengths[log]) for log in sorted(self._logs) if lengths[log]]
 
     def note_database_writes(self) -> str:
-        """Records which SQLite tables a call has changed, so that `resume=` ignores edits to them.
+        """Marks the SQLite tables that changed while this call ran as outputs rather than inputs.
 
-        Returns the path of a database that this call has used and any call has written to, or "".
+        From then on, editing their rows does not invalidate saved results. Returns the path of a
+        database that this call used and that has output tables, from this call or another, or "" if
+        there is none.
         """
         databases, reads = self._folder.databases, self._trace.reads
         for kind, file in map(_split_input, reads):
@@ -247,9 +249,10 @@ class CallInputs:
         return ((file, self._ledger.state_of(file)) for file in map(self._ledger.name_of, paths))
 
     def _cached_state(self, file: str) -> str:
-        """Returns the digest of a file or folder that a worker has read, for `resume=` to compare.
+        """Returns the digest to log for a file or folder whose content a worker may keep in memory.
 
-        For a folder, it digests the names in it, except those of files that calls created.
+        For a file, it is the digest recorded when this call read it. For a folder, it is a digest
+        of the names in it now, except those of files that calls created.
         """
         if file.endswith("/"):
             return self._ledger.listing_without_outputs(file, self._trace, includes_own=True)

@@ -1,4 +1,8 @@
-"""Keeps `resume=` from reusing the random results of `sim.py 1` when the user runs `sim.py 2`."""
+"""Labels each command line, so that `sim.py 2` does not reuse the random draws of `sim.py 1`.
+
+`resume=` reuses a result that drew unseeded random numbers only under the same label, since another
+command line may be meant as a new sample. Other results do not depend on the label.
+"""
 
 from __future__ import annotations
 

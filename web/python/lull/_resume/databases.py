@@ -78,9 +78,10 @@ class Databases:
             self._journal.put(_filled_key(file), filled)
 
     def _outputs(self, file: str) -> tuple[int, list[str]]:
-        """Returns how often the user has cleared a database, and the tables that calls write to.
+        """Returns `(generation, tables)` for a database, where `tables` are those that calls write.
 
-        Deleting the file, or emptying such a table, makes `resume=` run the calls again.
+        `generation` counts how often the user has deleted the database or emptied one of those
+        tables, over all runs with this `resume=` folder. Each increase makes the calls run again.
         """
         generation, tables = self._journal.get(_outputs_key(file)) or (0, [])
         if tables and not os.path.exists(self._ledger.path_of(file)):

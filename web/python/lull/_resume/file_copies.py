@@ -63,7 +63,10 @@ class FileCopies:
         self.folder = folder
 
     def keep(self, path: str) -> str:
-        """Backs up a file and returns its digest, even if there is no room for the copy."""
+        """Tries to back up a file, and returns the digest of its content.
+
+        If copying fails, as on a full disk, there is no backup, but the digest is still returned.
+        """
         state = path_state(path)
         if state not in (ABSENT, FOLDER_ENTRY) and not (self.folder / state).exists():
             with contextlib.suppress(OSError):

@@ -139,25 +139,32 @@ class FileLedger:
             self._journal.put(key, True)
 
     def is_appended_to(self, file: str, trace: CallTrace) -> bool:
-        """Whether this call's function or a later one appended to a file, so its growth is normal.
+        """Whether the script's own calls appended to a file, so its growth is not a changed input.
 
-        `resume=` then does not take the longer file for a changed input.
+        It counts calls with the same code and options as `trace`. It also counts calls that an
+        earlier run made after reaching that function, and that this run has yet to make.
         """
         changes = self._ignorable_changes(file, trace, includes_own=True)
         return any(change.start is not None for change in changes)
 
     def is_output(self, file: str, trace: CallTrace) -> bool:
-        """Whether this call's function or a later one wrote a file, so it is no changed input."""
+        """Whether the script's own calls wrote a file, so changing it need not invalidate results.
+
+        It counts calls with the same code and options as `trace`, in any run. It also counts calls
+        that an earlier run made after reaching that function, and that this run has yet to make.
+        """
         return any(self._ignorable_changes(file, trace, includes_own=True))
 
     def has_lasting_change(self, trace: CallTrace) -> bool:
         return any(one.id in self._by_file[one.file] for one in self._lasting_changes_of(trace))
 
     def could_read(self, file: str, state: str, trace: CallTrace, includes_own: bool) -> bool:
-        """Whether a file that a saved call read with the digest `state` can pass as unchanged.
+        """Whether the call `trace` could find a file with the digest `state` if the script reran.
 
-        It can if only the script's later calls have changed it, in an earlier run. With
-        `includes_own`, calls with the same code and options may have changed it too.
+        That is so if the file has that digest now, or had it before writes by calls that this run
+        has yet to reach. For example, the last run's second map may have overwritten a file that
+        its first map read. With `includes_own`, all writes by calls with the same code and options
+        as `trace` are disregarded too.
         """
         if (present := self.state_of(file)) == state:
             return True
@@ -195,7 +202,11 @@ class FileLedger:
         return ABSENT
 
     def can_redo(self, file: str, id: str) -> bool:
-        """Whether a logged write is still present in the file, or can be restored from a backup."""
+        """Whether `redo` can leave a file as the logged write `id` left it, without a new call.
+
+        Appended bytes must still be in the file. For any other write, the file or a backup must
+        have the content that was written.
+        """
         self._forget_lost_appends(file)
         if (change := self._by_file[file].get(id)) is None:
             return False
@@ -257,7 +268,11 @@ class FileLedger:
             trace.reads[file] = state
 
     def note_write(self, trace: CallTrace, file: str, is_append: bool) -> None:
-        """Logs a write that a local call is about to make."""
+        """Prepares to undo a write that a local call is about to make, in case the call fails.
+
+        It backs up the file, or notes its size for a plain append, and logs that in the `resume=`
+        folder. The record also lets a later run refuse to repeat an append or an update in place.
+        """
         if file in trace.changes:
             return
         self._forget_lost_appends(file)
@@ -374,10 +389,14 @@ class FileLedger:
     def _ignorable_changes(
         self, file: str, trace: CallTrace, includes_own: bool
     ) -> Iterator[FileChange]:
-        """Yields the script's own writes to a file, which are no reason to run a saved call again.
+        """Yields the logged writes to a file that do not invalidate the saved result of `trace`.
 
-        For example, the last run's second map may have overwritten a file that its first map read.
-        With `includes_own`, it also yields all writes by calls with the same code and options.
+        They come from calls that this run has yet to make or retry, and were made after their run
+        had reached the function of `trace`. For example, the last run's second map may have
+        overwritten a file that its first map read.
+
+        `includes_own` adds the writes of calls that this run has already made or reused, if they
+        have the same code and options as `trace`.
         """
         for change in self._by_file.get(file, {}).values():
             if change.context in trace.contexts:
@@ -387,9 +406,10 @@ class FileLedger:
                 yield change
 
     def _follows(self, change: FileChange, trace: CallTrace) -> bool:
-        """Whether the run that made `change` had by then reached the function that `trace` calls.
+        """Whether the write `change` came after its run had started on calls like `trace`.
 
-        If not, the change may be a new input for that function, such as another script's output.
+        Those are calls with the same code, variables and options. Any other write may be a new
+        input for them, such as another script's output.
         """
         journal, keys = self._journal, [_begun_key(change.run, one) for one in trace.contexts]
         # Lull 0.5.0 did not record the order, so all of its changes are taken to be later.
@@ -493,9 +513,10 @@ class FileLedger:
         return finished not in journal or journal.position(finished)[0] < change.run
 
     def _refuse_if_in_effect(self, change: FileChange, name: str, reason: str) -> None:
-        """Raises if a call would repeat an earlier run's write to a file, or read it too early.
+        """Raises if a file still holds the write `change`, from a call this run has yet to make.
 
-        `name` is the call's function. It does not raise if the write is no longer in the file.
+        A call of the function `name` would otherwise repeat that write, or read data that an
+        uninterrupted run would not have written yet. `reason` tells the user why it has to run.
         """
         self._forget_lost_appends(file := change.file)
         if not self._is_ahead(change) or change.id not in self._by_file[file]:

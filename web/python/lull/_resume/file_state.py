@@ -42,9 +42,15 @@ class FileState:
         self.is_exact = True
         """Whether the digests describe what donors got. A change during upload makes it false."""
         self.in_outputs: dict[str, str] = {}
-        """The digest of each shared file in `outputs=` (or `FOLDER_ENTRY`), by real path."""
+        """Maps the real path of each shared file in `outputs=` to its digest.
+
+        The digests date from this object's creation. A folder has the marker "folder" instead.
+        """
         self.fixed = fixed = dict[str, str]()
-        """The digest of each shared file outside `outputs=` (or `FOLDER_ENTRY`), by name."""
+        """Maps the name of each shared file outside `outputs=` to its digest.
+
+        A folder has the marker "folder" instead of a digest.
+        """
         for name, source in workspace.files.items():
             if self.is_in_outputs(name):
                 self.in_outputs[workspace.real_paths[name]] = shared_digest(source)

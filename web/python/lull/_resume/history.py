@@ -59,11 +59,13 @@ class RunHistory:
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
         self._drawing_turns: dict[str, set[object]] = {}
-        # This holds if the folder has an earlier run's results, and this run has made no call yet.
         self._is_first_stage = any(
             map(RESULT_KEY.match, journal.keys("") + journal.untrusted.keys(""))
         )
-        """Whether Lull may yet warn that the `resume=` folder holds results of other code."""
+        """Whether the `resume=` folder has saved results, and this run has yet to look up a call.
+
+        Only the first lookup may tell the user that the folder's results are of other code.
+        """
         atexit.register(self.finish)
 
     def changes(
@@ -100,9 +102,13 @@ class RunHistory:
         is_saved: bool,
         reason: str,
     ) -> None:
-        """Tells the user why a call has to run, and saves its digests for the next run to compare.
+        """Tells the user why a call has to run, if it does, and records its stage if that is new.
 
-        `reason` is why the saved result is not used, or "" if none is known.
+        A stage is the calls of one function with the same code, variables and options. `context`
+        digests those together and `ingredients` separately, so the next run can say which changed.
+
+        `reason` is why no saved result is used, or "" if none is known. `is_saved` means that the
+        call has a saved result, valid or not, and suppresses the notice that it "starts anew".
         """
         self._is_interrupted, name = False, call.name
         if call.obstacle:

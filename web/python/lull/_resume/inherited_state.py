@@ -18,10 +18,11 @@ from lull._traces.walk import ValueWalk
 
 
 def inherited_state(bundle: Bundle, capture: Capture) -> Iterator[tuple[str, str | None]]:
-    """Yields a label and a digest for each filled `functools` cache, and for changes to libraries.
+    """Yields `(label, digest)` for state that forked workers get from the script, but donors lack.
 
-    The label is shown to the user if the digest changes. The digest is None if the value cannot be
-    read.
+    That is each filled `functools` cache, and the values that the script has set in libraries at
+    run time, such as monkeypatches, where donors cannot repeat that. The label is shown to the user
+    if the digest differs in the next run. The digest is None if a cache cannot be read.
     """
     for cached in capture.definitions:
         if type(cached) is CACHE_WRAPPER and cached.cache_info().currsize:

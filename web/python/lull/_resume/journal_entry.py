@@ -112,9 +112,11 @@ class JournalEntry:
         self._journal.put(self.key, None)
 
     def _has_skipped_ahead(self, record: ResultRecord) -> bool:
-        """Whether the script has skipped past the loop iteration in which the result was saved.
+        """Whether the script seems to have skipped the loop iteration in which `record` was saved.
 
-        If so, the call must run again if its input files were written since, even by the script.
+        A script that tracks its progress may restart at round 3, with a call that looks like that
+        of round 1. It needs the files as they are now, so any change to an input since `record` was
+        saved makes it run again, even a change by the script's own calls.
         """
         if record.turn in (None, self.call.turn):
             return False

@@ -43,9 +43,9 @@ class ResultRecord(NamedTuple):
     reads: Mapping[str, str] = {}
     """The digest of each file or other input that the call has used, by its name."""
     read_logs: Sequence[tuple[str, int]] = ()
-    """What the call's worker had read by then, as the name and length of each log of its reads.
+    """The name and length of each log of the worker's reads, as of when this result was saved.
 
-    The result may depend on any of those files, because the worker may have cached them.
+    The result may depend on any file listed up to there, because the worker may have cached it.
     """
     changes: dict[str, str] | None = None
     """Maps each file that the call wrote to the id of that write in the `FileLedger`.

@@ -1,4 +1,4 @@
-"""Holds the state of one `resume=` folder in this process."""
+"""Opens a `resume=` folder, and bundles its saved results and logs of file use under one lock."""
 
 from __future__ import annotations
 

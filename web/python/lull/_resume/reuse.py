@@ -7,12 +7,19 @@ import threading
 
 
 class ReusedResults:
-    """A thread-safe count of the reused results that have not been reported to a job yet."""
+    """A thread-safe count of the saved results that `resume=` has reused instead of computing.
+
+    The job that runs the remaining calls takes the count, so that its web page can include those
+    results in the progress.
+    """
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._unreported: collections.Counter[str] = collections.Counter()
-        """Maps a job's id to how many of its results were reused. The id "" means local workers."""
+        """How many results were reused since the last `take`, by the id of the job that made them.
+
+        The id "" means local workers.
+        """
         self._latest: tuple[tuple[object, ...], str] = (), ""
 
     def add(self, job: str, saved_order: tuple[object, ...] = ()) -> None:

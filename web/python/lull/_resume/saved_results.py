@@ -30,9 +30,10 @@ _opening_folder = threading.Lock()
 
 
 class Setting(NamedTuple):
-    """The digests of a call's code, variables, packages and options, by which results are found.
+    """What a call's result depends on apart from its arguments: code, variables, packages, options.
 
-    Donors and local workers have different packages and files, so there is a digest for each.
+    `contexts` has one combined digest for local workers, one for donors, or both, since their
+    packages and files differ. `ingredients` has separate digests of the parts, for messages.
     """
 
     contexts: tuple[str, ...]
@@ -169,7 +170,11 @@ class SavedResults:
         return _DONORS_PREFIX + digest_of(code.digest, files.digest, self._options_digest, packages)
 
     def _rewind_for_other_limits(self) -> None:
-        """Lets a new pool with other limits, such as a longer timeout, resume this failed one."""
+        """Resets the numbering of the calls of this object's pool or map, one of which has failed.
+
+        It is used when a new pool has other limits, such as a longer timeout. That pool's calls
+        then get the same keys and find the saved results, instead of counting as further calls.
+        """
         finished = {call.text for call in self._calls if call.undo and call not in self._failed}
         # If only the failed calls were repeated, they would get the results of identical calls that
         # have finished.

@@ -51,7 +51,11 @@ class UnreadableError(Exception):
 
 
 class Contents(NamedTuple):
-    """The values that make up an object's state."""
+    """The values that an object directly holds, which Lull hashes to detect changes to the object.
+
+    `parts` has, for example, the names and values of its attributes, or its items. They are not
+    deep copies, and the caller visits any values nested in them.
+    """
 
     parts: Sequence[object]
     cached: Sequence[tuple[str, object]] = ()

@@ -87,9 +87,11 @@ class StateReader:
         return _variable_digests(self._read_variables(map(module_variable, own_modules())))
 
     def fits(self, state: State, origin: Mapping[str, bytes]) -> bool:
-        """Whether a call would see the variables and settings of `state` in another process too.
+        """Whether a worker process has the same variables and settings as are digested in `state`.
 
-        `origin` has that process's digests, by the name of each variable or setting.
+        `state` is what a call would see in this process. `origin` has the worker's digests from
+        when it started, by name. A name missing there counts as undefined. Cache entries are
+        ignored.
         """
         undefined = _variable_digests([(self._walk(()), StateVariable("", 0, ()))])[""]
         entries = {**state.variables, **state.settings}.items()

@@ -42,7 +42,11 @@ class StateVariable(NamedTuple):
     place: Hashable
     """A key that distinguishes variables with the same name, such as the id of their class."""
     values: tuple[object, ...]
-    """The values that the variable holds. The tuple is empty if the variable is not defined."""
+    """Usually `(value,)`, or `()` if the variable is not defined.
+
+    An entry that stands for several things, such as a function's defaults and closure, has them
+    all.
+    """
     is_cache_entry: bool = False
 
 

@@ -214,7 +214,10 @@ class ValueWalk:
         self._reading.variables += variables
 
     def _add_cache_entry(self, label: str, key: bytes, cache: object, entry: object) -> None:
-        """Records a value in a cache, so that Lull notices if a call mutates it."""
+        """Adds a value found in one of the user's caches to this walk's list of variables.
+
+        Lull then notices if a call mutates the value. The cache itself is not changed.
+        """
         # The name includes the entry's key, so adding another entry does not look like a change.
         name, place = f"{label} #{key[:6].hex()}", (id(cache), id(entry))
         self._reading.variables.append(StateVariable(name, place, (entry,), is_cache_entry=True))

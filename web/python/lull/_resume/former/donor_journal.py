@@ -165,8 +165,9 @@ class DonorJournal:
     ) -> dict[str, list[str]]:
         """Finds files that the call's function appended to or updated in place under Lull 0.5.0.
 
-        It returns one such file for each version of the code and options. It skips the runs that
-        finished, unless `includes_finished` is set.
+        A stage is a use of the function with one version of its code, variables and options. The
+        result maps each stage's digest to one such file, which is enough to name in an error that
+        refuses to repeat the change. Finished runs count only with `includes_finished`.
         """
         get = self.records.get
         found = (get(stage_key(call.name, number)) for number in itertools.count())
@@ -227,12 +228,13 @@ class DonorJournal:
     def _compare_listing(
         self, stage: str, key: str, files: FileState
     ) -> list[tuple[str, str, bool, bool]]:
-        """Lists the files in `outputs=` that have changed since an older Lull saved its results.
+        """Lists the files in `outputs=` that have changed since an older Lull saved their digests.
 
-        Each entry has the relative path, the absolute path, whether it was a file then, and whether
-        a later call wrote it.
+        `key` is the storage key of those digests, `stage` identifies the group of calls that they
+        were saved for, and `files` has the present digests. Each entry has the relative path, the
+        absolute path, whether it was a file then, and whether the old run wrote it after starting
+        that group of calls.
         """
-        # `key` identifies the saved listing, and `stage` the group of calls that it was saved for.
         workspace, now = files.workspace, dict(files.in_outputs)
         shared: dict[str, str] = {}
         for name in filter(files.is_in_outputs, workspace.files):
@@ -249,9 +251,10 @@ class DonorJournal:
         ]
 
     def _follows(self, name: str, stage: str) -> bool:
-        """Whether a run of an older Lull wrote a file itself, after starting a group of calls.
+        """Whether an older Lull logged a write to the file `name` after the calls of `stage` began.
 
-        If so, the file is not a changed input of those calls. `stage` is the group's key.
+        `stage` is the key of a group of calls in the same run as the write. The file's content is
+        then that run's own output, not an input that the user has changed since.
         """
         if os.path.isdir(name):
             return self.wrote(os.path.abspath(name))
@@ -276,9 +279,10 @@ class DonorJournal:
 
     @functools.cached_property
     def _chain_uses(self) -> tuple[set[tuple[str, str]], bool]:
-        """The file accesses that donors reported to an earlier release, and whether any are lost.
+        """All file accesses that donors reported to an older Lull, and whether a report is missing.
 
-        Each access is a pair of its kind, such as "read", and the file's path.
+        Each access is a pair such as `("read", path)`. The reports form chains, as each names the
+        one before it. If a named report was never saved, its call may have used any file.
         """
         links = [self.records.get(key) or ["lost"] for key in self.records.keys("link:")]
         uses = (use.partition(":") for link in links for use in link[1:] if "\0" not in use)
