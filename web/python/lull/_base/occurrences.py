@@ -9,7 +9,10 @@ from collections.abc import Hashable
 from typing import Callable
 
 Undo = list[Callable[[], object]]
-"""A list of callbacks that undo a call's bookkeeping, so that a retry can take the call's place."""
+"""Callbacks that give back the numbers which a call took from `Occurrences`.
+
+If they are run before a retry, it takes the same numbers, and so gets the same random seeds.
+"""
 
 
 class Occurrences:

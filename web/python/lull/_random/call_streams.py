@@ -161,7 +161,10 @@ class CallStreams:
             )
 
     def add_numpy(self) -> None:
-        """Adds the default generator of `numpy.random`, which the call has just imported."""
+        """Appends NumPy's global generator to `generators` when a call first imports it.
+
+        With `notes_draws`, its draws are then watched too. This method does not seed it.
+        """
         self.generators.append(
             ("numpy.random", 0, generator := default_generators()["numpy.random"])
         )

@@ -61,7 +61,11 @@ class Entropy:
         return self.key and self._draw(16)
 
     def random_bits(self, count: int) -> int:
-        """Replaces `randbits`, with which NumPy seeds a generator that was given no seed."""
+        """Returns an integer of `count` random bits, derived from the running call's seed.
+
+        It replaces NumPy's `randbits`, so that `default_rng()` is repeatable. The bits come from
+        the system if the call has no seed, or during an import with `only_seeds`.
+        """
         return int.from_bytes(self._draw((count + 7) // 8), "big") >> -count % 8
 
     def _draw(self, size: int) -> bytes:

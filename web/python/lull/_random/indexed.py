@@ -62,9 +62,10 @@ class IndexedGenerators:
             set_generator_state(generator, start)
 
     def end_item(self, item: int, rewinds: bool) -> tuple[list[RandomGenerator], bool]:
-        """Returns the generators that an item has drawn from, and whether another item used any.
+        """Returns the generators that a finished item drew from, and whether it shared one.
 
-        With `rewinds`, it resets them to the states that they had before the item.
+        A generator is shared if another item drew from it earlier. With `rewinds`, the generators
+        are reset to the states that they had before this item.
         """
         used = []
         for at, state in self.changed_states(_WATCHED).items():
@@ -81,7 +82,11 @@ class IndexedGenerators:
         return bool({self._owners.setdefault(id(one), item) for one in generators} - {item})
 
     def changed_states(self, limit: int | None = None) -> dict[int, GeneratorState]:
-        """Maps the index of each generator that has been drawn from to its current state."""
+        """Returns {index: current state} for the generators that have left their start states.
+
+        A start state is recorded by `load`, and updated by `set_repetition` and `end_item`. With
+        `limit`, only the first `limit` generators are compared.
+        """
         pairs = [(generator_state(one), start) for one, start in self._starts[:limit]]
         return {at: now for at, (now, start) in enumerate(pairs) if not same_state(now, start)}
 

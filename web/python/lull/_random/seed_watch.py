@@ -51,7 +51,10 @@ class SeedWatch:
             self._mark_numpy(generator, is_explicit)
 
     def catch_up(self) -> None:
-        """Checks whether NumPy's global generator was seeded without Lull's hooks noticing it."""
+        """Updates `tests["numpy.random"]` after any seeding that Lull's hooks have missed.
+
+        For example, NumPy's global generator may have been seeded before the hooks were installed.
+        """
         generator: Any = default_generators().get("numpy.random")
         if generator and generator._bit_generator._seed_seq is not self._numpy_mark:
             self.tests["numpy.random"] = seeded_test(generator)

@@ -33,7 +33,10 @@ PICKLE_FILE = ".lull/function.pickle"
 
 
 class JobContents(NamedTuple):
-    """The data that another process on this machine needs in order to load a job."""
+    """A job's pickled function (`data`), with the sources and module names needed to load it.
+
+    A local subprocess loads the job from these, to recompute a sample of its items as a check.
+    """
 
     data: bytes
     sources: list[str]

@@ -65,10 +65,11 @@ class Moment:
         A lazy map such as `imap` uses them for all its calls, although it reads its input later.
         """
         self.mapped_generators: dict[int, object] | None = None if is_map else {}
-        """The random generator held by a map's bound method or partial, keyed by its id.
+        """`{id(rng): rng}` if the mapped function holds exactly one random generator, or else {}.
 
-        This is None until the function has been inspected. Calls do not get their own copies of the
-        generator, since all copies would draw the same numbers.
+        An example is `pool.map(rng.normal, means)`. Copies of `rng` would all draw the same
+        numbers, so calls refer to one generator, which is reseeded for each. This is None until the
+        function has been inspected.
         """
 
 

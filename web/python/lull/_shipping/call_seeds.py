@@ -62,9 +62,10 @@ class Seed:
             )
 
     def repetition(self, label: str, undo: Undo | None) -> int:
-        """Returns how often a call was made before, so that a repeat gets new random numbers.
+        """Counts a call, and returns how many equal ones came before, so that repeats differ.
 
-        `label` is a digest of the call's function and arguments. Each use adds one to its count.
+        `label` is a digest of the call's function and arguments. If `undo` is a list, it receives a
+        callback that takes this count back, so that a retry gets the same random numbers.
         """
         return self._calls.take(label, undo)
 
@@ -81,7 +82,10 @@ _seedings = collections.deque([object()], maxlen=1)
 
 
 def script_seeds() -> dict[str, Seed]:
-    """Returns the seeds of `random` and `numpy.random`, if the script has seeded or used them."""
+    """Maps "random" and "numpy.random" to a `Seed` made from that generator's current state.
+
+    A generator that the script has neither seeded nor drawn from is left out.
+    """
     seeds = {}
     for module, generator in default_generators().items():
         state = _state_digest(generator)

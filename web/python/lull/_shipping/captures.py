@@ -87,7 +87,11 @@ class CapturedVariable(NamedTuple):
         )
 
     def is_cheap_to_reset(self, spared: Set[int]) -> bool:
-        """Whether the value is a small container, cheap to resend to reset a cache on donors."""
+        """Whether the value is a small container that can be resent even though it is unchanged.
+
+        Resending discards whatever earlier calls have cached in a donor's copy. The answer is False
+        if it holds a random generator, or an object whose id is in `spared`.
+        """
         now = self.now
         is_container = issubclass(type(now.value), (MutableMapping, MutableSequence, MutableSet))
         is_small = is_container and now.size <= _RESET_BYTES_MAX and not now.generators
@@ -153,7 +157,11 @@ class Capture:
 
     @functools.cached_property
     def affected(self) -> set[object]:
-        """The keys of the variables that the script changed, and of all that depends on them."""
+        """The variables changed since the job was sent, and the code and variables that use them.
+
+        Indirect uses count too. A function or class appears as its id, and a variable as its
+        owner's id and its name.
+        """
         affected: set[object] = {one.slot.key() for one in self.variables if one.differs}
         while readers := {source for source, target in self.links if target in affected} - affected:
             affected |= readers
@@ -161,7 +169,11 @@ class Capture:
 
     @functools.cached_property
     def memo_names(self) -> frozenset[str]:
-        """The names of variables and attributes in which code may have cached an outdated value."""
+        """The names under which donors may have cached results of a since changed variable.
+
+        These are the variables and attributes written to by any function that is in `affected`, or
+        that takes positional arguments. Those that the pool's initializer writes to are left out.
+        """
         names = self.written_by(lambda f: id(f) in self.affected or f.__code__.co_argcount > 0)
         return names - self.initialized
 
@@ -174,7 +186,12 @@ class Capture:
         return written_names(*((f.__code__, self.source_of(f), counts(f)) for f in functions))
 
     def changed(self, sent: SentVariables) -> tuple[list[CapturedVariable], Sequence[object]]:
-        """Returns the variables to resend with a call, and the functions whose caches are stale."""
+        """Returns the variables to resend with a call, and the cached functions to clear on donors.
+
+        The variables are those changed since the job was sent, those in which donors may have
+        cached results of the old values, and those that share objects with either. `sent` is the
+        record of the job's variables, and tells which objects donors must keep.
+        """
         changed = [variable for variable in self.variables if variable.differs]
         if not changed:
             return [], []
@@ -325,7 +342,11 @@ class SentVariables:
         return self._initializer_parts.keys() | self._job.substitutes.keys()
 
     def unchanged_arrays(self, now: Fingerprint) -> list[int]:
-        """Returns the ids of the large arrays in a value that donors already have unchanged."""
+        """Returns the ids of a variable's large arrays that need not be sent to donors again.
+
+        `now` is the fingerprint of its current value. An array qualifies if it was sent with the
+        job and has not changed since, even if the rest of the value has.
+        """
         sent = [key for key in now.arrays if key in self._arrays and key in self._job.visited]
         return [key for key in sent if now.arrays[key].equals(self._arrays[key])]
 
@@ -401,7 +422,11 @@ class SentVariables:
             yield (id(owner), name), slot, read_place(owner, name)
 
     def _attribute_slots(self, holder: object, names: Iterable[str]) -> list[Slot]:
-        """Returns references to the named attributes of `holder`, by which donors can set them."""
+        """Returns a `Slot`, such as `Slot(Model, "attribute", "rate")`, for each of `names`.
+
+        If the script later changes `Model.rate`, a call carries the slot and the new value, and the
+        donor assigns it before running the call.
+        """
         # Attributes that were sent to donors earlier are included too, even if since deleted.
         names = dict.fromkeys([*names, *self._attributes.setdefault(id(holder), [*names])])
         return [Slot(holder, "attribute", name) for name in names if name != "__firstlineno__"]

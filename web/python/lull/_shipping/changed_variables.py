@@ -30,10 +30,10 @@ class ChangedVariables:
         self._initialized: dict[_EntryPath, object] = {}
 
     def initialize(self, initializer: Callable[[], object]) -> None:
-        """Runs a pool's initializer on a donor, and records which values it sets.
+        """Runs a pool's initializer on a donor, and records its values so that `apply` keeps them.
 
-        Later calls preserve those values, even when they replace a dictionary or an object that
-        contains one.
+        For example, if it sets `config["db"]`, and a later call carries the script's newer
+        `config`, `apply` puts the initializer's "db" into the new dictionary.
         """
         before = self._entries()
         initializer()

@@ -53,8 +53,8 @@ class Inheritance:
     ) -> Capture | None:
         """Returns the code and the globals that a call would see in a forked worker.
 
-        Returns None if the script has since redefined code, or if such a worker could not find the
-        functions and classes in `roots` by name, as with a lambda.
+        Returns None if the script has redefined code since the pool's first call, or if such a
+        worker could not find the functions and classes in `roots` by name, as with a lambda.
         """
         if not self.has_code(roots):
             return None

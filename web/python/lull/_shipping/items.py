@@ -166,8 +166,9 @@ def _reduce_path(value: Any) -> Reduced | None:
 class _ItemPickler(pickle.Pickler):
     """Pickles an item, or a part of one, with references to the objects that donors already have.
 
-    It also pickles the script's variables, which are then given in `captured`. In those, a value
-    that cannot be sent becomes a placeholder instead of raising an error.
+    To pickle the script's variables instead, pass their values by name as `captured`. If that is
+    not empty, a value that cannot be sent raises no error here. It becomes a placeholder, which
+    raises if a donor uses it.
     """
 
     def __init__(self, output: io.BytesIO, encoder: ItemEncoder, captured: dict[str, Any]) -> None:

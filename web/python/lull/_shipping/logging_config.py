@@ -12,8 +12,11 @@ from lull._base.errors import warn
 def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[str, object]:
     """Returns the configuration of `logging` in the schema of `logging.config.dictConfig`.
 
-    With `is_passive`, no handler on this machine is changed, and a call fails if it logs to a
-    handler that donors lack. `has_folders` says that donors have this machine's paths.
+    As a side effect, it reopens each exported `FileHandler` for appending, so that the handler does
+    not overwrite what remote calls log. A handler that cannot be sent is left out, with a warning.
+
+    With `is_passive`, nothing is reopened. Instead, a call fails if it logs to a handler that
+    cannot be sent as it is. `has_folders` says that donors have this machine's paths.
     """
     config: dict[str, Any] = {"formatters": {}, "handlers": {}, "loggers": {}}
     for name, logger in {"": logging.root, **logging.root.manager.loggerDict}.items():

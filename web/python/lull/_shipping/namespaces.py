@@ -138,7 +138,11 @@ class Namespaces:
         return [once(name) for name in named if name in variables]
 
     def note_new_variables(self) -> None:
-        """Finds newly created globals in modules that code may read freely, as with `getattr`."""
+        """Adds to `reached` the globals created since a module was pickled, so calls can send them.
+
+        This applies only to modules in which code may read any global, as with `getattr(module,
+        name)`.
+        """
         for reader, names in self.whole_modules.items():
             self.reader = reader
             for scope in (vars(sys.modules[name]) for name in sorted(names & sys.modules.keys())):

@@ -141,7 +141,11 @@ class _Selection:
         return self._site.requirements(name) is not None
 
     def conflict(self, uses: Set[str]) -> tuple[str, str] | None:
-        """Returns a local package that donors must get from the site instead, and why, or None."""
+        """Finds a package whose local copy would fail on donors, but which the Lull site has too.
+
+        Returns its name and a reason such as "whose CLoader is compiled", or None. `uses` has the
+        names in the job's code that need compiled modules, such as PyYAML's "CLoader".
+        """
         conflicts = self._conflicts(uses)
         return next((one for one in conflicts if self._is_on_site(one[0])), None)
 

@@ -35,7 +35,11 @@ def has_pickling_hooks(cls: type, is_own: Callable[[str], bool]) -> bool:
 
 
 def reduce_passively(value: object) -> tuple[object, ...]:
-    """Returns a `__reduce__` tuple that rebuilds an instance from its attributes and content."""
+    """Returns a `__reduce__` tuple for an instance, without running its class's own methods.
+
+    Hooks such as `__getstate__` are ignored. The copy gets the instance's attributes and, for a
+    subclass of a built-in type such as `list` or `str`, its elements or value.
+    """
     cls: type = type(value)
     attributes, steps = attributes_of(value), []
     if (aliased := aliased_dict(value)) is not None:

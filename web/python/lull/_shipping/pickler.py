@@ -133,7 +133,10 @@ class JobPickler(pickle.Pickler):
 
     @property
     def reads_arguments(self) -> bool:
-        """Whether code may use a string argument as a name, as with `eval` or `import_module`."""
+        """Whether a call's arguments may decide which globals or modules the job's code needs.
+
+        For example, with `eval(text)` or `import_module(name)`, a string argument may name one.
+        """
         return bool(self.namespaces.dynamic or self._computed_imports.patterns)
 
     def number(self, value: Any) -> int:
@@ -255,7 +258,10 @@ class JobPickler(pickle.Pickler):
         return reduced
 
     def check_definition(self, value: Any) -> None:
-        """Raises if the value is a function or class that would arrive as a placeholder."""
+        """Raises if the value is a function or class that cannot be sent, as when it has no source.
+
+        Donors would get only a placeholder for it: an object that raises an error when used.
+        """
         if id(value) in self._sendable or not has_type(value, (type, types.FunctionType)):
             return
         if self._is_sent_by_value(value) and not reduce_wrapper(value):

@@ -26,7 +26,10 @@ from lull._shipping.fingerprint import Fingerprint
 # A call that picks a random generator from a list reseeds it, so as not to repeat earlier draws. It
 # uses a count of equal calls, or a hash if another function or map may have drawn from the list.
 DERIVED_REPETITION_MIN = 2**52
-"""The smallest hash used to reseed a list of random generators, so that none equals a counter."""
+"""The lowest repetition number that is made from a hash of a call's function and history.
+
+Other repetition numbers count equal calls (0, 1, 2...), so the two kinds never collide.
+"""
 
 
 class _History:
@@ -42,10 +45,12 @@ class _History:
         self._places: dict[str, tuple[int, int]] = {}
 
     def place(self, call: str, function: str, item: str, turn: int) -> tuple[int, int]:
-        """Records a call, and returns two numbers that keep its random draws distinct from others'.
+        """Records a call, and returns (rank, turn), which keep its random draws apart from others'.
 
-        After `f(3)`, the first number is 1 for `g(3)`, since both may draw from `generators[3]`.
-        The second tells in which map (`turn`) this call, or an equal one, was first made.
+        The rank is how many other functions got this first argument (`item`) before `function` did.
+        After `f(3)`, it is 1 for `g(3)`, since both might use their argument as an index into the
+        same list of generators. The turn identifies the map that first made this call or an equal
+        one.
         """
         if len(self._places) >= CALLS_COUNTED_MAX:
             self._functions, self._places = {}, {}
@@ -60,8 +65,10 @@ _history_of = functools.lru_cache(1024)(_History)
 class Repetitions:
     """Gives each call of a map a number that keeps it from repeating another's random draws.
 
-    This concerns random generators in a list or dictionary, which donors reseed with the number
-    unless it is 0. `seed` comes from the pool's `seed=` option.
+    This concerns captured variables such as a global list `rngs`, from which a call picks
+    `rngs[item]`. With 0, the generators keep their states. Donors reseed them with any other
+    number: the count of earlier equal calls, or a hash if another function or map may have drawn
+    from them. `seed` comes from the pool's `seed=` option.
     """
 
     def __init__(self, seed: Seed | None) -> None:
@@ -100,8 +107,9 @@ class Repetitions:
         return repetitions
 
     def _collections_in(self, values: list[Fingerprint]) -> Iterator[tuple[_History, int]]:
-        """Yields the call history and size of each list or dict of random generators in `values`.
+        """Yields a `_History` and a size for each list or dict of random generators in `values`.
 
+        The history records which of the pool's calls could have drawn from that collection.
         Generators that are plain attributes of an object are skipped, since every call reseeds
         those anyway.
         """
@@ -112,10 +120,11 @@ class Repetitions:
                 yield history, len(value.generators)
 
     def _turn(self, history: _History, size: int) -> int:
-        """Returns a number that gives this map other random draws than earlier maps got.
+        """Counts a call, and returns this map's turn at the generators that `history` is for.
 
-        It is 0 until an earlier map has made `size` calls, and so may have used every generator in
-        a list of that size. Later maps get 1, 2 and so on.
+        `size` is the list's length. The turn is 0, which causes no reseeding, until an earlier map
+        has made `size` calls and so may have used every generator. Later maps get 1, 2 and so on,
+        and therefore new draws.
         """
         if history not in self._turns:
             self._turns[history] = history.turns

@@ -7,7 +7,10 @@ from typing import Any, Callable
 
 
 def _lull_step(name: str, *arguments: Any) -> Any:
-    """A name in pickles that donors replace with a call of the `Loader` method `name`."""
+    """Stands in a pickle for a call of the `Loader` method `name`, and raises if really called.
+
+    A donor's unpickler recognises this function by its name, and calls the loader instead.
+    """
     raise RuntimeError("Only a donor can load this pickle.")
 
 

@@ -24,10 +24,11 @@ _WRITE = ""
 
 @functools.lru_cache(64)
 def written_names(*functions: tuple[types.CodeType, str, bool]) -> frozenset[str]:
-    """Returns the names of the variables, attributes and entries that functions may write to.
+    """Returns the names of the variables, attributes and entries that `functions` may write to.
 
-    Each function is a tuple of its code object, its source, and whether to include its own writes.
-    If that is false, the function is used only to follow aliases.
+    Each argument is a tuple (code object, source, counts). If `counts` is false, that function's
+    writes are ignored, but it still shows what the others write to. For example, if it calls
+    `fill(cache)`, and `fill` counts and writes to its parameter, the result has "cache".
     """
     flows = [
         (alias, names)

@@ -70,7 +70,10 @@ class Budget:
         return value
 
     def labels(self, index: Any) -> None:
-        """Raises if the labels of a pandas index in a donor's result are too costly to hash."""
+        """Charges this budget for hashing the labels of a pandas index in a donor's result.
+
+        It raises ValueError if that exceeds the remaining memory or CPU time.
+        """
         # Each index is charged once, because pandas hashes it once however many values share it.
         if id(index) not in self._label_sets:
             self._label_sets[id(index)] = index

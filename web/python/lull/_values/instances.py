@@ -222,9 +222,12 @@ def _new_exception(cls: Any, arguments: tuple[Any, ...]) -> Any:
 
 
 def _inert_arguments(base: type, arguments: tuple[Any, ...]) -> tuple[Any, ...]:
-    """Makes a donor's arguments safe to pass to the built-in exception `base`, or raises."""
-    # Most built-in exceptions only store their arguments, but a few iterate over or convert them,
-    # which could run the job's code. Such an argument is replaced by a plain copy, or refused.
+    """Returns arguments with which the built-in exception `base` cannot run the job's code.
+
+    Most exceptions only store their arguments, but a few iterate over or convert them, which could
+    call a method of an object that a donor sent. Such an argument is replaced by a plain copy, or
+    refused with ValueError.
+    """
     if issubclass(base, _ITERATING_ERRORS) and len(arguments) == 2:
         message, details = arguments
         if type(details) not in (list, tuple, str, collections.deque):

@@ -18,9 +18,11 @@ def is_nan(value: Any) -> bool:
 
 
 def nan_key(value: float, references: Mapping[int, int]) -> str | int | None:
-    """Returns the key that identifies a NaN object, or None if it has no known identity.
+    """Returns a key from which `nan_for` finds the same NaN object on the other side, or None.
 
-    The key is "math" or "numpy" for their constants, or the number of a NaN sent with the function.
+    This keeps `x in [math.nan]` true, which relies on `is`. The key is "math" for `math.nan` and
+    "numpy" for `numpy.nan`. Any other NaN is looked up in `references`, which maps the ids of the
+    objects sent with the job to their serial numbers.
     """
     if value is math.nan:
         return "math"

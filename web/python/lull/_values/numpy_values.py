@@ -297,7 +297,10 @@ def _charge_seeds(budget: Budget, *seeds: Any) -> None:
 
 
 def charge_arrays(budget: Budget, *arrays: Any) -> None:
-    """Deducts a copy of each array from the memory that decoding a donor's result may use."""
+    """Deducts the size in bytes of each of `arrays` from the budget for decoding a result.
+
+    Call it before building a value, such as a DataFrame, that may copy these decoded arrays.
+    """
     # An array may be an alias, which takes few bytes to encode however large the array is.
     for values in arrays:
         if hasattr(values, "itemsize"):

@@ -21,7 +21,11 @@ class Signature(NamedTuple):
 
 # The first signature that matches applies.
 SIGNATURES: dict[str, list[Signature]] = {}
-"""Maps a serialized type's name, such as "datetime", to the contents that a donor may send."""
+"""Maps a serialized type's name, such as "datetime", to the allowed types of its fields.
+
+Each `Signature` is one alternative, with a pattern for each field. A donor's value that matches
+none is refused.
+"""
 # Only builders that can cost more than their encoded size have such a function. It takes the
 # `Budget` and the parts.
 CHARGES: dict[str, Callable[..., Any]] = {}
