@@ -264,9 +264,10 @@ def _calls_of(mapping: _MapSpec, task: Any) -> Calls:
 
 
 def _pool_messages(messages: Iterator[Any], side: LocalSide) -> Iterator[Any]:
-    """Rewrites a `Pool`'s messages so that a worker calls each `Task`, not the mapped function.
+    """Rewrites the work orders that a standard `Pool` queues for its workers, to run Lull's tasks.
 
-    A `Task` wraps some of the user's calls, but the standard pool mistakes it for an item to map.
+    Lull gives the pool `Task` objects in place of a map's items. Each is a callable that runs some
+    of the user's calls. The pool would order `function(task)`, so this makes it `task(*task.body)`.
     """
     for job, index, function, args, kwargs in messages:
         if type(task := args[0]) is Task:

@@ -47,9 +47,10 @@ class CallGroup:
         self._abandon(self.identities)
 
     def on_raise(self) -> None:
-        """Prepares for a retry when one call of a map raises, and so the whole map is lost.
+        """Tells `resume=` that one call of this map has raised, so the script may repeat the map.
 
-        With `resume=`, running the map again then reuses the results that its other calls saved.
+        The repeated calls then reuse saved results, instead of counting as additional calls. This
+        cancels nothing, and has no effect without `resume=`.
         """
         if len(self.identities) > 1:
             self._abandon(self.identities)

@@ -64,7 +64,10 @@ class BundleCode(NamedTuple):
 
 
 def job_key(session: Session, prelude: str, code: BundleCode, owner: object) -> JobKey:
-    """Describes the code and settings that a job needs in order to run a pool's next calls.
+    """Returns the code and settings that a job needs in order to run a pool's next calls.
+
+    The pool compares this key with a running job's to decide whether it can reuse that job. If it
+    cannot, it submits a new job from the key's `spec`.
 
     This may download packages, so do not call it while holding a lock that calls need.
     """

@@ -116,10 +116,11 @@ class OpenJob:
         return bool(self._undecided)
 
     def conclude(self, is_used: Mapping[JobCall, bool], computed_locally: int) -> None:
-        """Tells donors to drop calls that a `local=True` pool no longer needs from them.
+        """Settles calls that a `local=True` pool offered to donors and no longer waits for.
 
-        `is_used` says for each call whether the donor's result was used. `computed_locally` is how
-        many items this machine has computed since the previous report.
+        `is_used` maps each such call to whether the pool used a donor's result. Those mapped to
+        False are withdrawn from donors. The job stays open. `computed_locally`, the number of items
+        that this machine has computed since the previous report, is added to the job's progress.
         """
         for call in is_used.keys() & self._undecided.keys():
             if not is_used[call]:

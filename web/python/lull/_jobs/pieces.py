@@ -104,10 +104,16 @@ class Carriers:
         self._by_digest: dict[bytes, int] = {}
         # The least recently used comes first.
         self._recent: dict[int, int] = {}
-        """The size of each sent call whose large arguments donors keep for later calls."""
+        """Maps the index of each recently used carrier to its size in bytes.
+
+        A carrier is the first call sent with some large data, which donors keep for later calls.
+        """
         # Calls are given by their indices.
         self._needed_by: dict[int, set[int]] = {}
-        """Maps each unfinished call to the calls with which its large arguments were sent."""
+        """Maps the index of each unfinished call to the indices of the carriers that it needs.
+
+        Large data is sent only once, with the first call that uses it, which is its carrier.
+        """
 
     def encode(self, index: int, parts: Sequence[ItemPart]) -> bytes:
         """Returns the bytes to send for a call, with references to large data sent before."""
@@ -122,7 +128,11 @@ class Carriers:
             return item
 
     def trim(self) -> None:
-        """Stops referring to the least recently used data on donors, so they can delete it."""
+        """Forgets the least recently used carriers, so that donors can delete their data.
+
+        This keeps at most `_IDLE_CARRIERS_MAX` carriers and `_IDLE_CARRIER_BYTES_MAX` bytes, but
+        always the latest carrier. A later call that needs forgotten data sends it again.
+        """
         with self._lock:
             recent = self._recent
             size = sum(recent.values())

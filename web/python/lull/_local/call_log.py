@@ -94,9 +94,11 @@ class CallLog:
                     spans[start] = spans[start][0], _with_reason(outcome, reason)
 
     def advance(self, task: Task, row: int, outcome: str = "") -> None:
-        """Logs what became of a task's calls before index `row`, such as "ran here".
+        """Logs what became of a task's calls before index `row`, except those already logged.
 
-        An `outcome` such as "cancelled" applies to all of them instead. The caller holds the lock.
+        If `outcome` is given, such as "cancelled", it is the message for each of these calls.
+        Otherwise a call sent to donors gets the message noted for it, and any other gets "ran
+        here". The caller holds the lock.
         """
         if not _debug_logger:
             return

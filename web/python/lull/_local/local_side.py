@@ -1,4 +1,8 @@
-"""Adds Lull to a standard process pool, by creating the pool's tasks and answering its workers."""
+"""Lets donors take over some of the calls that wait in a standard process pool.
+
+This is the part that runs in the script's process. It wraps calls in tasks for the pool's workers,
+which ask it for the calls' code and for any results that donors have already computed.
+"""
 
 from __future__ import annotations
 
@@ -176,9 +180,10 @@ class LocalSide(CallEncoder):
             raise
 
     def leave(self) -> None:
-        """Lets `resume=` recognize a retry, if the script exits a pool on Ctrl-C or a failed call.
+        """Marks the pool's calls as abandoned, if the script exits it on Ctrl-C or a failed call.
 
-        Repeated calls then get the saved results, instead of being treated as additional calls.
+        With `resume=`, if this same process then repeats the calls, as when a notebook cell is
+        rerun, they get the saved results instead of being treated as additional calls.
         """
         has_error = isinstance(sys.exc_info()[1], Exception) and self.tracker.has_failure
         if is_interrupted() or has_error:

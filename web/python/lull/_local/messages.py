@@ -89,11 +89,19 @@ class EncodingOrder(NamedTuple):
     """
 
     calls: bytes
-    """The calls to prepare for donors, as consecutive pickles of tuples `(calls, start, end)`."""
+    """The calls to prepare for donors, as consecutive pickles of tuples `(body, start, end)`.
+
+    Each tuple stands for one task's calls from index `start` up to `end`. `body` is either a
+    `Packed` with all of the task's calls, or a `Calls` with only that range.
+    """
     options: Options
     wheel_names: list[str]
     folder: str
-    """The working folder that donors will have."""
+    """The path, on this machine, of the working folder in which the pool was created.
+
+    The worker refuses the order if its own working folder differs, because a relative path would
+    then mean different files to it and to donors.
+    """
     cells: dict[str, Any]
     """The entries of `linecache` that have no file, such as the cells of a notebook."""
     seconds_max: float

@@ -41,7 +41,7 @@ class Reporter:
         self._is_launched, self.seed_remedy = is_launched, ""
         self.display = Display(None, progress=False)
         self.submitted = self.finished = self.donated = 0
-        """How many calls were submitted, have finished, and were computed by donors.
+        """Three counters of calls: those submitted, those finished, and those computed by donors.
 
         Each call of a chunk counts separately.
         """

@@ -34,7 +34,11 @@ from lull._shipping.call_seeds import Seed, captured_seed
 
 
 class _Routing(NamedTuple):
-    """Caches how workers get some functions and classes, so that a map decides that only once."""
+    """Caches how local workers get the functions and classes that a map's calls name (`roots`).
+
+    They may unpickle them as usual, load a copy of the code, or inherit it by forking (see
+    `Route`). The cache saves deciding that again for each chunk.
+    """
 
     route: Route
     roots: list[object]

@@ -31,5 +31,8 @@ class Route:
     """The user's classes and functions that workers already have, by the id used in pickles."""
     bundle: CallBundle | None = None
     forks: TaskExecutor | None = None
-    """An executor whose workers were forked for these calls, and so have their code and values."""
+    """A single extra executor that runs this route's calls, or None if the usual workers do.
+
+    Its processes are forked from the script for these calls, and so have their code and values.
+    """
     id: int = dataclasses.field(default_factory=lambda: next(_route_ids))

@@ -71,7 +71,11 @@ class Sender:
         self._local_items, self._reported_at = 0.0, 0.0
         self.has_asked = self._is_due = self._retires_job = False
         self.pending = self.answer_bytes = 0
-        """The number of call ranges that await a donor's result, and the size of unused results."""
+        """Two separate counters, which limit how much more is offered to donors.
+
+        `pending` is the number of batches of calls that await a donor's result. `answer_bytes` is
+        the size in bytes of the results that have arrived but have not been used yet.
+        """
         self._is_idle = threading.Event()
         self._is_idle.set()
 

@@ -129,7 +129,11 @@ def open_task_executor(
 
 
 def usable_processes(wanted: int | None) -> int:
-    """Returns the number of workers, by default one for each core that this process may use."""
+    """Returns how many worker processes a local pool should start.
+
+    That is `wanted`, or by default one for each core that this process may use. The number is
+    capped only on Windows, which limits the size of a process pool.
+    """
     affinity = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else None
     count = wanted or getattr(os, "process_cpu_count", lambda: affinity)() or os.cpu_count() or 1
     return min(count, _WINDOWS_PROCESSES_MAX) if sys.platform == "win32" else count

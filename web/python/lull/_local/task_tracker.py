@@ -71,7 +71,11 @@ class TaskTracker:
             return self._server.endpoint
 
     def listen(self) -> None:
-        """Starts serving the workers. The pool must have forked by now, as this starts a thread."""
+        """Starts answering workers' requests, such as for a task's code or a donor's result.
+
+        `WorkerSession` defines the requests. The pool must have forked by now, as this starts a
+        thread.
+        """
         with self.lock:
             if self._server:
                 self._server.start()

@@ -86,8 +86,10 @@ class PoolWorker:
     def prepare(self, has_streams: bool, is_explicit: bool, resumes: bool) -> LocalStreams:
         """Sets up this worker's optional features, and returns the seeder of its random generators.
 
-        `has_streams` gives each call its own random seeds, `is_explicit` forwards printed text to
-        the script, and `resumes` reports the files that calls use, for `resume=`.
+        `has_streams` gives each call its own random seeds, and `resumes` reports the files that
+        calls use, for `resume=`. `is_explicit` means that the user opted in to Lull's pool
+        behavior, as with `local=True`. Part of that is forwarding the worker's printed text to the
+        script.
         """
         if self._streams is None or has_streams != self._streams.has_streams:
             self._streams = LocalStreams(has_streams, lambda line: self._script.say(line))

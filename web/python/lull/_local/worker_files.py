@@ -47,9 +47,14 @@ class FileUse(NamedTuple):
     kind: str
     """The kind of use, which also determines what the field `path` holds.
 
-    `path` is a file's path for "read", "write", "append", "import", "database", "presence" and
-    "status", and a name for "variable", "library" and "unseen". It is empty for "environment"
-    (listing all environment variables) and "arguments" (reading `sys.argv`).
+    `path` is a file's path for "read", "write", "append", "import", "database" (SQLite), "presence"
+    (a test such as `os.path.exists`) and "status" (reading metadata, such as the size).
+
+    It is a name for "variable" (an environment variable), "library" (an installed package) and
+    "unseen" (something whose file access Python cannot observe, such as h5py).
+
+    It is empty for "environment" (listing all environment variables) and "arguments" (reading
+    `sys.argv`).
     """
     path: str
     """The path of the file, or the name of the environment variable or library, that was used.

@@ -104,7 +104,11 @@ class WorkerSession:
             self._offers.take(self._tracker, spans, encoded)
 
     def refuse(self, id: int, start: int, reason: str) -> None:
-        """Notes that the worker has rejected a donor's result for the calls from index `start`."""
+        """Handles a worker's rejection of a donor's result, for task `id`'s calls from `start`.
+
+        The worker runs those calls itself. This logs `reason` and counts a failure for the
+        function. After too many failures, its calls are kept from donors for a while.
+        """
         task = self._task(id)
         self._tracker.log.note_outcome(task, start, "ran here, rejecting a donor's result", reason)
         self._tracker.advance(task, start + 1)

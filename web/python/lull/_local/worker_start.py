@@ -26,9 +26,10 @@ class WorkerStart(NamedTuple):
     """The settings with which the workers of one pool start."""
 
     is_explicit: bool
-    """Whether the pool has all features of `local=True`, such as recovery from crashes.
+    """Whether the user opted in to Lull's pool behavior, such as recovery from crashes.
 
-    It is False for a program under `python -m lull` without `--seed` or `--resume`.
+    Passing `local=True` opts in, and so does `--seed` or `--resume` under `python -m lull`.
+    Otherwise, workers behave like those of the standard pool.
     """
     has_streams: bool
     resumes: bool

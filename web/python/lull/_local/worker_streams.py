@@ -56,7 +56,11 @@ class StreamScope(NamedTuple):
     """
     # A generator pickled along with the function has its negative number in pickles as its key.
     digests: dict[int, str]
-    """A digest of each random generator's state, by the generator's `id()` in the script."""
+    """Maps the `id()` in the script of each generator that the function can use to a digest.
+
+    The digest is of the generator's state when the script captured the function's variables for the
+    submitted calls. A forked worker uses it to identify its inherited copy of the generator.
+    """
     uses_numpy: bool = False
     has_seed: bool = False
     """Whether the user has passed the option `seed`."""

@@ -25,7 +25,10 @@ class Workload:
         self.seconds = 0.0
         """The time that local workers have spent on the function."""
         self.argument_bytes = self.result_bytes = 0.0
-        """The sizes of one call's arguments and result, or 0 until donors have had some calls."""
+        """Two averages per call, in bytes: the size of the arguments, and that of the result.
+
+        Each is measured on the latest calls sent to or returned by donors, and is 0 until then.
+        """
         self.answers = self.checks = self.used_rows = 0
         self.used_since_check = 0
         self.has_differed = self.was_offered = False

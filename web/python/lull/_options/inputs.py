@@ -43,7 +43,10 @@ class Inputs:
 
 
 def _table_file(name: Any) -> pathlib.Path:
-    """Returns the path of a table, and raises if the file is too large to be read and sent."""
+    """Converts the `table=` argument, a CSV file or workbook with an item per row, to a `Path`.
+
+    Raises LullError if the file is too large to be read and sent.
+    """
     path = pathlib.Path(name)
     if path.is_file():
         with path.open("rb") as file:

@@ -86,9 +86,11 @@ class Options:
 
     @property
     def is_explicit(self) -> bool:
-        """Whether a local pool gets every feature of `local=True`, such as recovery from crashes.
+        """Whether the user opted in to Lull's behavior for a local pool, rather than the standard.
 
-        An unchanged program under `python -m lull` normally gets only a few of these features.
+        It is True for `local=True`, and for `python -m lull` with `--seed` or `--resume`. The pool
+        then recovers from crashed workers, forwards their printed text, and cancels its calls on
+        Ctrl-C.
         """
         return self.has_streams or not self.is_launched
 

@@ -26,7 +26,12 @@ seed for unseeded ones (`ENTROPY`), and unlisted ones are not reseeded.
 # A local worker sends it as `RowKeys.repetition` if the call uses a list or dictionary of random
 # generators whose states the donor could not reproduce.
 UNKNOWN_REPETITION = -1
-"""A marker that makes a donor refuse a call, because it would draw the wrong random numbers."""
+"""A value of `RowKeys.repetition` that makes a donor refuse the call.
+
+The call needs its random generators in lists or dictionaries reseeded from their original states.
+The local worker that sent it had them seeded for another repetition, so the donor could not draw
+the numbers that the call would draw locally.
+"""
 ITEM_TASK = "lull:task"
 """Marks the placeholder that is sent for `task` when `lull.map` calls `fn(item, task)`.
 
@@ -54,9 +59,11 @@ class RowKeys(NamedTuple):
     If it is empty, those generators continue from where the previous call left them.
     """
     repetition: int
-    """A number with which the call reseeds random generators in lists or dictionaries, or 0.
+    """A number that tells this call from earlier ones that may use the same listed generator.
 
-    It keeps two calls that both draw from `generators[3]`, say, from getting the same numbers.
+    It keeps two calls that both draw from `generators[3]`, say, from getting the same numbers. It
+    is 0 for a first use, and random generators in lists or dictionaries then draw what they would
+    in a plain loop. Any other value, as when an equal call came before, is used to reseed them.
     """
 
     def of(self, source: str) -> bytes:
@@ -123,7 +130,11 @@ def with_item_task(
 ) -> Callable[..., Any]:
     """Wraps `fn(item, task)` so that it gets a real `task`, not the placeholder that was sent.
 
-    `create` builds that object. If `args` has no placeholder, the function is returned unchanged.
+    `task` is the optional second argument of a function passed to `lull.map`. The placeholder holds
+    only the item's index and the map's `args=`. `create(index, args)` builds the real object, with
+    methods such as `progress()` and `log()`.
+
+    If `args` has no placeholder, the function is returned unchanged.
     """
     if has_item_task(args):
         return lambda item, task: function(item, create(*task[ITEM_TASK]))

@@ -52,7 +52,11 @@ class Effects(NamedTuple):
     left_behind: Sequence[str] = ()
     removed: Sequence[str] = ()
     outputs: Sequence[str] = ()
-    """The base names of the job's `outputs=`, so that `lull.job` can check the list it gets."""
+    """The base names of the paths in `outputs=` when the job was submitted.
+
+    A user who collects the job later passes `outputs=` again, to `lull.job`. Outputs are matched by
+    position, so these names are used to detect a wrong number or order of paths.
+    """
     # This has the form of one link of a `UseChain`.
     uses: Sequence[str] = ()
     """The output files that the donor's calls began to use since it last sent a result.

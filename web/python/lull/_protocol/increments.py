@@ -36,7 +36,12 @@ class Increment(NamedTuple):
 
 
 def context_header(sizes: list[int], other_bytes: int) -> bytes:
-    """Returns the header for a call that is sent with extra code, changed variables or seeds."""
+    """Returns the MessagePack prefix that tells a donor where a call's `CallContext` ends.
+
+    The context holds added code, changed variables and seeds, and precedes the call. `sizes` has
+    the size in bytes of each packed `Increment` of code, and `other_bytes` is the total size of the
+    context's other fields.
+    """
 
     def length(number: int) -> bytes:
         return number.to_bytes(_LENGTH_BYTES, "big")
@@ -61,5 +66,9 @@ def split_code(item: bytes) -> tuple[bytes, bytes]:
 
 
 def increments_in(code: bytes) -> list[Increment | None]:
-    """Unpacks the additions to a job's code that a call needs, with None for the original."""
+    """Unpacks `CallContext.code` into a list of the pieces of code that a call needs.
+
+    An `Increment` entry is code that was sent after the job began, such as another function. A None
+    entry stands for the code that the job began with. Empty `code` gives `[None]`.
+    """
     return [fields and Increment(*fields) for fields in unpack(code)] if code else [None]

@@ -14,7 +14,11 @@ _CODE_TYPES = (type, types.FunctionType, types.ModuleType)
 _SHARED_FROM = ("random.", "numpy.random.", "pyodide.", "_pyodide.")
 
 _being_copied: list[object] = []
-"""The functions and other objects to leave uncopied while `args=` is deep-copied for an item."""
+"""The objects, such as functions, that all copies of `lull.map`'s `args=` value share.
+
+The value is copied for each item by unpickling it. The pickle refers to these objects by their
+index in this list, which is set for the value being copied.
+"""
 
 
 def _shared_object(index: int) -> object:

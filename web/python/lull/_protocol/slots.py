@@ -30,7 +30,11 @@ class Slot(NamedTuple):
         return holder, name
 
     def key(self) -> tuple[int, str]:
-        """Returns a key that is equal for all addresses of the same variable."""
+        """Returns a key that is equal for all slots that refer to the same variable.
+
+        For example, `Slot(f, "global", "x")` and `Slot(g, "global", "x")` have the same key if the
+        functions `f` and `g` are defined in the same module.
+        """
         owner, name = self.place()
         return id(owner), name
 

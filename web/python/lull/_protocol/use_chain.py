@@ -1,7 +1,9 @@
 """Tells `resume=` which output files a donor's result may depend on, even through a cache.
 
-A call may rely on a file that an earlier call has read and cached. Each result therefore carries a
-hash of the earlier reports, a chain in which a lost result leaves a visible gap.
+A call may rely on a file that an earlier call on that donor has read and cached. With each result,
+the donor therefore reports to the client the files that it has newly used, and a hash of its
+previous report. The client follows these hashes back to collect all the files. A lost result leaves
+a visible gap in this chain.
 """
 
 from __future__ import annotations
@@ -33,9 +35,11 @@ class UseChain:
         self._pending.update(use for use in uses if use not in self._linked)
 
     def take_link(self) -> Sequence[str]:
-        """Returns a hash of the earlier reports and the newly used files, for the next result.
+        """Returns the report to send with the donor's next result: `[previous_hash, *new_uses]`.
 
-        It is empty until a file is used.
+        `new_uses` are the file uses, such as "read:out/a", added since this method was last called.
+        `previous_hash` identifies the report returned then, so that the client can look up the
+        earlier uses. The report is empty until a file is used.
         """
         link = [self._head, *sorted(self._pending)]
         # In a checked job, several donors must return identical results, so each result starts a

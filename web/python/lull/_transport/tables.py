@@ -1,4 +1,7 @@
-"""Reads a table, such as a CSV file, with the `lull` command, and without contacting a site."""
+"""Reads the rows of a `table=` file, such as a CSV file, by running the `lull rows` command.
+
+A job's table is normally parsed by the site. This gives the same rows on this machine.
+"""
 
 from __future__ import annotations
 
