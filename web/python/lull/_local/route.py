@@ -31,8 +31,8 @@ class Route:
     """The user's classes and functions that workers already have, by the id used in pickles."""
     bundle: CallBundle | None = None
     forks: TaskExecutor | None = None
-    """A single extra executor that runs this route's calls, or None if the usual workers do.
+    """An extra process pool for calls whose code cannot be sent to the usual workers, or None.
 
-    Its processes are forked from the script for these calls, and so have their code and values.
+    Its processes are newly forked from the script, and so inherit that code.
     """
     id: int = dataclasses.field(default_factory=lambda: next(_route_ids))

@@ -13,7 +13,7 @@ _CODE_TYPES = (type, types.FunctionType, types.ModuleType)
 # Random generators are found by identity to be reseeded. Pyodide's objects cannot be pickled.
 _SHARED_FROM = ("random.", "numpy.random.", "pyodide.", "_pyodide.")
 
-_being_copied: list[object] = []
+_shared_by_copies: list[object] = []
 """The objects, such as functions, that all copies of `lull.map`'s `args=` value share.
 
 The value is copied for each item by unpickling it. The pickle refers to these objects by their
@@ -22,7 +22,7 @@ index in this list, which is set for the value being copied.
 
 
 def _shared_object(index: int) -> object:
-    return _being_copied[index]
+    return _shared_by_copies[index]
 
 
 class _ArgsPickler(pickle.Pickler):
@@ -72,5 +72,5 @@ class JobArgs:
             pickler = _ArgsPickler(file := io.BytesIO(), self._is_kept)
             pickler.dump(self._args)
             self._pickle, self._shared = file.getvalue(), pickler.shared
-        _being_copied[:] = self._shared
+        _shared_by_copies[:] = self._shared
         return pickle.loads(self._pickle)

@@ -115,9 +115,10 @@ class CallStreams:
         self.generators = [*defaults, *captured, *others]
 
     def current_digests(self) -> list[str]:
-        """Digests the states of this worker's generators, so that a donor seeds its copies alike.
+        """Returns hashes of the current states of this worker's random generators.
 
-        The donor recognises each copy by its state, so nothing may draw before the copies are made.
+        A donor gets copies of the generators, and uses the hashes to tell which is which. So the
+        worker must draw no number between this call and the copying.
         """
         places: dict[str, list[str]] = {CAPTURED: [], ENTROPY: []}
         for source, position, generator in self.generators:

@@ -33,10 +33,10 @@ class ReusedResults:
                 self._latest = saved_order, job
 
     def take(self, job: str) -> tuple[int, str | None]:
-        """Returns how many reused results to report to the job `job`, and resets the count.
+        """Returns news of `resume=` for the web page of `job`, as `(count, earlier job)`.
 
-        The second value is the id of the job that computed the newest reused result. It is None if
-        that is `job` itself, or if no job computed any.
+        The count is that of the saved results that were reused since the last call. The id is that
+        of the job that computed the newest one, or None if that was `job` itself or this machine.
         """
         with self._lock:
             # A retry may reuse results that this very job has already counted.
