@@ -338,6 +338,21 @@ def test_spawned_workers_get_what_only_the_script_has(start):
     assert printed == "(2, True) 6 1\n3\n", notices
 
 
+def test_spawned_workers_are_not_sent_what_they_have_imported(start):
+    source = """
+        import multiprocessing, lull
+        class Model:
+            def __getstate__(self): self.was_pickled = True
+        model, tickets = Model(), iter(range(9))
+        def work(n): return n + next(tickets) if model else 0
+        if __name__ == "__main__":
+            with lull.Pool(1, context=multiprocessing.get_context("spawn"), local=True) as pool:
+                print(pool.apply(work, [1]), vars(model))
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    assert printed == "1 {}\n", notices
+
+
 @pytest.mark.parametrize(
     ("setup", "call", "message"),
     [

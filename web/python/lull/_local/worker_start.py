@@ -71,7 +71,7 @@ def start_worker(
     if start.is_explicit:
         _follow_script()
     if start.endpoint:
-        worker.link_to(start.endpoint).report_initial_state(StateReader().read_all())
+        worker.link_to(start.endpoint).report_initial_state(StateReader().read_origin())
     worker.prepare(start.has_streams, start.is_explicit, start.resumes)
 
     def retire_if_due() -> None:

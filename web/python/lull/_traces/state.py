@@ -67,10 +67,9 @@ class StateReader:
         first = [variable for root in roots for variable in root.variables]
         # Another process has other entries in its caches, but must list the same definitions.
         uncached = [reading for reading, _ in self._read_variables(first, enters_caches=False)]
-        settings = {name: _digest_of(self._walk(one)) for name, one in current_settings().items()}
         return State(
             _variable_digests(self._read_variables(first)),
-            settings,
+            self._read_settings(),
             _digest_of(roots[0]),
             _digest_of(roots[1]),
             argument_ids,
@@ -85,6 +84,10 @@ class StateReader:
         """Returns the digests of the variables in all of the user's modules that are loaded."""
         self._ignored.refresh()
         return _variable_digests(self._read_variables(map(module_variable, own_modules())))
+
+    def read_origin(self) -> dict[str, bytes]:
+        """Returns the digests of all the user's variables and of the settings, as `fits` takes."""
+        return {**self.read_all(), **self._read_settings()}
 
     def fits(self, state: State, origin: Mapping[str, bytes]) -> bool:
         """Whether a worker process has the same variables and settings as are digested in `state`.
@@ -101,6 +104,9 @@ class StateReader:
         """Clears the cached digests, so that the next `read` sees the variables' current values."""
         self._readings.clear()
         self._layouts.clear()
+
+    def _read_settings(self) -> dict[str, bytes]:
+        return {name: _digest_of(self._walk(one)) for name, one in current_settings().items()}
 
     def _walk(self, value: object, mutable_ids: MutableIds | None = None) -> Reading:
         return ValueWalk(self._ignored, self._layouts, mutable_ids).read([value])
