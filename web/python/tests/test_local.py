@@ -412,7 +412,7 @@ def test_a_closed_pool_frees_its_pipes_without_the_garbage_collector(kind, start
 @pytest.mark.parametrize("kind", ["Pool", "Executor"])
 def test_a_dropped_pool_is_closed_later_and_not_by_the_garbage_collector(kind, start):
     source = f"""
-        import gc, threading, lull
+        import gc, threading, weakref, lull
         from lull._local.offers import script_offers
         def links():
             return {{thread for thread in threading.enumerate() if thread.name == "lull-link"}}
@@ -420,8 +420,13 @@ def test_a_dropped_pool_is_closed_later_and_not_by_the_garbage_collector(kind, s
         pool = lull.{kind}(1, local=True)
         pool.cycle = pool
         print(pool.apply(abs, [-1]) if "{kind}" == "Pool" else pool.submit(abs, -1).result())
+        dropped = weakref.ref(pool)
         del pool
-        collector = threading.Thread(target=gc.collect)
+        def collect():
+            # The pool's result thread still refers to it for a moment after the result.
+            while dropped():
+                gc.collect()
+        collector = threading.Thread(target=collect)
         with script_offers().lock:
             collector.start()
             collector.join(10)
