@@ -14,11 +14,7 @@ HERE = pathlib.Path(__file__).parent
 FIRST_SEED = int(os.environ.get("SEED", 0))
 SEEDS = range(FIRST_SEED, FIRST_SEED + (120 if "SOAK" in os.environ else 3))
 EAGER_LAUNCHER = [HERE / "eager_donors.py", str(ITEMS), "--outputs", "out", "main.py"]
-EAGER_SCRIPT = f"""
-import eager_donors
-eager_donors.ask_eagerly(setattr, {ITEMS})
-exec(compile(open(__file__ := "main.py").read(), __file__, "exec"))
-"""
+EAGER_IMPORT = f"import lull, eager_donors; eager_donors.ask_eagerly(setattr, {ITEMS})"
 
 
 def run_program(source, folder, *arguments):
@@ -47,9 +43,10 @@ def run_program(source, folder, *arguments):
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_program_does_what_it_does_with_the_standard_pool(open_gateway, tmp_path, seed):
     source, is_pure = generate_program(seed)
+    source = source.replace("import lull", EAGER_IMPORT)
     print(source)
     expected, _ = run_program(source, tmp_path / "standard", "main.py")
-    ways = {"launched": EAGER_LAUNCHER, "explicit": ["-c", EAGER_SCRIPT, "explicit"]}
+    ways = {"launched": EAGER_LAUNCHER, "explicit": ["main.py", "explicit"]}
     for way, arguments in ways.items():
         outcome, notices = run_program(source, tmp_path / way, *arguments)
         print(notices)
