@@ -2,6 +2,7 @@
 // no layout, styles, Workers or real sandbox: what needs those is tested in e2e.
 // oxlint-disable vitest/no-standalone-expect -- these methods run inside tests
 import { fireEvent, within, type ByRoleMatcher } from '@testing-library/dom';
+import { act } from 'react';
 import { expect, onTestFinished, vi } from 'vitest';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import type { Tab, TestNetwork } from '../../client/sdk/testing/test-network.ts';
@@ -97,6 +98,19 @@ export function openPage(
   return new TestPage(net);
 }
 
+/**
+ * Loads lazy pages and renders them. Outside `act`, React shows a loaded page only after 300 ms of
+ * real time, in which the amount of virtual time that passes depends on the machine's load.
+ */
+async function finishRendering(): Promise<void> {
+  vi.stubGlobal('IS_REACT_ACT_ENVIRONMENT', true);
+  try {
+    await act(() => vi.dynamicImportSettled());
+  } finally {
+    vi.stubGlobal('IS_REACT_ACT_ENVIRONMENT', false);
+  }
+}
+
 /** Every method advances virtual time until it can do its work. */
 export class TestPage {
   constructor(
@@ -112,8 +126,7 @@ export class TestPage {
   /** Resolves with the first result of `attempt` that is not an exception. */
   async eventually<T>(attempt: () => T): Promise<T> {
     for (let waitedMs = 0; ; waitedMs += stepMs) {
-      // Pages load, and React renders, in real time.
-      await vi.dynamicImportSettled();
+      await finishRendering();
       try {
         return attempt();
       } catch (error) {
