@@ -14,6 +14,8 @@ test("a donor's figures and statements tell its own jobs from other people's, an
   await net.settle((await net.map(3, { name: 'mine' }, donor)).done);
   await page.shows('Time donated15 s15 items computedJobs helped1of 1 person');
   await page.shows(/Thank you for donating 12\ss to other people’s jobs/);
+  // The page reads receipts, which can be ahead of the metrics.
+  await net.eventually(() => donor.lull.metrics().contributed.items === 15);
   await page.shows(`Parts done${donor.lull.metrics().contributed.parts}`);
   expect(await copiedBy(page, 'Copy summary')).toMatch(`${name} donated 12 s`);
   expect(await page.download('Download CSV')).toMatch(`${theirs.id},theirs,`);
