@@ -1,12 +1,16 @@
 """Each `collect` is what another process does with the results of a job."""
 
 import concurrent.futures
+import errno
 import fcntl
 import os
+import sys
 import threading
+from unittest import mock
 
 import pytest
 
+from lull._files import output_journal
 from lull._files.file_session import FileSession
 from lull._files.job_outputs import JobOutputs
 from lull._files.output_writer import OutputWriter
@@ -58,6 +62,16 @@ def test_a_collector_waits_while_another_one_appends(log, monkeypatch):
     with concurrent.futures.ThreadPoolExecutor() as background:
         collect(1)
     assert log.read_text() == "ab"
+
+
+@pytest.mark.parametrize("outcome", [None, OSError(errno.EINVAL, "No locks on this mount")])
+def test_a_collector_on_windows_keeps_waiting_after_a_timeout(log, monkeypatch, outcome):
+    timeout = OSError(errno.EDEADLK, "Resource deadlock avoided")
+    locking = mock.Mock(side_effect=[timeout, timeout, outcome])
+    monkeypatch.setitem(sys.modules, "msvcrt", mock.Mock(locking=locking))
+    monkeypatch.setattr(output_journal, "sys", mock.Mock(platform="win32"))
+    collect(1)
+    assert (locking.call_count, log.read_text()) == (3, "ab")
 
 
 @pytest.mark.parametrize(

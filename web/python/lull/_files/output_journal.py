@@ -7,6 +7,7 @@ output loses nothing.
 from __future__ import annotations
 
 import contextlib
+import errno
 import hashlib
 import json
 import os
@@ -118,7 +119,14 @@ def _lock(file: BinaryIO) -> None:
 
             # A locked byte cannot be read or written, so this one lies beyond the records.
             file.seek(2**30)
-            msvcrt.locking(file.fileno(), msvcrt.LK_LOCK, 1)
+            while True:
+                try:
+                    msvcrt.locking(file.fileno(), msvcrt.LK_LOCK, 1)
+                    return
+                except OSError as error:
+                    # Windows reports a deadlock whenever it has waited for ten seconds.
+                    if error.errno != errno.EDEADLK:
+                        raise
         else:
             import fcntl
 
