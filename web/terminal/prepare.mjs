@@ -2,16 +2,15 @@
 // by time). Plain JavaScript, because a fresh clone has no dependencies yet.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inputsHash } from './build-inputs.mjs';
+import { withBuildLock } from './build-lock.mjs';
 import { checkNode } from './node-version.mjs';
 import { archiveSite } from './previous-sites.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-/** A build lock older than this is assumed to belong to a dead process. */
-const buildMsMax = 180_000;
 const stampPath = join(root, 'dist', 'built.txt');
 const lockPath = join(root, 'node_modules', '.cache', 'lull-build.lock');
 
@@ -44,27 +43,35 @@ export async function ensureInstalled() {
 export async function ensureBuilt() {
   const sources = `${inputsHash(root)} Node ${process.versions.node}`;
   if (await isBuilt(sources)) return;
-  await withLock(async () => {
-    if (await isBuilt(sources)) return;
-    console.error('Building the site and the server.');
-    // Without a stamp the last build failed, and was never served.
-    if (existsSync(stampPath)) await archiveSite(join(root, 'dist'));
-    await rm(stampPath, { force: true });
-    const vite = join(root, 'node_modules', 'vite', 'bin', 'vite.js');
-    const build = (/** @type {string} */ config, /** @type {string} */ what) =>
-      run(
-        process.execPath,
-        [vite, 'build', '-c', config, '--logLevel', 'error'],
-        `The ${what} could not be built.`,
-      );
-    await build('vite.config.ts', 'site');
-    await Promise.all([
-      build('signaling/vite.config.ts', 'server'),
-      build('web/dev/build/terminal.config.ts', 'command line'),
-      build('web/dev/build/wheel.config.ts', 'Python wheel'),
-    ]);
-    await writeFile(stampPath, sources);
-  });
+  await withBuildLock(
+    lockPath,
+    async () => {
+      if (!(await isBuilt(sources))) await buildAll(sources);
+    },
+    () => console.error('Waiting for another command to finish the build.'),
+  );
+}
+
+/** @param {string} sources What the stamp records, once the build has succeeded. */
+async function buildAll(sources) {
+  console.error('Building the site and the server.');
+  // Without a stamp the last build failed, and was never served.
+  if (existsSync(stampPath)) await archiveSite(join(root, 'dist'));
+  await rm(stampPath, { force: true });
+  const vite = join(root, 'node_modules', 'vite', 'bin', 'vite.js');
+  const build = (/** @type {string} */ config, /** @type {string} */ what) =>
+    run(
+      process.execPath,
+      [vite, 'build', '-c', config, '--logLevel', 'error'],
+      `The ${what} could not be built.`,
+    );
+  await build('vite.config.ts', 'site');
+  await Promise.all([
+    build('signaling/vite.config.ts', 'server'),
+    build('web/dev/build/terminal.config.ts', 'command line'),
+    build('web/dev/build/wheel.config.ts', 'Python wheel'),
+  ]);
+  await writeFile(stampPath, sources);
 }
 
 /** @param {string} sources */
@@ -93,32 +100,6 @@ async function isInstalled() {
       optional === true ||
       (present[path]?.version === version && existsSync(join(root, path))),
   );
-}
-
-/**
- * Ensures that commands started together build only once.
- * @param {() => Promise<void>} work
- */
-async function withLock(work) {
-  await mkdir(join(lockPath, '..'), { recursive: true });
-  for (;;) {
-    const taken = await mkdir(lockPath).then(
-      () => true,
-      () => false,
-    );
-    if (taken) break;
-    const age = await stat(lockPath).then(
-      (is) => Date.now() - is.mtimeMs,
-      () => 0,
-    );
-    if (age > buildMsMax) await rm(lockPath, { recursive: true, force: true });
-    else await new Promise((resolve) => setTimeout(resolve, 200));
-  }
-  try {
-    await work();
-  } finally {
-    await rm(lockPath, { recursive: true, force: true });
-  }
 }
 
 /**
