@@ -9,9 +9,9 @@ from collections.abc import Hashable
 from typing import Callable
 
 Undo = list[Callable[[], object]]
-"""Callbacks that give back the numbers which a call took from `Occurrences`.
+"""Callbacks that undo the counting of a call, as the first, second, and so on, among equal calls.
 
-If they are run before a retry, it takes the same numbers, and so gets the same random seeds.
+A call's random seeds depend on that position. Running these before a retry gives it the same seeds.
 """
 
 

@@ -95,7 +95,10 @@ class Isolation:
             return None
 
     def _observe(self, path: Any) -> None:
-        """Marks the check of a donor's result as unreliable if this file may differ there."""
+        """Notes that the call being rerun to check a donor's result has read the file at `path`.
+
+        The check is marked as unreliable if the donor may have seen other content in that file.
+        """
         if isinstance(path, int):
             return
         # Libraries read these folders to count the cores and to find their BLAS.

@@ -1,7 +1,7 @@
 """Applies the file writes of remote calls, and reports where a local run would have differed.
 
-The paths that a call reports using are chosen by its donor. They are only looked up on this
-machine, and the donor never learns the answer.
+An untrusted donor supplies the list of paths that a call has used. So they are only looked up on
+this machine, and the donor never learns the answer.
 """
 
 from __future__ import annotations

@@ -23,14 +23,11 @@ UNNAMED_FOLLOW = "unnamed"
 Those before it get the call's seed for the script's generators (`CAPTURED`), those after it get the
 seed for unseeded ones (`ENTROPY`), and unlisted ones are not reseeded.
 """
-# A local worker sends it as `RowKeys.repetition` if the call uses a list or dictionary of random
-# generators whose states the donor could not reproduce.
 UNKNOWN_REPETITION = -1
-"""A value of `RowKeys.repetition` that makes a donor refuse the call.
+"""A value of `RowKeys.repetition` that makes a donor refuse the call, so that it runs locally.
 
-The call needs its random generators in lists or dictionaries reseeded from their original states.
-The local worker that sent it had them seeded for another repetition, so the donor could not draw
-the numbers that the call would draw locally.
+A local worker sends it if the call may use a list or dictionary of random generators, and the
+states that the donor gets for them would give other numbers than the call would draw locally.
 """
 ITEM_TASK = "lull:task"
 """Marks the placeholder that is sent for `task` when `lull.map` calls `fn(item, task)`.

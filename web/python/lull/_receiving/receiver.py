@@ -76,8 +76,8 @@ class Receiver:
     def look_up(self, calls: Sequence[Expected], workspace: Workspace) -> None:
         """Finds out which calls have a result that `resume=` has saved.
 
-        All calls are looked up before any result is reused, so that no file has been written yet if
-        Lull must refuse to resume.
+        Reusing a result may write its output files. So all calls are looked up first, and no file
+        has changed if Lull must refuse to resume.
         """
         for call in calls:
             call.workspace = workspace

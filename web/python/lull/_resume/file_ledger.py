@@ -202,7 +202,7 @@ class FileLedger:
         return ABSENT
 
     def can_redo(self, file: str, id: str) -> bool:
-        """Whether `redo` can leave a file as the logged write `id` left it, without a new call.
+        """Whether `redo` can restore the outcome of a logged write without running its call again.
 
         Appended bytes must still be in the file. For any other write, the file or a backup must
         have the content that was written.

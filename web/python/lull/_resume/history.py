@@ -55,7 +55,10 @@ class RunHistory:
     def __init__(self, journal: Journal, command: str) -> None:
         self._journal, self._command = journal, command
         self._contexts: dict[str, dict[str, CallIdentity]] = collections.defaultdict(dict)
-        """The first call of each function in this run, for each version of its code and options."""
+        """The identity of each function's first call in this run, by function and then by context.
+
+        A context is a digest of the function's code and options.
+        """
         self._is_interrupted = False
         self._notify_once = functools.cache(notify)
         self._drawing_turns: dict[str, set[object]] = {}
