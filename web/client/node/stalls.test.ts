@@ -16,3 +16,18 @@ test('a program that awaits a job is told once that no donor is online', async (
   await network.addDonor();
   expect([await values, await done]).toEqual([[4, 9], 'done']);
 });
+
+test('a job that stalls again for the same reason is reported again', async () => {
+  const network = await RunningNetwork.open('again', 0);
+  const net = await network.inNode();
+  const job = await net.submit({ code: 'export default (n) => n', inputs: { items: [1] } });
+  const done = job.done;
+  await network.advance(30_000);
+  await job.pause();
+  await network.advance(5_000);
+  await job.resume();
+  await network.advance(30_000);
+  expect(network.waits).toEqual(Array(2).fill(`${job.name}: Waiting for a donor to join.`));
+  await job.cancel();
+  expect(await done).toBe('cancelled');
+});

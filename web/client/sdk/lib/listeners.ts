@@ -1,10 +1,6 @@
 // A set of change listeners.
 import { badInput } from '../errors.ts';
 
-/**
- * An error thrown by one listener is reported as an uncaught error of the page, and the other
- * listeners still run.
- */
 export class Listeners {
   readonly #all = new Set<() => void>();
 
@@ -23,14 +19,17 @@ export class Listeners {
   }
 
   notify(): void {
-    for (const listener of this.#all) {
-      try {
-        listener();
-      } catch (error) {
-        queueMicrotask(() => {
-          throw error;
-        });
-      }
-    }
+    for (const listener of this.#all) callListener(listener);
+  }
+}
+
+/** Reports the listener's error as uncaught, so that the caller and other listeners go on. */
+export function callListener(listener: () => void): void {
+  try {
+    listener();
+  } catch (error) {
+    queueMicrotask(() => {
+      throw error;
+    });
   }
 }

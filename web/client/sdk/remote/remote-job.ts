@@ -19,7 +19,7 @@ import type {
   StreamOptions,
 } from '../../api/types.ts';
 import type { JobKey, SentJob, ResultOrder, SentList } from './port-protocol.ts';
-import { Listeners } from '../lib/listeners.ts';
+import { callListener, Listeners } from '../lib/listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
 import type { Notifier } from '../lib/notifier.ts';
@@ -142,9 +142,10 @@ export class RemoteJob extends JobResults implements Job {
   #reportWait(): void {
     const { activity, reason } = this;
     const isStalled = activity.kind === 'waiting' && !isWaitingFor(this, 'audit', 'last-checks');
-    if (!this.wasAwaited || !isStalled || reason === this.#reportedWait) return;
-    this.#reportedWait = reason;
-    this.host.onWait?.(reason, this);
+    const wait = this.wasAwaited && isStalled ? reason : '';
+    if (wait === this.#reportedWait) return;
+    this.#reportedWait = wait;
+    if (wait !== '') callListener(() => this.host.onWait?.(wait, this));
   }
 
   untilEnded(signal: AbortSignal): AbortSignal {
