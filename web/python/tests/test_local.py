@@ -442,6 +442,27 @@ def test_a_dropped_pool_is_closed_later_and_not_by_the_garbage_collector(kind, s
     assert printed == "1\ncollected\n2 True set()\n", notices
 
 
+def test_a_dropped_pool_is_closed_although_its_workers_never_started(start):
+    source = """
+        import concurrent.futures, gc, multiprocessing, os, threading, weakref, lull
+        __name__ == "__main__" or os._exit(3)
+        if __name__ == "__main__":
+            pool = lull.Pool(1, context=multiprocessing.get_context("spawn"), local=True)
+            try:
+                pool.apply(abs, [1])
+            except concurrent.futures.BrokenExecutor:
+                links = [thread for thread in threading.enumerate() if thread.name == "lull-link"]
+            dropped = weakref.ref(pool)
+            del pool
+            while dropped():
+                gc.collect()
+            with lull.Pool(1, local=True):
+                print([thread.is_alive() for thread in links])
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    assert printed == "[False]\n", notices
+
+
 def test_a_program_without_a_pool_is_told_so(start):
     assert "created no Pool" in start("", "-m", "lull").communicate()[1]
 

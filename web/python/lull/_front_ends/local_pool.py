@@ -240,6 +240,7 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
             pipes.fail_unfinished(cancellation(), calls_back=False)
         # This cycle would keep the pipes open until the next garbage collection.
         del inqueue.lull
+        side.is_terminated = True
         if pool() is None:
             open_sides()[side] = pool
         else:

@@ -57,6 +57,8 @@ class LocalSide(CallEncoder):
     def __init__(self, options: Options, setup: WorkerSetup, pickler: Any = pickle.Pickler) -> None:
         super().__init__(options, setup)
         self.process_id = os.getpid()
+        self.is_terminated = False
+        """Whether the pool's workers have been stopped, so that no remaining task will finish."""
         self._setup, self._offers, self._spool = setup, script_offers(), Spool()
         if options.is_launched:
             self._reporter = launch_reporter()
@@ -250,7 +252,10 @@ def end_side(side: LocalSide) -> None:
     # A fork has a copy of the pool, whose locks another thread may have held at that moment.
     if os.getpid() != side.process_id:
         return
-    side.tracker.close_when_idle()
+    if side.is_terminated:
+        side.tracker.close()
+    else:
+        side.tracker.close_when_idle()
     side.report()
 
 
