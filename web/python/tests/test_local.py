@@ -353,6 +353,63 @@ def test_spawned_workers_are_not_sent_what_they_have_imported(start):
     assert printed == "1 {}\n", notices
 
 
+def test_spawned_workers_see_the_first_values_and_assignments_to_libraries(start):
+    source = """
+        import http.client, multiprocessing, lull
+        scale = 1
+        def first(n): return n * scale
+        def second(n): return n * scale
+        def limit(): return http.client._MAXHEADERS
+        if __name__ == "__main__":
+            http.client._MAXHEADERS = 1000
+            with lull.Pool(1, context=multiprocessing.get_context("spawn"), local=True) as pool:
+                for scale in (1, 2):
+                    print(pool.apply(first, [10]))
+                print(pool.apply(second, [10]), pool.apply(limit))
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    assert printed == "10\n10\n10 1000\n", notices
+    assert "scale was reassigned" in notices
+
+
+def test_a_spawned_worker_is_initialized_once_and_has_one_set_of_globals(start):
+    source = """
+        import csv, multiprocessing, pickle, lull
+        rows = []
+        class Table:
+            def add(self, row): rows.append(row)
+        def begin(header): print(header), rows.append(header)
+        def add(table, row): pickle.loads(table).add(row)
+        def parse(): return list(csv.reader(rows))
+        if __name__ == "__main__":
+            spawn = multiprocessing.get_context("spawn")
+            with lull.Pool(1, begin, ["a,b"], context=spawn, local=True) as pool:
+                pool.apply(add, [pickle.dumps(Table()), "1,2"])
+                print(pool.apply(parse))
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    assert printed == "a,b\n[['a', 'b'], ['1', '2']]\n", notices
+
+
+@pytest.mark.parametrize("initializer", ["set_up, [lambda: 7]", "late"])
+def test_spawned_workers_never_skip_an_initializer_that_they_cannot_import(start, initializer):
+    source = f"""
+        import multiprocessing, lull
+        state, tickets = {{}}, (n for n in range(9))
+        def set_up(load): state["n"] = load()
+        def work(draws): return next(tickets) if draws else state.get("n")
+        if __name__ == "__main__":
+            def late(): state["n"] = 7
+            spawn = multiprocessing.get_context("spawn")
+            with lull.Pool(1, {initializer}, context=spawn, local=True) as pool:
+                print(pool.apply(work, [False]))
+                pool.apply(work, [True])
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    assert printed == "7\n", notices
+    assert "tickets" in notices.splitlines()[-1]
+
+
 @pytest.mark.parametrize(
     ("setup", "call", "message"),
     [

@@ -172,6 +172,38 @@ def test_what_cannot_be_identified_is_refused(script):
         run(script(source).f)
 
 
+@pytest.mark.parametrize(("method", "outcome"), [("fork", "refused"), ("spawn", "20")])
+def test_no_result_is_saved_under_values_that_its_worker_lacked(start, method, outcome):  # noqa: F811
+    source = f"""
+        import decimal, multiprocessing, lull
+        scale = 1
+        def scaled(n): return n * scale
+        if __name__ == "__main__":
+            context = multiprocessing.get_context({method!r})
+            with lull.Pool(1, context=context, local=True, resume="saved") as pool:
+                pool.apply(scaled, [1])
+                scale = 2
+                # Each change of a setting makes Lull record all variables anew.
+                for decimal.getcontext().prec in (50, 28):
+                    pool.apply(lambda: 0)
+                try:
+                    print(pool.apply(scaled, [10]))
+                except lull.LullError as error:
+                    print(error.code)
+    """
+    printed, notices = start(source).communicate(timeout=120)
+    assert printed == f"{outcome}\n", notices
+
+
+def test_a_variable_that_was_recorded_with_another_value_is_refused(main):
+    with lull.Pool(1, local=True, resume="saved") as local:
+        main.step = 2
+        local.apply(lambda: main.scaled(1))
+        main.step = 1
+        with pytest.warns(match="reassigned"), pytest.raises(lull.LullError, match="step has"):
+            local.apply(main.scaled, [1])
+
+
 def test_a_journal_among_a_donors_outputs_is_not_trusted(main):
     first = run(main.draw, [0])
     # A donor can create no hidden folder, so it would have to put the records beside that.

@@ -99,7 +99,7 @@ class LocalSide(CallEncoder):
             start = start._replace(endpoint=self.tracker.endpoint)
             if callable(function := start.initializer):
                 is_named = self._can_name(function, start.initargs)
-                pickled = bytes(self.tracker.pickler.dumps(function)) if is_named else None
+                pickled = bytes(self.tracker.pickler.dumps(function)) if is_named else b""
                 start = start._replace(initializer=pickled, initargs=start.initargs * is_named)
             self.tracker.listen()
         supervisor = WorkerSupervisor(context, start, imports_script=self._kind != SCRIPTLESS)

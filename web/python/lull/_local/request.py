@@ -135,7 +135,7 @@ class LocalRequest(Request):
             if task.local_reason or not prepared or prepared.bundle.job.substitutes:
                 raise LullError(task.local_reason or "It reaches a value that cannot be copied.")
             if routing.is_named:
-                self._router.require_unchanged(routing.roots)
+                self._router.require_unchanged(routing.roots, prepared)
             identity = self._identify(call, b"", prepared, streams)
         except LullError as error:
             message = f"resume= cannot tell what {call.name}() depends on. {error}"
@@ -177,6 +177,7 @@ class LocalRequest(Request):
         seeds, digests = self._seeds, self._generator_digests(roots, prepared)
         if prepared:
             seeds = prepared.seeds
+            is_named = is_named or router.has_imported(roots, prepared.bundle, prepared.capture)
         elif refusal and (found := _generators_in(roots)):
             digests.update({id(one): generator_digest(one) for one in found})
             seeds = seeds if ENTROPY in seeds else {CAPTURED: captured_seed(found), **seeds}
@@ -213,7 +214,9 @@ class LocalRequest(Request):
                     bundle, _, capture = self._encoder.encode(calls.invocation(), self._moment)
         except Exception as error:
             return None, self._refusals.setdefault(code, str(error))
-        if bundle.job.substitutes and self._encoder.is_passive and not self._router.can_fork:
+        router, is_incomplete = self._router, bundle.job.substitutes and self._encoder.is_passive
+        # Forks, and workers that have imported the same values, need no complete copy.
+        if is_incomplete and not (router.can_fork or router.has_imported(roots, bundle, capture)):
             # An object's own `__getstate__` may leave out the part that cannot travel.
             self._encoder.is_passive = False
             self._encoder.renew()

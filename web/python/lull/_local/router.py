@@ -26,6 +26,7 @@ from lull._local.route import Route
 from lull._local.task_executor import TaskExecutor
 from lull._random.discovery import find_generators
 from lull._shipping.call_bundle import CallBundle
+from lull._shipping.captures import Capture
 from lull._shipping.logging_config import export_logging
 from lull._shipping.pickler import is_importable
 from lull._traces.state import UNREADABLE_SUFFIX, StateReader, changed_name
@@ -38,6 +39,8 @@ FORKED, SPAWNED, SCRIPTLESS = range(3)
 
 They are forked from the script, spawned and import the script, or spawned without importing it.
 """
+_CheckResults = dict[tuple[int, ...], tuple[object, bool]]
+"""Maps the ids of some functions and classes to those objects, and to the result of a check."""
 
 
 class Router:
@@ -56,10 +59,12 @@ class Router:
         self._encoder, self._kind, self._open_forks = encoder, kind, open_forks
         self._initial_state: dict[str, bytes] = {}
         """Digests of the variables that the workers started with, collected only if needed."""
+        self._workers_lack_initializer = False
         self._has_initial_state = threading.Event()
         self.has_failed_start: Callable[[], bool | None] = bool
         self._script_names: set[str] | None = None
-        self._check_results: dict[Hashable, tuple[object, bool]] = {}
+        self._generator_checks: _CheckResults = {}
+        self._value_checks = weakref.WeakKeyDictionary[CallBundle, _CheckResults]()
         self._routes: weakref.WeakValueDictionary[Hashable, Route] = weakref.WeakValueDictionary()
         # The cache `_routes` is weak, and would otherwise lose this entry between calls.
         self._last_route: Route | None = None
@@ -82,8 +87,12 @@ class Router:
             if self._kind == FORKED and self._encoder.options.resume:
                 self._initial_state = StateReader().read_all()
 
-    def note_initial_state(self, state: dict[str, bytes]) -> None:
-        self._initial_state = state
+    def note_initial_state(self, state: dict[str, bytes] | None) -> None:
+        """Records the digests of a spawned worker's variables and settings.
+
+        `state` is None if the worker cannot import the pool's initializer.
+        """
+        self._initial_state, self._workers_lack_initializer = state or {}, state is None
         self._has_initial_state.set()
 
     def can_find(self, definition: Any) -> bool:
@@ -96,31 +105,41 @@ class Router:
         return not is_own_module(str(definition.__module__)) or is_importable(definition)
 
     def is_named(self, roots: list[Any]) -> bool:
-        """Whether these functions and classes can be sent to workers by name, as `pickle` does.
+        """Whether these functions and classes go to workers by name, whatever their variables are.
 
-        That requires the workers to have the same code, and if spawned, the same global variables.
+        That holds for forked workers that have the code. Under `python -m lull` it also holds for
+        spawned ones, which then keep the standard pool's values.
         """
-        inheritance = self._encoder.inherit()
-        if not inheritance or self._kind == SCRIPTLESS:
-            return False
-        inheritance.note_redefinitions()
-        if any(type(root) is types.ModuleType for root in roots) or not inheritance.has_code(roots):
-            return False
-        # Under `python -m lull`, workers report no state, and keep the standard pool's values.
         is_standard = self._kind == FORKED or not self._encoder.options.is_explicit
-        return is_standard or self._check_once(self._fits_initial_state, roots)
+        return self._has_code(roots) and is_standard
+
+    def has_imported(self, roots: list[Any], bundle: CallBundle, capture: Capture) -> bool:
+        """Whether spawned workers already have all that a copy of the code would bring them.
+
+        `bundle` is that copy, and `capture` lists the variables that the code in `roots` uses.
+        """
+        is_spawned = self._kind == SPAWNED and self._encoder.options.is_explicit
+        if not (is_spawned and self._has_code(roots)):
+            return False
+
+        def fits() -> bool:
+            is_different = bundle.assigns_to_libraries or _outdated_name(capture)
+            return not is_different and self._fits_initial_state(roots)
+
+        return _check_once(self._checks_of(bundle, capture), roots, fits)
 
     def has_generators(self, roots: list[Any]) -> bool:
-        return self._check_once(self._reaches_generators, roots)
+        return _check_once(self._generator_checks, roots, lambda: self._reaches_generators(roots))
 
-    def require_unchanged(self, roots: list[Any]) -> None:
-        """Raises if the functions in `roots` use a variable that has changed since workers forked.
+    def require_unchanged(self, roots: list[Any], prepared: Prepared) -> None:
+        """Raises if forked workers have other values than those recorded in `prepared`.
 
-        The workers would compute with the old value, but `resume=` would save their result under
-        the new one.
+        The workers would compute with their own values, but `resume=` would save the result under
+        the recorded ones.
         """
         if self._kind == FORKED:
-            self._check_once(self._is_as_forked, roots)
+            known = self._checks_of(prepared.bundle, prepared.capture)
+            _check_once(known, roots, lambda: self._is_as_forked(roots, prepared.capture))
 
     def route(
         self, roots: list[Any], scope: Scope, prepared: Prepared | None, is_named: bool, calls: int
@@ -186,7 +205,8 @@ class Router:
 
     def _pickled(self, roots: list[Any]) -> bytes:
         code = [root for root in roots if hasattr(root, "__qualname__")]
-        if self._kind == SPAWNED and all(self.can_find(one) for one in code):
+        is_found = self._kind == SPAWNED and all(self.can_find(one) for one in code)
+        if is_found and self._can_initialize():
             return dump_local(roots, {})
         cloudpickle = find_cloudpickle()
         is_of_script = any(one.__module__ == "__main__" for one in code)
@@ -194,14 +214,31 @@ class Router:
             raise pickle.PicklingError("Other processes cannot import it. Move it to a module.")
         return bytes((cloudpickle or pickle).dumps(roots))
 
-    def _check_once(self, check: Callable[[list[Any]], bool], roots: list[Any]) -> bool:
-        """Returns `check(roots)`, which is cached if all of `roots` are functions or classes."""
-        if not all(callable(root) for root in roots):
-            return check(roots)
-        # Caching is safe because code sent by name keeps the variables that workers started with.
-        if (key := (check, *(id(root) for root in roots))) not in self._check_results:
-            self._check_results[key] = roots, check(roots)
-        return self._check_results[key][1]
+    def _has_code(self, roots: list[Any]) -> bool:
+        inheritance = self._encoder.inherit()
+        if not inheritance or self._kind == SCRIPTLESS:
+            return False
+        inheritance.note_redefinitions()
+        has_module = any(type(root) is types.ModuleType for root in roots)
+        return not has_module and inheritance.has_code(roots)
+
+    def _checks_of(self, bundle: CallBundle, capture: Capture) -> _CheckResults:
+        """Returns the cache for comparisons of the workers' values with those in `bundle`."""
+        # Workers keep their values. So does a bundle, except for variables that calls carry along.
+        return {} if capture.changes else self._value_checks.setdefault(bundle, {})
+
+    def _wait_for_initial_state(self) -> bool:
+        """Waits for a spawned worker to report its variables. Returns False if it cannot start."""
+        while not self._has_initial_state.wait(_INITIAL_STATE_POLL_SECONDS):
+            if self.has_failed_start():
+                return False
+        return True
+
+    def _can_initialize(self) -> bool:
+        """Whether spawned workers run the pool's initializer without getting a copy of its code."""
+        if self._encoder.initializer and self.awaits_initial_state:
+            self._wait_for_initial_state()
+        return not self._workers_lack_initializer
 
     def _with_initializer(self, roots: list[Any]) -> list[Any]:
         initializer = self._encoder.initializer
@@ -212,9 +249,10 @@ class Router:
         return any(find_generators([*roots, *(initializer or ())], ()))
 
     def _fits_initial_state(self, roots: list[Any]) -> bool:
-        while not self._has_initial_state.wait(_INITIAL_STATE_POLL_SECONDS):
-            if self.has_failed_start():
-                return True
+        if not self._wait_for_initial_state():
+            return True
+        if self._workers_lack_initializer:
+            return False
         code = [one for one in self._with_initializer(roots) if callable(one)]
         state = (reader := StateReader()).read(None, code)
         names = (
@@ -226,15 +264,30 @@ class Router:
             state, self._initial_state
         )
 
-    def _is_as_forked(self, roots: list[Any]) -> bool:
+    def _is_as_forked(self, roots: list[Any], capture: Capture) -> bool:
         state = StateReader().read(None, self._with_initializer(roots))
         variables = {k: v for k, v in state.variables.items() if "random generator" not in k}
         # An unreadable entry of a cache only keeps the calls from being saved.
         for entry in [k for k in variables if " #" in k and k.endswith(UNREADABLE_SUFFIX)]:
             del variables[entry], variables[entry.removesuffix(UNREADABLE_SUFFIX)]
-        if name := changed_name(self._initial_state, variables):
+        if name := changed_name(self._initial_state, variables) or _outdated_name(capture):
             raise LullError(f"{name} has changed since the pool's processes started.")
         return True
+
+
+def _check_once(known: _CheckResults, roots: list[Any], check: Callable[[], bool]) -> bool:
+    """Returns `check()`, which is cached in `known` if all of `roots` are functions or classes."""
+    if not all(callable(root) for root in roots):
+        return check()
+    if (key := tuple([id(root) for root in roots])) not in known:
+        known[key] = roots, check()
+    return known[key][1]
+
+
+def _outdated_name(capture: Capture) -> str:
+    """Returns the name of a variable whose recorded value is not its current one, or ""."""
+    outdated = (one for one in capture.variables if not one.now.has_data_of(one.seen))
+    return next((one.slot.name for one in outdated), "")
 
 
 def _loaded_modules() -> set[str]:

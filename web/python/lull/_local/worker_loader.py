@@ -24,7 +24,8 @@ class _Unsent:
     def _refuse(self, *_: Any, **__: Any) -> Any:
         raise LullError(self._message)
 
-    __bool__ = __call__ = __enter__ = __exit__ = __getitem__ = __iter__ = __str__ = _refuse
+    __bool__ = __call__ = __enter__ = __exit__ = __getitem__ = __iter__ = __next__ = _refuse
+    __str__ = _refuse
 
     def __getattr__(self, name: str) -> Any:
         raise AttributeError(name) if name.startswith("_") else LullError(self._message)

@@ -178,7 +178,7 @@ class WorkerSession:
         if self._saving and self._saving.saved:
             self._saving.saved.printed.append((printed.stream, printed.data))
 
-    def report_initial_state(self, variables: dict[str, bytes]) -> None:
+    def report_initial_state(self, variables: dict[str, bytes] | None) -> None:
         self._router.note_initial_state(variables)
 
     def route(self, id: int) -> tuple[Scope, CodeUpdate | None]:

@@ -11,13 +11,16 @@ import signal
 import sys
 import time
 from collections.abc import Mapping
-from typing import Any, Callable, NamedTuple
+from typing import TYPE_CHECKING, Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of
 from lull._local.link import Endpoint
 from lull._local.worker import PoolWorker
 from lull._local.worker_status import WorkerStatus
 from lull._traces.state import StateReader
+
+if TYPE_CHECKING:
+    from lull._local.worker_session import WorkerSession
 
 _PARENT_POLL_SECONDS = 0.5
 
@@ -34,7 +37,7 @@ class WorkerStart(NamedTuple):
     has_streams: bool
     resumes: bool
     initializer: Callable[..., object] | bytes | None
-    """The pool's initializer, or a pickle of it.
+    """The pool's initializer, or a pickle of it, which is empty if it cannot be pickled.
 
     If the worker cannot load the pickle, it gets the initializer later, with the code sent by
     value.
@@ -71,7 +74,7 @@ def start_worker(
     if start.is_explicit:
         _follow_script()
     if start.endpoint:
-        worker.link_to(start.endpoint).report_initial_state(StateReader().read_origin())
+        start = _report_initial_state(worker.link_to(start.endpoint), start)
     worker.prepare(start.has_streams, start.is_explicit, start.resumes)
 
     def retire_if_due() -> None:
@@ -107,18 +110,22 @@ def start_loky_worker(file: str | None, _setting: str) -> None:
     _follow_script()
 
 
+def _report_initial_state(script: WorkerSession, start: WorkerStart) -> WorkerStart:
+    """Tells the script what this spawned worker has imported, and unpickles the initializer."""
+    if isinstance(start.initializer, bytes):
+        with contextlib.suppress(AttributeError, EOFError, ImportError):
+            start = start._replace(initializer=pickle.loads(start.initializer))
+    lacks_initializer = isinstance(start.initializer, bytes)
+    script.report_initial_state(None if lacks_initializer else StateReader().read_origin())
+    return start
+
+
 def _initialize(worker: PoolWorker, start: WorkerStart) -> None:
     """Runs the pool's initializer. If that raises, the worker's tasks will fail with its error.
 
     The error must not propagate, because a standard `Pool` would then start new workers for ever.
     """
-    initializer = start.initializer
-    if isinstance(initializer, bytes):
-        try:
-            initializer = pickle.loads(initializer)
-        except (AttributeError, ImportError):
-            return
-    if callable(initializer):
+    if callable(initializer := start.initializer):
         try:
             worker.run_initializer(functools.partial(initializer, *start.initargs))
         except Exception as error:

@@ -163,6 +163,11 @@ class CallBundle(Bundle):
         del self._first
 
     @property
+    def assigns_to_libraries(self) -> bool:
+        """Whether loading this code repeats a script's assignment, such as `Image.LIMIT = None`."""
+        return self._library_settings.has_assignments
+
+    @property
     def obstacle(self) -> str:
         """A sentence about a library setting of the script that donors would lack, or ""."""
         lost = self._library_settings.lost

@@ -65,6 +65,8 @@ class LibrarySettings:
         self._job, self._cells = job, 0
         self._used: set[str] = set()
         self._assigned: set[str] = set()
+        self.has_assignments = False
+        """Whether donors repeat an assignment that the script has made to a library's attribute."""
         self._reported: set[str] = set()
         self.sent: dict[str, str] = {}
         self.lost: list[str] = []
@@ -151,6 +153,7 @@ class LibrarySettings:
                 reported.add(target)
             elif is_used and (step := self._repeating_step(target, kind)):
                 self._assigned.add(target)
+                self.has_assignments |= kind == "assignment"
                 yield target, step
             elif is_used or (is_standard_module(library) and library in reachable()):
                 if is_used or _SETTER.fullmatch(target.rpartition(".")[2]):
