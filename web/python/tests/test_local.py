@@ -340,17 +340,18 @@ def test_spawned_workers_get_what_only_the_script_has(start):
 
 def test_spawned_workers_are_not_sent_what_they_have_imported(start):
     source = """
-        import multiprocessing, lull
+        import functools, multiprocessing, lull
         class Model:
             def __getstate__(self): self.was_pickled = True
-        model, tickets = Model(), iter(range(9))
-        def work(n): return n + next(tickets) if model else 0
+        model, tickets, cube = Model(), iter(range(9)), functools.partial(pow, exp=3)
+        def work(n): return cube(n) + next(tickets) if model else 0
         if __name__ == "__main__":
             with lull.Pool(1, context=multiprocessing.get_context("spawn"), local=True) as pool:
-                print(pool.apply(work, [1]), vars(model))
+                print(pool.apply(work, [1]), pool.apply(work, [2]), vars(model))
     """
     printed, notices = start(source).communicate(timeout=120)
-    assert printed == "1 {}\n", notices
+    assert printed == "1 9 {}\n", notices
+    assert "was changed" not in notices
 
 
 def test_spawned_workers_see_the_first_values_and_assignments_to_libraries(start):

@@ -1,7 +1,9 @@
 """With local=True and no site, a resumed script ends as an uninterrupted one, or is refused."""
 
+import functools
 import os
 import pathlib
+import pickle
 import re
 
 import pytest
@@ -10,6 +12,7 @@ from test_local import no_site, pytestmark, start  # noqa: F401
 
 import lull
 from lull._resume.file_ledger import FileLedger
+from lull._traces.state import StateReader
 
 SOURCE = """
     import collections, functools, os, random, time
@@ -202,6 +205,15 @@ def test_a_variable_that_was_recorded_with_another_value_is_refused(main):
         main.step = 1
         with pytest.warns(match="reassigned"), pytest.raises(lull.LullError, match="step has"):
             local.apply(main.scaled, [1])
+
+
+@pytest.mark.parametrize("value", [functools.partial(pow, exp=3), KeyError("key")])
+def test_reading_a_variable_does_not_change_the_pickle_that_keys_its_results(value):
+    before, reader = pickle.dumps(value), StateReader()
+    digest = reader.digests([value])
+    assert pickle.dumps(value) == before
+    value.note = 1
+    assert reader.digests([value]) != digest
 
 
 def test_a_journal_among_a_donors_outputs_is_not_trusted(main):

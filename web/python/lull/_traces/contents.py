@@ -123,11 +123,19 @@ class InstanceLayout:
         return Contents(parts, cached)
 
     def _attributes(self, value: Any) -> dict[Any, Any]:
-        attributes = dict(self._dict.__get__(value)) if self._dict else {}
+        attributes = dict(self._instance_dict(value))
         for name, slot in self._slots:
             with contextlib.suppress(AttributeError):
                 attributes[name] = slot.__get__(value)
         return attributes
+
+    def _instance_dict(self, value: Any) -> Any:
+        # Reading the `__dict__` of these types would create it, which changes the value's pickle.
+        if self._compiled is functools.partial:
+            return functools.partial.__reduce__(value)[2][3] or {}
+        if issubclass(self._compiled, BaseException):
+            return next(iter(BaseException.__reduce__(value)[2:]), {})
+        return self._dict.__get__(value) if self._dict else {}
 
     def _is_cache(self, name: object) -> bool:
         return _is_library_cache(name) and (not self._is_own or name == "_inverted_")
