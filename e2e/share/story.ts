@@ -113,10 +113,10 @@ async function stopsComputing(page: Page, { output }: RunningProgram): Promise<v
 }
 
 /** Waits for the script's end, and returns how many results it has printed. */
-async function expectHelpedResults({ ended }: RunningProgram): Promise<number> {
+async function expectResults({ ended }: RunningProgram, summary: RegExp): Promise<number> {
   const { code, stdout, stderr } = await ended;
   assert.equal(code, 0, stderr);
-  assert.match(stderr, /donors took/);
+  assert.match(stderr, summary);
   const totals = stdout.trim().split('\n').map(BigInt);
   const sumOfSteps = BigInt((steps * (steps - 1)) / 2);
   assert.deepEqual(
@@ -197,7 +197,9 @@ step('at a new address, the same script gets help, also by relay', async (t) => 
   friend = await accept(latestLink());
   await helps(friend);
   await laptop.shell.write({ enough: '' });
-  t.diagnostic(`right results: ${await expectHelpedResults(running)}`);
+  // A script that stops early may or may not have reached one of the donors' results.
+  const summary = /donors took|the calls that donors had computed/;
+  t.diagnostic(`right results: ${await expectResults(running, summary)}`);
   await laptop.shell.run(['rm', 'enough']);
 });
 
@@ -221,5 +223,5 @@ step("after a power cut, the link, stored jobs and donors' time remain", async (
   // Donors begin at the end of the queue, so this script must run that far to use their results.
   const next = start('next-script', 'python', '-m', 'lull', 'script.py', '200');
   t.diagnostic(`help: ${await timed(() => helps(friend))}`);
-  assert.equal(await expectHelpedResults(next), 200);
+  assert.equal(await expectResults(next, /donors took/), 200);
 });
