@@ -196,3 +196,15 @@ def scientific_gateway(open_gateway, with_wheels):
 def manual(open_gateway):
     open_gateway.donor = None
     return open_gateway
+
+
+@pytest.fixture
+def start(tmp_path):
+    def start(source, *flags):
+        (tmp_path / "main.py").write_text(textwrap.dedent(source))
+        env = {**os.environ, "PYTHONPATH": str(pathlib.Path(__file__).parents[1])}
+        pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
+        command = [sys.executable, *flags, "main.py", "--seed"]
+        return subprocess.Popen(command, cwd=tmp_path, env=env, **pipes)
+
+    return start

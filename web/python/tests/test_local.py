@@ -6,9 +6,7 @@ import multiprocessing.connection
 import os
 import pathlib
 import signal
-import subprocess
 import sys
-import textwrap
 import threading
 
 import pytest
@@ -33,18 +31,6 @@ def no_site(monkeypatch):
     use_gateway(monkeypatch, "")
     monkeypatch.setattr("lull._transport.gateway.Gateway._find", pytest.fail)
     forget_accounts(monkeypatch.setattr)
-
-
-@pytest.fixture
-def start(tmp_path):
-    def start(source, *flags):
-        (tmp_path / "main.py").write_text(textwrap.dedent(source))
-        env = {**os.environ, "PYTHONPATH": str(pathlib.Path(__file__).parents[1])}
-        pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
-        command = [sys.executable, *flags, "main.py", "--seed"]
-        return subprocess.Popen(command, cwd=tmp_path, env=env, **pipes)
-
-    return start
 
 
 @each_front_end
@@ -314,101 +300,6 @@ def test_an_unchanged_program_gets_such_pools(start, method):
     assert printed == "4 True ['--seed']\n9 [1]\n", notices
     first, second = notices.splitlines()
     assert "Donors can then read" in first and "too short" in second
-
-
-def test_spawned_workers_get_what_only_the_script_has(start):
-    source = """
-        import multiprocessing, sys, threading, lull
-        class Guarded:
-            def __init__(self): self.lock, self.factor = threading.Lock(), 3
-            def __getstate__(self): return {"factor": self.factor}
-        offset = 1
-        def named(n): return n + offset, "spawn" in sys.modules[__name__].__dict__
-        def late(n): return n * guarded.factor
-        spawn = multiprocessing.get_context("spawn")
-        if __name__ == "__main__":
-            with lull.Pool(1, context=spawn, local=True) as pool:
-                guarded = Guarded()
-                print(pool.apply(named, [1]), pool.apply(late, [2]), pool.apply(lambda: offset))
-            offset = 2
-            with lull.Executor(1, spawn, local=True) as pool:
-                print(pool.submit(named, 1).result()[0])
-    """
-    printed, notices = start(source).communicate(timeout=120)
-    assert printed == "(2, True) 6 1\n3\n", notices
-
-
-def test_spawned_workers_are_not_sent_what_they_have_imported(start):
-    source = """
-        import functools, multiprocessing, lull
-        class Model:
-            def __getstate__(self): self.was_pickled = True
-        model, tickets, cube = Model(), iter(range(9)), functools.partial(pow, exp=3)
-        def work(n): return cube(n) + next(tickets) if model else 0
-        if __name__ == "__main__":
-            with lull.Pool(1, context=multiprocessing.get_context("spawn"), local=True) as pool:
-                print(pool.apply(work, [1]), pool.apply(work, [2]), vars(model))
-    """
-    printed, notices = start(source).communicate(timeout=120)
-    assert printed == "1 9 {}\n", notices
-    assert "was changed" not in notices
-
-
-def test_spawned_workers_see_the_first_values_and_assignments_to_libraries(start):
-    source = """
-        import http.client, multiprocessing, lull
-        scale = 1
-        def first(n): return n * scale
-        def second(n): return n * scale
-        def limit(): return http.client._MAXHEADERS
-        if __name__ == "__main__":
-            http.client._MAXHEADERS = 1000
-            with lull.Pool(1, context=multiprocessing.get_context("spawn"), local=True) as pool:
-                for scale in (1, 2):
-                    print(pool.apply(first, [10]))
-                print(pool.apply(second, [10]), pool.apply(limit))
-    """
-    printed, notices = start(source).communicate(timeout=120)
-    assert printed == "10\n10\n10 1000\n", notices
-    assert "scale was reassigned" in notices
-
-
-def test_a_spawned_worker_is_initialized_once_and_has_one_set_of_globals(start):
-    source = """
-        import csv, multiprocessing, pickle, lull
-        rows = []
-        class Table:
-            def add(self, row): rows.append(row)
-        def begin(header): print(header), rows.append(header)
-        def add(table, row): pickle.loads(table).add(row)
-        def parse(): return list(csv.reader(rows))
-        if __name__ == "__main__":
-            spawn = multiprocessing.get_context("spawn")
-            with lull.Pool(1, begin, ["a,b"], context=spawn, local=True) as pool:
-                pool.apply(add, [pickle.dumps(Table()), "1,2"])
-                print(pool.apply(parse))
-    """
-    printed, notices = start(source).communicate(timeout=120)
-    assert printed == "a,b\n[['a', 'b'], ['1', '2']]\n", notices
-
-
-@pytest.mark.parametrize("initializer", ["set_up, [lambda: 7]", "late"])
-def test_spawned_workers_never_skip_an_initializer_that_they_cannot_import(start, initializer):
-    source = f"""
-        import multiprocessing, lull
-        state, tickets = {{}}, (n for n in range(9))
-        def set_up(load): state["n"] = load()
-        def work(draws): return next(tickets) if draws else state.get("n")
-        if __name__ == "__main__":
-            def late(): state["n"] = 7
-            spawn = multiprocessing.get_context("spawn")
-            with lull.Pool(1, {initializer}, context=spawn, local=True) as pool:
-                print(pool.apply(work, [False]))
-                pool.apply(work, [True])
-    """
-    printed, notices = start(source).communicate(timeout=120)
-    assert printed == "7\n", notices
-    assert "tickets" in notices.splitlines()[-1]
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ import re
 
 import pytest
 from front_ends import FRONT_ENDS, executor, lull_map, pool, restart
-from test_local import no_site, pytestmark, start  # noqa: F401
+from test_local import no_site, pytestmark  # noqa: F401
 
 import lull
 from lull._resume.file_ledger import FileLedger
@@ -129,7 +129,7 @@ def test_a_failed_item_is_not_saved(main):
     assert run(main.fragile, [0], lull_map) == [1]
 
 
-def test_a_half_done_append_is_refused_after_a_kill(start, tmp_path):  # noqa: F811
+def test_a_half_done_append_is_refused_after_a_kill(start, tmp_path):
     source = """
         import multiprocessing, os
         def work(n):
@@ -145,7 +145,7 @@ def test_a_half_done_append_is_refused_after_a_kill(start, tmp_path):  # noqa: F
     assert text(tmp_path / "log") == "01" and errors.count("in _look_up") == 1
 
 
-def test_a_refusal_is_reported_although_no_result_is_read(start):  # noqa: F811
+def test_a_refusal_is_reported_although_no_result_is_read(start):
     source = """
         import concurrent.futures, os
         def work():
@@ -176,7 +176,7 @@ def test_what_cannot_be_identified_is_refused(script):
 
 
 @pytest.mark.parametrize(("method", "outcome"), [("fork", "refused"), ("spawn", "20")])
-def test_no_result_is_saved_under_values_that_its_worker_lacked(start, method, outcome):  # noqa: F811
+def test_no_result_is_saved_under_values_that_its_worker_lacked(start, method, outcome):
     source = f"""
         import decimal, multiprocessing, lull
         scale = 1

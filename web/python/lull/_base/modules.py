@@ -33,6 +33,18 @@ def is_own_module(name: str) -> bool:
     return file.endswith(".py") and is_own_path(file)
 
 
+def finished_modules() -> set[str]:
+    """Returns the names of the modules that the script has finished importing.
+
+    A module that is still being imported is the one using the pool, so a worker that imported it
+    would submit the same calls again.
+    """
+    modules = {name: one for name, one in sys.modules.copy().items() if type(one) is type(sys)}
+    specs = {name: vars(module).get("__spec__") for name, module in modules.items()}
+    loading = tuple(f"{k}." for k, spec in specs.items() if getattr(spec, "_initializing", False))
+    return {name for name, spec in specs.items() if spec and not f"{name}.".startswith(loading)}
+
+
 @functools.cache
 def is_own_path(path: str) -> bool:
     if sys.platform == "emscripten":

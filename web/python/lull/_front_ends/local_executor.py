@@ -52,6 +52,7 @@ class LocalExecutor(TaskExecutor):
             initializer, initargs, None, max_workers, (mp_context or get_context()).get_context()
         )
         self._side = side = LocalSide(options, setup, reduction.ForkingPickler)
+        side.tasks_max = tasks_max or limits.get("max_tasks_per_child")
         if options.is_explicit:
             self.supervisor = side.open_supervisor(tasks_max)
             super().__init__(max_workers, self.supervisor, initializer, initargs, **limits)
@@ -120,8 +121,12 @@ class LocalExecutor(TaskExecutor):
 
         If these differ from the script's, Lull must send the script's values along with a function.
         """
-        if self._side.router.awaits_initial_state and not self._processes:
-            super().submit(int)
+        if (spawned := self._side.router.spawned) and not spawned.has_started:
+            assert self.supervisor
+            with self._side.encoding:
+                if not spawned.has_started:
+                    with self._side.starting(self.supervisor):
+                        super().submit(int)
 
 
 class ExplicitExecutor(LocalExecutor):

@@ -79,11 +79,15 @@ class LocalPool(_StandardPool):  # type: ignore[misc]
         its function argument when `chunksize` is above 1.
         """
         self._latest_iteration: tuple[Hashable, CallGroup] | None = None
+        side.tasks_max = maxtasksperchild
         side.router.note_start()
         try:
             count = self._options.processes or processes
-            super().__init__(count, initializer, initargs, maxtasksperchild, context)
+            with side.starting(supervisor):
+                super().__init__(count, initializer, initargs, maxtasksperchild, context)
         except BaseException:
+            if hasattr(self, "_terminate"):
+                self._terminate()
             side.tracker.close()
             raise
         side.tracker.processes, self._pipes.cache = self._processes, self._cache

@@ -12,7 +12,9 @@ from lull._receiving.receiver import Receiver
 from lull._shipping.call_bundle import CallBundle, Invocation, Moment
 from lull._shipping.call_seeds import Seed
 from lull._shipping.captures import Capture
+from lull._shipping.fingerprint import Fingerprint, is_sendable
 from lull._shipping.inheritance import Inheritance
+from lull._shipping.pickler import JobPickler
 from lull._shipping.session import Session
 from lull._transport.gateway import current_gateway
 
@@ -69,6 +71,17 @@ class CallEncoder:
             self._bundle = bundle
             moment.pinned = None
         return bundle, *added
+
+    def allow_hooks_for_initargs(self) -> bool:
+        """Stops pickling passively if only their own pickling methods can send `initargs`.
+
+        Returns whether it has stopped.
+        """
+        if not (self.is_passive and self.initializer):
+            return False
+        passive = Fingerprint(call := self.initializer[:2], JobPickler((), is_passive=True))
+        self.is_passive = not (passive.placeholders and is_sendable(call))
+        return not self.is_passive
 
     def renew(self) -> None:
         """Forgets the collected code and variables, so that later calls get current values."""

@@ -30,6 +30,7 @@ from lull._local.offers import script_offers
 from lull._local.reporter import Reporter
 from lull._local.request import LocalRequest
 from lull._local.router import FORKED, SCRIPTLESS, SPAWNED, Router
+from lull._local.spawned_workers import SpawnedWorkers
 from lull._local.spool import Spool
 from lull._local.supervisor import WorkerSupervisor
 from lull._local.task import Task
@@ -81,7 +82,12 @@ class LocalSide(CallEncoder):
             "_pickle",
             "multiprocessing",
         )
-        self.router = Router(self, self._kind, self._open_forks if can_fork else None)
+        self.tasks_max: int | None = None
+        """How many tasks a worker runs before it is replaced, or None for no limit."""
+        is_patched = self._kind == SPAWNED and options.is_explicit
+        spawned = SpawnedWorkers(self, self._session) if is_patched else None
+        open_forks = self._open_forks if can_fork else None
+        self.router = Router(self, self._kind, spawned, open_forks, self._open_helpers)
         tracker.open_session = functools.partial(WorkerSession, tracker, self._offers, self.router)
         # Once a large task has filled the pipe, it would be too late to read further.
         tracker.wants_more = self._offers.is_due
@@ -95,18 +101,27 @@ class LocalSide(CallEncoder):
                 context.get_context("spawn"),
                 start._replace(initargs=(), initializer=None),
             )
-        elif self._kind == SPAWNED and self.options.is_explicit:
+        elif self.router.spawned:
             start = start._replace(endpoint=self.tracker.endpoint)
-            if callable(function := start.initializer):
-                is_named = self._can_name(function, start.initargs)
-                pickled = bytes(self.tracker.pickler.dumps(function)) if is_named else b""
-                start = start._replace(initializer=pickled, initargs=start.initargs * is_named)
             self.tracker.listen()
         supervisor = WorkerSupervisor(context, start, imports_script=self._kind != SCRIPTLESS)
         # Only the garbage collector frees this object, and the workers' pipes must not wait for it.
         self.tracker.kill = weak_method(supervisor.kill)
-        self.router.has_failed_start = weak_method(supervisor.has_failed_start)
+        if self.router.spawned:
+            self.router.spawned.has_failed_start = weak_method(supervisor.has_failed_start)
         return supervisor
+
+    @contextlib.contextmanager
+    def starting(self, supervisor: WorkerSupervisor) -> Iterator[None]:
+        """Wraps the start of the pool's first workers, and gives spawned ones the initializer."""
+        if not (spawned := self.router.spawned):
+            yield
+            return
+        start = supervisor.worker_start
+        has_name = callable(start.initializer) and self._can_name(start.initializer, start.initargs)
+        with self.encoding, spawned.starting(start, has_name, self.tracker.pickler) as adapted:
+            supervisor.worker_start = adapted
+            yield
 
     def request(
         self,
@@ -240,11 +255,23 @@ class LocalSide(CallEncoder):
         # A `Parallel` or a graph is one step, but does not say how many calls it has.
         count = calls if self.options.front_end.inherits_globals else self.tracker.processes
         self.tracker.wait_for_fewer_routes(self.tracker.processes + _WAITING_FORKS_MAX)
-        forks = open_task_executor(
-            supervisor, min(count, self.tracker.processes), is_for_route=True
+        return self._open_extra_pool(supervisor, min(count, self.tracker.processes))
+
+    def _open_helpers(self) -> TaskExecutor:
+        """Returns an executor whose workers run the initializer only for a copy of the code."""
+        import multiprocessing
+
+        start = self._worker_start()._replace(
+            is_explicit=True, initializer=None, initargs=(), tasks_max=self.tasks_max, inherited={}
         )
-        self.tracker.forks.add(forks)
-        return forks
+        context = multiprocessing.get_context(self._setup.context.get_start_method())
+        supervisor = WorkerSupervisor(context, start)
+        return self._open_extra_pool(supervisor, self.tracker.processes)
+
+    def _open_extra_pool(self, supervisor: WorkerSupervisor, processes: int) -> TaskExecutor:
+        executor = open_task_executor(supervisor, processes, is_for_route=True)
+        self.tracker.add_helpers(executor)
+        return executor
 
 
 def end_side(side: LocalSide) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from lull._jobs.job_code import BundleCode
@@ -55,7 +56,8 @@ class Scope(NamedTuple):
     catches_errors: bool
     """Whether a chunk's other calls still run after one raises. That one returns a `RowFailure`."""
     resumes: bool
-    needs_fork: bool = False
+    needs_helper: bool = False
+    """Whether the pool's own workers pass the tasks on to the processes of an extra pool."""
 
 
 class CodeUpdate(NamedTuple):
@@ -70,9 +72,11 @@ class CodeUpdate(NamedTuple):
     """Maps each source file's name in the sent code to the file's real path on this machine."""
     importable: set[str]
     """The modules that the script has finished importing, which a worker may import too."""
-    initializer: int | None
-    warning_filters: list[tuple[Any, ...]]
-    logging: dict[str, Any]
+    initializer: int | None = None
+    warning_filters: Sequence[tuple[Any, ...]] = ()
+    logging: Mapping[str, Any] = {}
+    is_patch: bool = False
+    """Whether the code goes into the worker's own modules, instead of into a copy of them."""
 
 
 class Printed(NamedTuple):

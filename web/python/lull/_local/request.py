@@ -177,7 +177,6 @@ class LocalRequest(Request):
         seeds, digests = self._seeds, self._generator_digests(roots, prepared)
         if prepared:
             seeds = prepared.seeds
-            is_named = is_named or router.has_imported(roots, prepared.bundle, prepared.capture)
         elif refusal and (found := _generators_in(roots)):
             digests.update({id(one): generator_digest(one) for one in found})
             seeds = seeds if ENTROPY in seeds else {CAPTURED: captured_seed(found), **seeds}
@@ -191,7 +190,7 @@ class LocalRequest(Request):
             streams, [], self._options.front_end.catches_errors, bool(self._receiver.saved)
         )
         route, pickled = router.route(roots, scope, prepared, is_named, self._moment.expected_calls)
-        extent = route.bundle.job.output.tell() if route.bundle else 0
+        extent = route.code.job.output.tell() if route.code else 0
         self._routings[key] = _Routing(
             route, roots, pickled, extent, prepared, seeds, refusal, is_named
         )
@@ -213,10 +212,11 @@ class LocalRequest(Request):
                 if bundle.job.reads_arguments:
                     bundle, _, capture = self._encoder.encode(calls.invocation(), self._moment)
         except Exception as error:
+            if not self._router.can_fork and self._encoder.allow_hooks_for_initargs():
+                return self._capture(calls, roots)
             return None, self._refusals.setdefault(code, str(error))
-        router, is_incomplete = self._router, bundle.job.substitutes and self._encoder.is_passive
-        # Forks, and workers that have imported the same values, need no complete copy.
-        if is_incomplete and not (router.can_fork or router.has_imported(roots, bundle, capture)):
+        is_incomplete = bundle.job.substitutes and self._encoder.is_passive
+        if is_incomplete and self._router.needs_copy(roots, bundle, capture):
             # An object's own `__getstate__` may leave out the part that cannot travel.
             self._encoder.is_passive = False
             self._encoder.renew()

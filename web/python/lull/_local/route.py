@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from lull._local.messages import Scope
+from lull._local.patch import Patch
 from lull._shipping.call_bundle import CallBundle
 
 if TYPE_CHECKING:
@@ -20,19 +21,18 @@ _route_ids = itertools.count(1)
 class Route:
     """Describes how local workers get the code for a group of calls.
 
-    If `bundle` is set, they load a copy of the code from it. If `forks` is set, the calls run in
-    processes that inherited the code by forking. Otherwise workers just unpickle the calls'
-    functions and classes.
+    If `code` is set, they load it first: a bundle as a copy, or a patch into their own modules.
+    Otherwise they just unpickle the calls' functions and classes.
     """
 
     scope: Scope
     # The functions and classes that appear directly in the calls have separate, negative numbers.
     objects: Mapping[int, object] = dataclasses.field(default_factory=dict)
     """The user's classes and functions that workers already have, by the id used in pickles."""
-    bundle: CallBundle | None = None
-    forks: TaskExecutor | None = None
-    """An extra process pool for calls whose code cannot be sent to the usual workers, or None.
+    code: CallBundle | Patch | None = None
+    helpers: TaskExecutor | None = None
+    """An extra process pool for calls that the usual workers cannot run, or None.
 
-    Its processes are newly forked from the script, and so inherit that code.
+    Its processes either inherit the code by forking, or load a copy and run the initializer for it.
     """
     id: int = dataclasses.field(default_factory=lambda: next(_route_ids))

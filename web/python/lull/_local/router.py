@@ -1,38 +1,36 @@
-"""Chooses how local workers get a call's code, using the first of these four ways that works.
+"""Chooses how local workers get a call's code, using the first of these five ways that works.
 
-1. By name, as in a standard pool, if the workers already have the code and its variables.
-2. By value, as a copy like the one that donors get, if all that the code needs can be copied.
-3. By forking new workers, which inherit everything.
-4. Where forking is not possible, with pickle or cloudpickle.
+1. By name, as in a standard pool, if forked workers already have the code.
+2. As a patch of what spawned workers lack, which they load into the modules that they imported.
+3. By value, as a copy like the one that donors get, if all that the code needs can be copied.
+4. By forking new workers, which inherit everything.
+5. Where forking is not possible, with pickle or cloudpickle.
 """
 
 from __future__ import annotations
 
 import pickle
 import sys
-import threading
 import types
 import weakref
 from collections.abc import Hashable
 from typing import Any, Callable
 
-from lull._base.errors import LullError, held_warnings
+from lull._base.errors import LullError
 from lull._base.modules import is_own_module
 from lull._jobs.call_encoder import CallEncoder
 from lull._jobs.request import Prepared
-from lull._local.messages import CodeUpdate, Scope
+from lull._local.messages import Scope
+from lull._local.patch import Patch
 from lull._local.pickles import dump_local, find_cloudpickle
 from lull._local.route import Route
+from lull._local.spawned_workers import SpawnedWorkers
 from lull._local.task_executor import TaskExecutor
 from lull._random.discovery import find_generators
 from lull._shipping.call_bundle import CallBundle
 from lull._shipping.captures import Capture
-from lull._shipping.logging_config import export_logging
 from lull._shipping.pickler import is_importable
 from lull._traces.state import UNREADABLE_SUFFIX, StateReader, changed_name
-from lull._traces.variables import short_name
-
-_INITIAL_STATE_POLL_SECONDS = 0.1
 
 FORKED, SPAWNED, SCRIPTLESS = range(3)
 """The ways in which a pool's workers can start.
@@ -46,22 +44,27 @@ _CheckResults = dict[tuple[int, ...], tuple[object, bool]]
 class Router:
     """Chooses how one pool's workers get each call's code: by name, by value, or by forking.
 
-    `open_forks` forks new workers that inherit the given objects, and returns their executor. It is
-    None if the pool may not fork.
+    `spawned` is None unless the workers are spawned and get a patch. `open_forks` forks new workers
+    that inherit the given objects, and is None if the pool may not fork. `open_helpers` starts
+    workers that have not run the initializer. Both return the new workers' executor.
     """
 
     def __init__(
         self,
         encoder: CallEncoder,
         kind: int,
+        spawned: SpawnedWorkers | None,
         open_forks: Callable[[dict[int, object], int], TaskExecutor] | None,
+        open_helpers: Callable[[], TaskExecutor],
     ) -> None:
-        self._encoder, self._kind, self._open_forks = encoder, kind, open_forks
+        self._encoder, self._kind, self.spawned = encoder, kind, spawned
+        self._open_forks, self._open_helpers = open_forks, open_helpers
+        self.encoding = encoder.encoding
+        self._helpers: TaskExecutor | None = None
         self._initial_state: dict[str, bytes] = {}
-        """Digests of the variables that the workers started with, collected only if needed."""
-        self._workers_lack_initializer = False
-        self._has_initial_state = threading.Event()
-        self.has_failed_start: Callable[[], bool | None] = bool
+        """Digests of the variables that forked workers started with, collected only if needed."""
+        self._import_checks: _CheckResults = {}
+        self._unsendable_checks: _CheckResults = {}
         self._script_names: set[str] | None = None
         self._generator_checks: _CheckResults = {}
         self._value_checks = weakref.WeakKeyDictionary[CallBundle, _CheckResults]()
@@ -69,11 +72,6 @@ class Router:
         # The cache `_routes` is weak, and would otherwise lose this entry between calls.
         self._last_route: Route | None = None
         """The latest choice of how to send code to workers, kept so that `submit` can reuse it."""
-
-    @property
-    def awaits_initial_state(self) -> bool:
-        is_asked = self._kind == SPAWNED and self._encoder.options.is_explicit
-        return is_asked and not self._has_initial_state.is_set()
 
     @property
     def can_fork(self) -> bool:
@@ -86,14 +84,6 @@ class Router:
             self._encoder.inherit()
             if self._kind == FORKED and self._encoder.options.resume:
                 self._initial_state = StateReader().read_all()
-
-    def note_initial_state(self, state: dict[str, bytes] | None) -> None:
-        """Records the digests of a spawned worker's variables and settings.
-
-        `state` is None if the worker cannot import the pool's initializer.
-        """
-        self._initial_state, self._workers_lack_initializer = state or {}, state is None
-        self._has_initial_state.set()
 
     def can_find(self, definition: Any) -> bool:
         """Whether the standard pool's workers would find this function or class by its name."""
@@ -113,20 +103,11 @@ class Router:
         is_standard = self._kind == FORKED or not self._encoder.options.is_explicit
         return self._has_code(roots) and is_standard
 
-    def has_imported(self, roots: list[Any], bundle: CallBundle, capture: Capture) -> bool:
-        """Whether spawned workers already have all that a copy of the code would bring them.
-
-        `bundle` is that copy, and `capture` lists the variables that the code in `roots` uses.
-        """
-        is_spawned = self._kind == SPAWNED and self._encoder.options.is_explicit
-        if not (is_spawned and self._has_code(roots)):
+    def needs_copy(self, roots: list[Any], bundle: CallBundle, capture: Capture) -> bool:
+        """Whether only a copy can bring workers this code, although `bundle` lacks some values."""
+        if self._open_forks or self._keeps_imported_values(roots, bundle, capture):
             return False
-
-        def fits() -> bool:
-            is_different = bundle.assigns_to_libraries or _outdated_name(capture)
-            return not is_different and self._fits_initial_state(roots)
-
-        return _check_once(self._checks_of(bundle, capture), roots, fits)
+        return self._add_to_patch(roots, bundle, capture) is None
 
     def has_generators(self, roots: list[Any]) -> bool:
         return _check_once(self._generator_checks, roots, lambda: self._reaches_generators(roots))
@@ -152,61 +133,104 @@ class Router:
             return self._shared(scope, None), dump_local(roots, {})
         # `prepared` is a snapshot of the code and its variables, for sending them by value.
         is_doubtful = prepared and self._open_forks and prepared.bundle.warnings
-        if prepared and not (prepared.bundle.job.substitutes or is_doubtful):
+        is_complete = prepared and not (prepared.bundle.job.substitutes or is_doubtful)
+        # Named functions stay in the pool's own workers if they can, with what those have set up.
+        prefers_forks = self._open_forks and not (is_complete or self._has_code(roots))
+        if (
+            prepared
+            and not prefers_forks
+            and (found := self._through_patch(roots, scope, prepared))
+        ):
+            return found
+        if prepared and is_complete:
             return self._through_bundle(roots, scope, prepared)
-        if self._open_forks:
+        if self._open_forks and not self._has_imported(roots):
             known = filter(None, prepared.capture.definitions if prepared else ())
             objects = dict(enumerate([*roots, *known]))
             forks = self._open_forks(objects, calls)
             numbers = {id(one): number for number, one in objects.items()}
-            return Route(scope._replace(needs_fork=True), objects, None, forks), dump_local(
-                roots, numbers
-            )
+            route = Route(scope._replace(needs_helper=True), objects, None, forks)
+            return route, dump_local(roots, numbers)
         try:
-            return self._shared(scope, None), self._pickled(roots)
+            pickled = self._pickled(roots)
         except Exception:
             if prepared is None:
                 raise
             return self._through_bundle(roots, scope, prepared)
+        # With the patch, the call sees the same values whichever worker runs it.
+        return self._shared(scope, self.spawned.patch if self.spawned else None), pickled
 
-    def code_update(
-        self, bundle: CallBundle, loaded: tuple[object, int, int]
-    ) -> tuple[CodeUpdate, tuple[object, int, int]]:
-        """Returns the user's code that a worker has yet to load, and what it will then have."""
-        # `loaded` is what the worker has so far: (bundle, number of bytes, number of source files).
-        job, is_new = bundle.job, loaded[0] is not bundle
-        size, count = (0, 0) if is_new else loaded[1:]
-        with self._encoder.encoding:
-            now = bundle, job.output.tell(), len(job.sources)
-            with job.output.getbuffer() as pickles:
-                code = job.sources[count:], bytes(pickles[size:]), job.first_lines[count:]
-            paths = {alias: path for path, alias in job.file_aliases.items()}
-        with held_warnings([]):
-            logs = export_logging() if is_new and "logging" in job.requirements.modules else {}
-        setup = bundle.initializer_number, bundle.filters, logs
-        return CodeUpdate(is_new, now[1], *code, paths, _loaded_modules(), *setup), now
+    def _add_to_patch(
+        self, roots: list[Any], bundle: CallBundle, capture: Capture
+    ) -> list[bytes] | None:
+        """Adds what spawned workers lack to their patch, and returns the calls' changed variables.
+
+        Returns None if the patch cannot serve these calls.
+        """
+        if self.spawned is None or self.spawned.lack_initializer:
+            return None
+        if self._keeps_imported_values(roots, bundle, capture):
+            return None
+        return self.spawned.patch.add(roots, bundle, capture)
+
+    def _keeps_imported_values(
+        self, roots: list[Any], bundle: CallBundle, capture: Capture
+    ) -> bool:
+        """Whether the code runs with the values that workers have imported, as in a standard pool.
+
+        That is so for a named function that reaches a value that cannot be sent, such as a lock.
+        """
+        if self._open_forks or not (self.spawned and bundle.job.substitutes):
+            return False
+        if not self._has_code(roots) or self._has_imported(roots):
+            return False
+        return _check_once(self._unsendable_checks, roots, lambda: not bundle.can_send(capture))
+
+    def _has_imported(self, roots: list[Any]) -> bool:
+        """Whether the import has given spawned workers this code and the script's values for it."""
+        if not ((spawned := self.spawned) and self._has_code(roots)):
+            return False
+        return _check_once(self._import_checks, roots, lambda: spawned.have_imported(roots))
+
+    def _through_patch(
+        self, roots: list[Any], scope: Scope, prepared: Prepared
+    ) -> tuple[Route, bytes] | None:
+        changes = self._add_to_patch(roots, prepared.bundle, prepared.capture)
+        if changes is None or self.spawned is None:
+            return None
+        patch = self.spawned.patch
+        # Only the generators among `roots` have keys that mean something in a spawned worker.
+        digests = {key: one for key, one in scope.streams.digests.items() if key < 0}
+        scope = scope._replace(streams=scope.streams._replace(digests=digests), changes=changes)
+        return self._shared(scope, patch), dump_local(roots, patch.job.numbers)
 
     def _through_bundle(
         self, roots: list[Any], scope: Scope, prepared: Prepared
     ) -> tuple[Route, bytes]:
         streams = scope.streams._replace(digests={})
-        scope = scope._replace(streams=streams, changes=prepared.capture.changes)
+        # A copy has its own globals for the initializer to set, and no process may run it twice.
+        needs_helper = bool(self._encoder.initializer) and self._runs_initializer()
+        changes = prepared.capture.changes
+        scope = scope._replace(streams=streams, changes=changes, needs_helper=needs_helper)
+        if needs_helper and self._helpers is None:
+            self._helpers = self._open_helpers()
         return self._shared(scope, prepared.bundle), dump_local(roots, prepared.bundle.job.numbers)
 
-    def _shared(self, scope: Scope, bundle: CallBundle | None) -> Route:
+    def _shared(self, scope: Scope, code: CallBundle | Patch | None) -> Route:
         """Returns the same `Route` object for all calls that have this code and these settings.
 
         A worker reloads the code, and so resets its global variables, when that object changes.
         """
-        key = bundle, repr(scope.streams), *scope.changes
-        objects = bundle.job.objects if bundle else {}
-        self._last_route = self._routes.get(key) or Route(scope, objects, bundle)
+        key = code, repr(scope.streams), *scope.changes
+        objects = code.job.objects if code else {}
+        helpers = self._helpers if scope.needs_helper else None
+        self._last_route = self._routes.get(key) or Route(scope, objects, code, helpers)
         return self._routes.setdefault(key, self._last_route)
 
     def _pickled(self, roots: list[Any]) -> bytes:
         code = [root for root in roots if hasattr(root, "__qualname__")]
         is_found = self._kind == SPAWNED and all(self.can_find(one) for one in code)
-        if is_found and self._can_initialize():
+        if is_found and self._runs_initializer():
             return dump_local(roots, {})
         cloudpickle = find_cloudpickle()
         is_of_script = any(one.__module__ == "__main__" for one in code)
@@ -227,18 +251,9 @@ class Router:
         # Workers keep their values. So does a bundle, except for variables that calls carry along.
         return {} if capture.changes else self._value_checks.setdefault(bundle, {})
 
-    def _wait_for_initial_state(self) -> bool:
-        """Waits for a spawned worker to report its variables. Returns False if it cannot start."""
-        while not self._has_initial_state.wait(_INITIAL_STATE_POLL_SECONDS):
-            if self.has_failed_start():
-                return False
-        return True
-
-    def _can_initialize(self) -> bool:
-        """Whether spawned workers run the pool's initializer without getting a copy of its code."""
-        if self._encoder.initializer and self.awaits_initial_state:
-            self._wait_for_initial_state()
-        return not self._workers_lack_initializer
+    def _runs_initializer(self) -> bool:
+        """Whether the pool's own workers run its initializer, if it has one, when they start."""
+        return self._kind != SCRIPTLESS and not (self.spawned and self.spawned.lack_initializer)
 
     def _with_initializer(self, roots: list[Any]) -> list[Any]:
         initializer = self._encoder.initializer
@@ -247,22 +262,6 @@ class Router:
     def _reaches_generators(self, roots: list[Any]) -> bool:
         initializer = self._encoder.initializer
         return any(find_generators([*roots, *(initializer or ())], ()))
-
-    def _fits_initial_state(self, roots: list[Any]) -> bool:
-        if not self._wait_for_initial_state():
-            return True
-        if self._workers_lack_initializer:
-            return False
-        code = [one for one in self._with_initializer(roots) if callable(one)]
-        state = (reader := StateReader()).read(None, code)
-        names = (
-            short_name(f"{one.__module__}.{one.__qualname__.partition('.')[0]}")
-            for one in code
-            if is_own_module(str(one.__module__)) and hasattr(one, "__qualname__")
-        )
-        return all(name in self._initial_state for name in names) and reader.fits(
-            state, self._initial_state
-        )
 
     def _is_as_forked(self, roots: list[Any], capture: Capture) -> bool:
         state = StateReader().read(None, self._with_initializer(roots))
@@ -288,15 +287,3 @@ def _outdated_name(capture: Capture) -> str:
     """Returns the name of a variable whose recorded value is not its current one, or ""."""
     outdated = (one for one in capture.variables if not one.now.has_data_of(one.seen))
     return next((one.slot.name for one in outdated), "")
-
-
-def _loaded_modules() -> set[str]:
-    """Returns the names of the modules that the script has finished importing.
-
-    A module that is still being imported is the one using the pool, so a worker that imported it
-    would submit the same calls again.
-    """
-    modules = {name: one for name, one in sys.modules.copy().items() if type(one) is type(sys)}
-    specs = {name: vars(module).get("__spec__") for name, module in modules.items()}
-    loading = tuple(f"{k}." for k, spec in specs.items() if getattr(spec, "_initializing", False))
-    return {name for name, spec in specs.items() if spec and not f"{name}.".startswith(loading)}

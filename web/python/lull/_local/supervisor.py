@@ -46,7 +46,9 @@ class WorkerSupervisor:
     """
 
     def __init__(self, context: Any, start: WorkerStart, imports_script: bool = True) -> None:
-        self._context, self._start, self._imports_script = context, start, imports_script
+        self._context, self._imports_script = context, imports_script
+        self.worker_start = start
+        """The settings for the processes that are yet to be created."""
         self._heap = importlib.import_module(f"{type(context).__module__.partition('.')[0]}.heap")
         # This module defines `BrokenProcessPool`, and cannot be imported once the script exits.
         importlib.import_module("concurrent.futures.process")
@@ -69,7 +71,7 @@ class WorkerSupervisor:
         self.before_new_process()
         self._queues, self._last = args[:2], (target, args)
         arguments = (
-            self._start,
+            self.worker_start,
             (status := WorkerStatus(self._heap)),
             target,
             self._queues,
@@ -77,7 +79,7 @@ class WorkerSupervisor:
         )
         process: BaseProcess = self._context.Process(target=start_worker, args=arguments)
         if not self._imports_script:
-            vars(process)["start"] = functools.partial(_start_without_script, process)
+            vars(process)["start"] = functools.partial(start_without_script, process)
         with self._lock:
             self._statuses[process] = status
         return process
@@ -162,7 +164,7 @@ class WorkerSupervisor:
         return WorkerDeath(error, task, has_started, phase == READING_TASK or is_writing)
 
 
-def _start_without_script(process: Any) -> None:
+def start_without_script(process: Any) -> None:
     """Starts a spawned process without letting it import the user's script.
 
     The script may lack an `if __name__ == "__main__"` guard.
@@ -170,7 +172,7 @@ def _start_without_script(process: Any) -> None:
     import multiprocessing
 
     _omit_script_on_request()
-    del process.start
+    vars(process).pop("start", None)
     # Like those of joblib, such workers may also be started by a worker of a `Pool`.
     config = vars(multiprocessing.current_process())["_config"]
     is_daemon = config.pop("daemon", False)

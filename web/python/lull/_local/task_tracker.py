@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import functools
 import os
 import threading
 import weakref
@@ -20,6 +21,23 @@ from lull._local.workload import Workload
 from lull._receiving.receiver import Receiver
 
 _FORK_WAIT_SECONDS_MAX = 1
+
+
+@functools.cache
+def _helped_trackers() -> weakref.WeakSet[TaskTracker]:
+    """Returns the trackers that have extra executors, whose tasks the script's exit waits for.
+
+    An executor finishes its calls when the script exits, but by then an extra one would refuse
+    them. This handler runs before that of `concurrent.futures`, because it is registered later.
+    """
+    trackers = weakref.WeakSet[TaskTracker]()
+
+    def wait() -> None:
+        for tracker in list(trackers):
+            tracker.wait_for_helped_futures()
+
+    vars(threading)["_register_atexit"](wait)
+    return trackers
 
 
 class TaskTracker:
@@ -55,8 +73,8 @@ class TaskTracker:
         self.on_idle: Callable[[], None] = lambda: None
         self.on_disconnect: Callable[[], None] = lambda: None
         self.has_failure = False
-        self.forks: weakref.WeakSet[TaskExecutor] = weakref.WeakSet()
-        """The extra executors that were forked because some code could not be sent to the workers.
+        self.helpers: weakref.WeakSet[TaskExecutor] = weakref.WeakSet()
+        """The extra executors that run the calls whose code the usual workers cannot load.
 
         Each is shut down when no call needs it any more, or when the pool ends.
         """
@@ -143,7 +161,7 @@ class TaskTracker:
             self.advance(task, task.rows, _outcome_without_running(task))
             self.cancelled_count -= task.is_cancelled
             # A future that the script keeps must not keep the arguments alive.
-            if task.route and task.route.forks:
+            if task.route and task.route.helpers:
                 self._finished.notify_all()
             task.body, task.route, task.cancel_in_pool = (), None, None
             is_idle = not self.tasks
@@ -165,8 +183,8 @@ class TaskTracker:
             if cancel_in_pool := task.cancel_in_pool:
                 cancel_in_pool()
         for route in {task.route for task in tasks}:
-            if route and route.forks:
-                route.forks.kill({task.id for task in tasks})
+            if route and route.helpers:
+                route.helpers.kill({task.id for task in tasks})
         if tasks:
             self.kill({task.id for task in tasks})
 
@@ -179,8 +197,23 @@ class TaskTracker:
             # The wait has a deadline, because their tasks may be waiting for the script.
             self._finished.wait_for(lambda: self._forked_routes() <= limit, _FORK_WAIT_SECONDS_MAX)
 
+    def add_helpers(self, executor: TaskExecutor) -> None:
+        self.helpers.add(executor)
+        _helped_trackers().add(self)
+
+    def wait_for_helped_futures(self) -> None:
+        """Waits until no future's task still has to reach an extra executor."""
+
+        def is_helped(task: Task) -> bool:
+            return bool(task.cancel_in_pool and task.route and task.route.helpers)
+
+        if os.getpid() == self._owner:
+            with self._finished:
+                self._finished.wait_for(lambda: not any(map(is_helped, self.tasks.values())))
+
     def _forked_routes(self) -> int:
-        return len({task.route for task in self.tasks.values() if task.route and task.route.forks})
+        routes = {task.route for task in self.tasks.values()}
+        return sum(1 for route in routes if route and route.helpers and not route.code)
 
     def close_when_idle(self) -> None:
         self._is_closing = True
@@ -197,8 +230,8 @@ class TaskTracker:
             self._mark_cancelled(abandoned)
             for task in abandoned:
                 self.reporter.finished -= task.rows - task.next_row
-            forks, self.forks = list(self.forks), weakref.WeakSet()
-        for executor in forks:
+            helpers, self.helpers = list(self.helpers), weakref.WeakSet()
+        for executor in helpers:
             executor.kill({task.id for task in abandoned})
             executor.shutdown(cancel_futures=True)
         if server:

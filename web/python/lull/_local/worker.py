@@ -48,7 +48,8 @@ class PoolWorker:
     """Runs tasks in one worker process, and skips the calls for which a donor's result is usable.
 
     If the process was forked so that it would inherit some code, `inherited` maps the numbers used
-    in pickles to that code's functions and classes.
+    in pickles to that code's functions and classes. It is None unless the process belongs to an
+    extra pool, to which the usual workers pass tasks on.
     """
 
     _script: WorkerSession
@@ -57,8 +58,8 @@ class PoolWorker:
     def __init__(
         self, status: WorkerStatus | None = None, inherited: Mapping[int, object] | None = None
     ):
-        self.status, self._is_forked = status, inherited is not None
-        self._code = WorkerCode(inherited or {}, self.run_initializer)
+        self.status, self._is_helper = status, inherited is not None
+        self.code = WorkerCode(inherited or {}, self.run_initializer)
         self._streams: LocalStreams | None = None
         self._reader: StateReader | None = None
         self._last_function: object = None
@@ -80,7 +81,7 @@ class PoolWorker:
         if self._endpoint != endpoint:
             self._script = cast("WorkerSession", Link(endpoint))
             self._endpoint, self._reply = endpoint, PollReply(wants_next_task=True)
-            self._code.leave()
+            self.code.leave()
         return self._script
 
     def prepare(self, has_streams: bool, is_explicit: bool, resumes: bool) -> LocalStreams:
@@ -116,7 +117,7 @@ class PoolWorker:
                 return self._run_packed(body[0])
             if self.failure:
                 raise self.failure
-            self._code.leave()
+            self.code.leave()
             streams, calls = self.prepare(False, False, False), Calls(*body)
             streams.begin_call(None, False)
             return self._run_rows(calls, calls.run)
@@ -127,15 +128,15 @@ class PoolWorker:
             self._task = 0
 
     def _run_packed(self, packed: Packed) -> PackedResult:
-        script, code, is_saving = self._script, self._code, False
+        script, code, is_saving = self._script, self.code, False
         try:
             if code.lacks(packed):
-                scope, update = script.route(self._task)
+                scope, update = script.route(self._task, self._is_helper)
                 self.prepare(packed.keys is not None, True, scope.resumes)
                 self._reader = None
                 code.follow(packed.route, scope, update)
-            if code.scope.needs_fork and not self._is_forked:
-                return script.run_in_fork(self._task)
+            if code.scope.needs_helper and not self._is_helper:
+                return script.run_in_helper(self._task)
             if code.scope.resumes and not (is_saving := script.begin_saved(self._task)):
                 return PackedResult()
             result = code.pack_result(self._compute(packed))
@@ -151,7 +152,7 @@ class PoolWorker:
         return PackedResult()
 
     def _compute(self, packed: Packed) -> object:
-        code, streams = self._code, self._streams
+        code, streams = self.code, self._streams
         assert streams
         if self.failure:
             raise self.failure
@@ -250,7 +251,7 @@ class PoolWorker:
     def _encode(self, order: EncodingOrder) -> None:
         assert self._streams
         try:
-            encoded = encode_order(order, self._code, self._streams, self._state_reader())
+            encoded = encode_order(order, self.code, self._streams, self._state_reader())
         except Exception as error:
             self._script.keep_local(self._task, str(error))
         else:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections
 import functools
+import math
 import pickle
 import sys
 import traceback
@@ -15,11 +16,35 @@ from lull._base.errors import LullError, is_lull_module
 from lull._checking.cross_check import LocalTask
 from lull._local.calls import MAP_CHUNK, STARMAP_CHUNK, Calls
 from lull._local.messages import CodeUpdate, Packed, PackedResult, Scope
+from lull._local.origin import WorkerOrigin
 from lull._local.pickles import dump_local, find_cloudpickle, load_local, numbered_roots
-from lull._local.worker_loader import NativeLoader
+from lull._local.worker_loader import CopyLoader, NativeLoader, PatchLoader
 from lull._protocol.call_context import lacks_task, with_item_task
 from lull._protocol.row_failure import RowFailure
 from lull._shipping.changed_variables import ChangedVariables
+
+
+class _LoadedCode:
+    """A copy of the user's code or a patch, as far as a worker has loaded it."""
+
+    def __init__(self, loader: NativeLoader) -> None:
+        self.loader, self.changes = loader, ChangedVariables(loader)
+        self._error: Exception | None = None
+
+    def load(self, code: CodeUpdate, initialize: Callable[[Callable[[], object]], None]) -> None:
+        """Loads further code, and runs its initializer. After a failure, it raises that again."""
+        # Code loads on top of the variables as the bundle has them.
+        self.changes.apply([])
+        try:
+            if self._error is None:
+                self.loader.update(code)
+                if code.is_new and code.initializer is not None:
+                    initializer = self.loader.objects[code.initializer]
+                    self.changes.initialize(functools.partial(initialize, initializer))
+        except Exception as error:
+            self._error = error
+        if self._error:
+            raise self._error
 
 
 class WorkerCode:
@@ -35,18 +60,32 @@ class WorkerCode:
         self, inherited: Mapping[int, object], initialize: Callable[[Callable[[], object]], None]
     ) -> None:
         self._inherited, self._initialize = inherited, initialize
-        self._loader = NativeLoader()
-        self._changes = ChangedVariables(self._loader)
+        self._copy = _LoadedCode(CopyLoader())
+        self._patch: _LoadedCode | None = None
         self._known: Mapping[int, object] = {}
-        self._route = self._extent = 0
+        self._route, self._extent = 0, math.inf
         self._roots_pickle: bytes | None = None
-        self._load_error: Exception | None = None
         self.roots: dict[int, object] = {}
         self._objects: dict[int, object] = {}
 
     @property
     def others(self) -> list[object]:
         return list(self._known.values())
+
+    def expect_patch(self, origin: WorkerOrigin) -> None:
+        self._patch = _LoadedCode(PatchLoader(origin))
+
+    def start(self, patch: CodeUpdate) -> None:
+        """Loads what the pool's initializer needs, and runs it if it is part of the patch."""
+        assert self._patch
+        self._patch.load(patch, self._initialize)
+
+    def initialize(self, initializer: Callable[[], object]) -> None:
+        """Runs the initializer with which the worker was started."""
+        if self._patch:
+            self._patch.changes.initialize(functools.partial(self._initialize, initializer))
+        else:
+            self._initialize(initializer)
 
     def lacks(self, packed: Packed) -> bool:
         return packed.route != self._route or packed.extent > self._extent
@@ -57,7 +96,7 @@ class WorkerCode:
         Functions that are pickled by name are then looked up in the real modules again.
         """
         self._route, self._roots_pickle = 0, None
-        self._loader.unload()
+        self._copy.loader.unload()
 
     def follow(self, route: int, scope: Scope, code: CodeUpdate | None) -> None:
         """Switches the worker to the user's code and settings that its next task needs.
@@ -65,11 +104,16 @@ class WorkerCode:
         `route` is an id for that combination, and `code` is whatever the worker has yet to load.
         """
         self.leave()
-        self.scope, self._known = scope, self._inherited
+        self.scope, self._known, self._extent = scope, self._inherited, math.inf
         if code:
-            self._load(code)
-            self._changes.apply(scope.changes)
-            self._known = self._loader.objects
+            if code.is_new and not code.is_patch:
+                self._copy.changes.apply([])
+                self._copy = _LoadedCode(CopyLoader())
+            loaded = self._patch if code.is_patch else self._copy
+            assert loaded
+            loaded.load(code, self._initialize)
+            loaded.changes.apply(scope.changes)
+            self._known, self._extent = loaded.loader.objects, code.extent
         self._route = route
 
     def enter(self, packed: Packed) -> bool:
@@ -153,24 +197,6 @@ class WorkerCode:
             if (cloudpickle := find_cloudpickle()) is None:
                 raise
             return dump_local(value, numbers, cloudpickle.Pickler)
-
-    def _load(self, code: CodeUpdate) -> None:
-        # Code loads on top of the variables as the bundle has them.
-        self._changes.apply([])
-        if code.is_new:
-            self._loader, self._load_error = NativeLoader(), None
-            self._changes = ChangedVariables(self._loader)
-        try:
-            if self._load_error is None:
-                self._loader.update(code)
-                if code.is_new and code.initializer is not None:
-                    initializer = self._loader.objects[code.initializer]
-                    self._changes.initialize(functools.partial(self._initialize, initializer))
-        except Exception as error:
-            self._load_error = error
-        if self._load_error:
-            raise self._load_error
-        self._extent = code.extent
 
 
 def _with_task(

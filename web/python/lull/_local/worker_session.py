@@ -8,6 +8,7 @@ import threading
 from collections.abc import Collection, Iterable
 from typing import cast
 
+from lull._local.code_updates import NOTHING_LOADED, Loaded, code_update
 from lull._local.messages import (
     Answer,
     CodeUpdate,
@@ -18,6 +19,7 @@ from lull._local.messages import (
     Scope,
 )
 from lull._local.offers import Offers
+from lull._local.origin import OriginDigests
 from lull._local.router import Router
 from lull._local.task import Span, Task
 from lull._local.task_tracker import TaskTracker
@@ -44,8 +46,8 @@ class WorkerSession:
         self._warm: set[Workload] = set()
         """The functions that the worker has run, so that their imports and caches are ready."""
         self._ordered: list[Span] = []
-        self._loaded: tuple[object, int, int] = (None, 0, 0)
-        """How much of the user's code the worker was sent: `(bundle, byte count, file count)`."""
+        self._loaded: dict[type, Loaded] = {}
+        """How much the worker was sent of the patch and of a bundle, by their classes."""
         self._id = os.urandom(16).hex()
         self._saving: Task | None = None
         self._unsaved = contextlib.ExitStack()
@@ -178,26 +180,32 @@ class WorkerSession:
         if self._saving and self._saving.saved:
             self._saving.saved.printed.append((printed.stream, printed.data))
 
-    def report_initial_state(self, variables: dict[str, bytes] | None) -> None:
-        self._router.note_initial_state(variables)
+    def report_origin(self, digests: OriginDigests) -> CodeUpdate | None:
+        """Takes a spawned worker's variables, and returns what it needs for the initializer."""
+        assert self._router.spawned
+        update, loaded = self._router.spawned.greet(digests)
+        self._loaded[type(loaded.code)] = loaded
+        return update
 
-    def route(self, id: int) -> tuple[Scope, CodeUpdate | None]:
+    def route(self, id: int, is_helper: bool) -> tuple[Scope, CodeUpdate | None]:
         """Returns the settings for running task `id`, and any of its code that the worker lacks."""
         route = self._task(id).route
         assert route
-        if route.bundle is None:
+        if route.code is None or (route.helpers and not is_helper):
             return route.scope, None
-        update, self._loaded = self._router.code_update(route.bundle, self._loaded)
+        loaded = self._loaded.get(kind := type(route.code), NOTHING_LOADED)
+        with self._router.encoding:
+            update, self._loaded[kind] = code_update(route.code, loaded)
         return route.scope, update
 
-    def run_in_fork(self, id: int) -> PackedResult:
-        """Runs task `id` in a process that was forked to inherit its code, and returns the result.
+    def run_in_helper(self, id: int) -> PackedResult:
+        """Runs task `id` in a process of its route's extra pool, and returns the result.
 
-        The pool's own worker, which cannot load that code, waits meanwhile.
+        The pool's own worker, which cannot load the task's code, waits meanwhile.
         """
         task = self._task(id)
-        assert task.route and task.route.forks
-        return cast(PackedResult, task.route.forks.start(task).result())
+        assert task.route and task.route.helpers
+        return cast(PackedResult, task.route.helpers.start(task).result())
 
     def begin_saved(self, id: int) -> bool:
         """Begins task `id` under `resume=`, and returns whether the worker must run it.

@@ -11,16 +11,14 @@ import signal
 import sys
 import time
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Callable, NamedTuple
+from typing import Any, Callable, NamedTuple
 
 from lull._base.digests import digest_of
 from lull._local.link import Endpoint
-from lull._local.worker import PoolWorker
+from lull._local.messages import CodeUpdate
+from lull._local.origin import WorkerOrigin
+from lull._local.worker import PoolWorker, broken_pool, cancellation
 from lull._local.worker_status import WorkerStatus
-from lull._traces.state import StateReader
-
-if TYPE_CHECKING:
-    from lull._local.worker_session import WorkerSession
 
 _PARENT_POLL_SECONDS = 0.5
 
@@ -37,10 +35,9 @@ class WorkerStart(NamedTuple):
     has_streams: bool
     resumes: bool
     initializer: Callable[..., object] | bytes | None
-    """The pool's initializer, or a pickle of it, which is empty if it cannot be pickled.
+    """The pool's initializer, or a pickle of it, to load after the patch that may define it.
 
-    If the worker cannot load the pickle, it gets the initializer later, with the code sent by
-    value.
+    It is None if the worker gets the initializer with the code that is sent by value.
     """
     initargs: tuple[object, ...]
     endpoint: Endpoint | None = None
@@ -73,8 +70,14 @@ def start_worker(
     worker = PoolWorker(status, start.inherited)
     if start.is_explicit:
         _follow_script()
+    patch = None
     if start.endpoint:
-        start = _report_initial_state(worker.link_to(start.endpoint), start)
+        worker.code.expect_patch(origin := WorkerOrigin())
+        try:
+            patch = worker.link_to(start.endpoint).report_origin(origin.digests)
+        except (EOFError, OSError):
+            # The pool has ended before this worker was needed.
+            start, worker.failure = start._replace(initializer=None), cancellation()
     worker.prepare(start.has_streams, start.is_explicit, start.resumes)
 
     def retire_if_due() -> None:
@@ -82,7 +85,7 @@ def start_worker(
             sys.exit()
 
     status.attach(queues[0], queues[1], retire_if_due)
-    loop(*queues, _initialize, (worker, start), *more)
+    loop(*queues, _initialize, (worker, start, patch), *more)
 
 
 def name_script(file: str | None) -> None:
@@ -110,26 +113,25 @@ def start_loky_worker(file: str | None, _setting: str) -> None:
     _follow_script()
 
 
-def _report_initial_state(script: WorkerSession, start: WorkerStart) -> WorkerStart:
-    """Tells the script what this spawned worker has imported, and unpickles the initializer."""
-    if isinstance(start.initializer, bytes):
-        with contextlib.suppress(AttributeError, EOFError, ImportError):
-            start = start._replace(initializer=pickle.loads(start.initializer))
-    lacks_initializer = isinstance(start.initializer, bytes)
-    script.report_initial_state(None if lacks_initializer else StateReader().read_origin())
-    return start
-
-
-def _initialize(worker: PoolWorker, start: WorkerStart) -> None:
+def _initialize(worker: PoolWorker, start: WorkerStart, patch: CodeUpdate | None) -> None:
     """Runs the pool's initializer. If that raises, the worker's tasks will fail with its error.
 
     The error must not propagate, because a standard `Pool` would then start new workers for ever.
     """
-    if callable(initializer := start.initializer):
-        try:
-            worker.run_initializer(functools.partial(initializer, *start.initargs))
-        except Exception as error:
-            worker.failure = error
+    try:
+        if patch:
+            worker.code.start(patch)
+        if start.initializer is not None:
+            worker.code.initialize(functools.partial(_load(start.initializer), *start.initargs))
+    except Exception as error:
+        worker.failure = error
+
+
+def _load(initializer: Any) -> Any:
+    try:
+        return pickle.loads(initializer) if isinstance(initializer, bytes) else initializer
+    except (AttributeError, ImportError) as error:
+        raise broken_pool(f"Other processes cannot import the initializer: {error}") from None
 
 
 def _follow_script() -> None:

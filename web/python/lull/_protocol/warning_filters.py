@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import warnings
+from collections.abc import Sequence
 from typing import Any
 
 from lull._base.errors import LullWarning, is_lull_module
@@ -29,7 +30,7 @@ def export_filters() -> list[tuple[Any, ...]]:
     return filters if any(action == "error" for action, *_ in filters) else []
 
 
-def import_filters(filters: list[tuple[Any, ...]]) -> None:
+def import_filters(filters: Sequence[tuple[Any, ...]]) -> None:
     for action, message, names, module, line in reversed(filters):
         if (cls := find_class(*names)) is not None:
             warnings.filterwarnings(action, message, cls, module, line)

@@ -30,6 +30,7 @@ from lull._values.registry import UnsupportedValue
 
 _INLINE_BYTES_MAX = 32 * 1024
 PICKLE_FILE = ".lull/function.pickle"
+WARNING_FILTERS = "A warning filter"
 
 
 class JobContents(NamedTuple):
@@ -126,6 +127,20 @@ class Bundle:
         return digest_of(
             self.variables.fingerprint(settings).digest, job.module_sources(), self._files_digest()
         )
+
+    def sent_settings(self) -> dict[str, tuple[object, Step]]:
+        """Maps the name of each setting that the job sends to its value, and the step that sets it.
+
+        Only a local worker's loader knows the step for warning filters.
+        """
+        values = _settings_by_name(self._interpreter, self.filters)
+        steps = dict.fromkeys(filter(None, values), self._interpreter)
+        steps[WARNING_FILTERS] = Step("warning_filters", self.filters)
+        libraries = self._library_settings.sent_steps.items()
+        return {
+            **{name: (values[name], step) for name, step in steps.items()},
+            **{target: (repr(step.call), step) for target, step in libraries},
+        }
 
     def unsent_settings(self) -> list[Any]:
         return self._library_settings.unsent()
@@ -243,7 +258,7 @@ def _settings_by_name(interpreter: Step, filters: list[tuple[Any, ...]]) -> dict
         "The decimal context": repr(context),
         "The recursion limit": recursion_limit,
         "The limit on an integer's digits": digits,
-        "A warning filter": [one for one in filters if one[0] == "error"],
+        WARNING_FILTERS: [one for one in filters if one[0] == "error"],
         # Imports often add other filters, so this entry has no name to show in a warning.
         "": filters,
     }

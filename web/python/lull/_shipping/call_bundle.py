@@ -14,8 +14,8 @@ from lull._base.function_names import function_name
 from lull._protocol.revision import revision_check, worker_call
 from lull._shipping.bundle import Bundle, encode_input
 from lull._shipping.call_seeds import inherited_states
-from lull._shipping.captures import Capture, CapturedVariable
-from lull._shipping.fingerprint import Fingerprint
+from lull._shipping.captures import Capture, CapturedVariable, Change
+from lull._shipping.fingerprint import Fingerprint, is_sendable
 from lull._shipping.inheritance import Inheritance
 from lull._shipping.items import ItemEncoder
 from lull._shipping.logging_config import export_logging
@@ -106,6 +106,14 @@ class _ArgumentEncoder(ItemEncoder):
         pass
 
 
+def pickle_change(change: Change, job: JobPickler, session: Session) -> bytes:
+    """Pickles changed variables for a process that has loaded what `job` has pickled."""
+    encoder = _ArgumentEncoder(job, session, change.unchanged_arrays)
+    values = [variable.now.value for variable in change.variables]
+    slots = [tuple(variable.slot) for variable in change.variables]
+    return encoder.pickle_captured([*values, slots, change.caches], [name for *_, name in slots])
+
+
 class CodeSnapshot(NamedTuple):
     """What a pool has prepared for donors so far: pickles, function sources and imports.
 
@@ -156,16 +164,12 @@ class CallBundle(Bundle):
             "", [], wheels=wheels, files=files, is_stable=is_stable, is_passive=is_passive
         )
         self._built_for = self.extent()
-        self._initial = Capture()
+        self.initializer_capture = Capture()
+        """The code and variables that the pool's initializer can use."""
         if initializer is not None:
             self.variables.record({})
-            self._initial = self.variables.capture_initializer(*initializer[:2])
+            self.initializer_capture = self.variables.capture_initializer(*initializer[:2])
         del self._first
-
-    @property
-    def assigns_to_libraries(self) -> bool:
-        """Whether loading this code repeats a script's assignment, such as `Image.LIMIT = None`."""
-        return self._library_settings.has_assignments
 
     @property
     def obstacle(self) -> str:
@@ -210,6 +214,12 @@ class CallBundle(Bundle):
         fits = not capture.is_outdated and sum(len(data) for data in capture.changes) <= bytes_max
         return (item, capture) if fits or is_first else None
 
+    def can_send(self, capture: Capture) -> bool:
+        """Whether a call's code and values can be sent, if their own pickling methods may run."""
+        values = (one.now.value for one in capture.variables if one.now.placeholders)
+        has_code = not any(id(one) in self.job.substitutes for one in capture.definitions)
+        return has_code and all(map(is_sendable, values))
+
     def _dynamic_count(self) -> int:
         """Returns how many globals the job's code names only in strings, such as for `eval`."""
         return len(self.job.namespaces.reached.get(None, ()))
@@ -249,7 +259,11 @@ class CallBundle(Bundle):
         key = self, self._dynamic_count(), *(id(root) for root in roots)
         if key in moment.captures:
             return moment.captures[key]
-        base = moment.pinned[1] if moment.pinned and moment.pinned[0] is self else self._initial
+        base = (
+            moment.pinned[1]
+            if moment.pinned and moment.pinned[0] is self
+            else self.initializer_capture
+        )
 
         def capture(keeps_values: bool) -> Capture:
             while True:
@@ -260,7 +274,10 @@ class CallBundle(Bundle):
                 count = len(self.job.objects)
                 changed, caches = found.changed(self.variables)
                 if changed:
-                    found.changes = [self._pickle_changes(changed, caches, found.memo_names)]
+                    change = self._change(changed, caches, found.memo_names)
+                    found.changes = [pickle_change(change, self.job, self._session)]
+                    found.change_sources = [change]
+                    self._finish([variable.now.value for variable in changed])
                 # A changed value may lead to new code, with variables of its own.
                 if len(self.job.objects) == count:
                     return found
@@ -273,19 +290,14 @@ class CallBundle(Bundle):
                 inheritance.report(name, "changed", "Set it in the function")
         return moment.captures.setdefault(key, joined)
 
-    def _pickle_changes(
+    def _change(
         self, changed: list[CapturedVariable], caches: Sequence[object], memo_names: frozenset[str]
-    ) -> bytes:
+    ) -> Change:
         unchanged = {key for one in changed for key in self.variables.unchanged_arrays(one.now)}
         for memo in (part for one in changed for part in one.written_parts(memo_names)):
             is_list = unchanged and type(memo) in (list, tuple)
             unchanged -= {id(one) for one in (memo if is_list else [memo])}
-        encoder = _ArgumentEncoder(self.job, self._session, unchanged)
-        values = [variable.now.value for variable in changed]
-        slots = [tuple(variable.slot) for variable in changed]
-        data = encoder.pickle_captured([*values, slots, caches], [name for *_, name in slots])
-        self._finish(values)
-        return data
+        return Change(changed, caches, unchanged)
 
     def _pickle(
         self, job: JobPickler, function: object, items: Sequence[object], args: object

@@ -46,6 +46,9 @@ _Place = tuple[int, str]
 _IMMUTABLE = (type(None), bool, int, float, complex, str, bytes, *DEFINITION_TYPES)
 _RESET_BYTES_MAX = 4096
 
+INITARGS = Slot(None, "cell", "initargs")
+"""Stands for a pool's initializer and its arguments, which are no variable of the script."""
+
 
 class CapturedVariable(NamedTuple):
     """A script's variable that a call can use, with digests of its current and its sent value.
@@ -118,6 +121,17 @@ class CapturedVariable(NamedTuple):
 
 
 @dataclasses.dataclass(eq=False)
+class Change:
+    """The variables that a call carries because they have changed since the job was sent."""
+
+    variables: list[CapturedVariable]
+    caches: Sequence[object]
+    """The cached functions whose entries may depend on the old values."""
+    unchanged_arrays: set[int]
+    """The ids of the large arrays in the variables that need not be sent again."""
+
+
+@dataclasses.dataclass(eq=False)
 class Capture:
     """The functions, classes and variables that a call can use, directly or indirectly.
 
@@ -146,6 +160,8 @@ class Capture:
     source_of: Callable[[types.FunctionType], str] = dataclasses.field(default=lambda _: "")
     initialized: frozenset[str] = frozenset()
     """The names of the variables and attributes that the pool's initializer may write to."""
+    change_sources: list[Change] = dataclasses.field(default_factory=list)
+    """What each pickle in `changes` was made from."""
 
     @functools.cached_property
     def positions(self) -> dict[int, int]:
@@ -153,7 +169,9 @@ class Capture:
 
     def joined(self, other: Capture) -> Capture:
         lists = self.definitions + other.definitions, self.variables + other.variables
-        return Capture(*lists, self.changes + other.changes, other.visited, other.is_outdated)
+        joined = Capture(*lists, self.changes + other.changes, other.visited, other.is_outdated)
+        joined.change_sources = self.change_sources + other.change_sources
+        return joined
 
     @functools.cached_property
     def affected(self) -> set[object]:
@@ -265,17 +283,12 @@ class SentVariables:
         first = self.fingerprint((function, args))
         self._is_as_sent(first)
         capture = self.capture(first.references, {}, keeps_values=True)
-        capture.variables.append(
-            CapturedVariable(Slot(None, "cell", "initargs"), first, first, True)
-        )
+        capture.variables.append(CapturedVariable(INITARGS, first, first, True))
         self._initialized = capture.written_by(lambda _: True)
         for variable in capture.variables:
             self._initializer_parts.update(variable.now.parts)
-        steps = dis.get_instructions(function) if type(function) is types.FunctionType else ()
-        names = [step.argval for step in steps if step.opname == "STORE_GLOBAL"]
-        # These are the globals that the initializer assigns. Calls must not overwrite them with the
-        # script's values.
-        capture.visited = {(id(function.__globals__), name) for name in names}
+        # Calls must not overwrite what the initializer assigns with the script's values.
+        capture.visited = {(id(function.__globals__), name) for name in assigned_globals(function)}
         return capture
 
     def capture(
@@ -435,3 +448,9 @@ class SentVariables:
         readers = [reader] if reader else self._job.namespaces.reached
         holders = (one for one in readers if getattr(one, "__globals__", None) is scope)
         return Slot(next(holders, scope.get("__name__")), "global", name)
+
+
+def assigned_globals(function: object) -> list[str]:
+    """Returns the names of the globals that a function assigns to in its own body."""
+    steps = dis.get_instructions(function) if type(function) is types.FunctionType else ()
+    return [step.argval for step in steps if step.opname == "STORE_GLOBAL"]

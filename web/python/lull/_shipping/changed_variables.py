@@ -85,7 +85,7 @@ class ChangedVariables:
         Nested values have entries of their own, keyed by a path such as (module's id, "config",
         "db").
         """
-        scopes = {id(vars(module)): vars(module) for module in self._loader.modules.values()}
+        scopes = {id(variables): variables for variables in self._loader.namespaces()}
         for holder in self._loader.objects.values():
             if issubclass(type(holder), (type, types.FunctionType)):
                 scopes[id(holder)] = dict(vars(holder))
@@ -95,10 +95,10 @@ class ChangedVariables:
         pending: list[tuple[_EntryPath, Any]] = [
             ((key, name), value) for key, scope in scopes.items() for name, value in scope.items()
         ]
-        entries = {}
+        entries, entries_max = {}, len(pending) + _ENTRIES_MAX
         for path, value in pending:
             inner = _entries_of(value)
-            is_leaf = len(path) > _ENTRY_DEPTH_MAX or len(pending) + len(inner) > _ENTRIES_MAX
+            is_leaf = len(path) > _ENTRY_DEPTH_MAX or len(pending) + len(inner) > entries_max
             pending += () if is_leaf else [((*path, key), part) for key, part in inner.items()]
             # The size reveals growth in a container whose entries are not listed, such as a list.
             size = len(value) if type(value) in (list, set) else is_leaf * len(inner)

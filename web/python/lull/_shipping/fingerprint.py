@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._base.digests import content_digest, without_working_folder
+from lull._base.errors import held_warnings
 from lull._base.generators import generator_digest, is_generator
 from lull._base.modules import is_own_module
 from lull._shipping.ordering import DEFINITION_TYPES
@@ -99,6 +100,10 @@ class Fingerprint(pickle.Pickler):
     def equals(self, other: Fingerprint) -> bool:
         has_same_objects = all(a is b for a, b in zip(self.instances, other.instances))
         return self.has_data_of(other) and has_same_objects and self.generators == other.generators
+
+    def matches(self, value: object) -> bool:
+        """Whether `value` is now what this fingerprint's value was when it was taken."""
+        return type(self)(value, self._scratch).equals(self)
 
     @functools.cached_property
     def parts(self) -> dict[int, object]:
@@ -234,6 +239,12 @@ class StableFingerprint(Fingerprint):
             has_file = self._sends_file(path) and path.is_file()
             return kind.__name__, str(path), has_file and content_digest(path)
         return None
+
+
+def is_sendable(value: object) -> bool:
+    """Whether donors can get all of a value, if its classes' own pickling methods may run."""
+    with held_warnings([]):
+        return not Fingerprint(value, JobPickler(())).placeholders
 
 
 def _has_identity(kind: type) -> bool:

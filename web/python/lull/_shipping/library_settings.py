@@ -65,10 +65,9 @@ class LibrarySettings:
         self._job, self._cells = job, 0
         self._used: set[str] = set()
         self._assigned: set[str] = set()
-        self.has_assignments = False
-        """Whether donors repeat an assignment that the script has made to a library's attribute."""
         self._reported: set[str] = set()
         self.sent: dict[str, str] = {}
+        self.sent_steps: dict[str, Step] = {}
         self.lost: list[str] = []
         """Descriptions of the changes that donors lack, and that may affect a result."""
         self._lost_targets: set[str] = set()
@@ -80,6 +79,7 @@ class LibrarySettings:
         # affect the job's earlier calls.
         steps = {target: step for target, step in self._search().items() if target not in changed}
         self.sent.update((target, repr(step.call)) for target, step in steps.items())
+        self.sent_steps.update(steps)
         return list(steps.values())
 
     def changed(self) -> list[str]:
@@ -153,7 +153,6 @@ class LibrarySettings:
                 reported.add(target)
             elif is_used and (step := self._repeating_step(target, kind)):
                 self._assigned.add(target)
-                self.has_assignments |= kind == "assignment"
                 yield target, step
             elif is_used or (is_standard_module(library) and library in reachable()):
                 if is_used or _SETTER.fullmatch(target.rpartition(".")[2]):

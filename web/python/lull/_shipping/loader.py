@@ -41,11 +41,7 @@ class _Unpickler(pickle.Unpickler):
         self._loader = loader
 
     def persistent_load(self, key: Any) -> Any:
-        if isinstance(key, (set, frozenset)):
-            return key
-        if isinstance(key, int):
-            self._loader.objects.setdefault(key, float("nan"))
-        return nan_for(key, self._loader.objects)
+        return self._loader.persistent_object(key)
 
     def find_class(self, module: str, name: str) -> Any:
         if name == "_lull_step":
@@ -107,6 +103,18 @@ class Loader(ClassLoader):
             value = unpickler.load()
             if stream.tell() == len(data):
                 return value
+
+    def namespaces(self) -> list[dict[str, Any]]:
+        """Returns the globals of the user's modules."""
+        return [vars(module) for module in self.modules.values()]
+
+    def persistent_object(self, key: Any) -> Any:
+        """Returns the object that a pickle's persistent id stands for."""
+        if isinstance(key, (set, frozenset)):
+            return key
+        if isinstance(key, int):
+            self.objects.setdefault(key, float("nan"))
+        return nan_for(key, self.objects)
 
     # The job
 

@@ -65,6 +65,8 @@ class Namespaces:
         """
         self.whole_modules: dict[object, set[str]] = {}
         """Maps each function to the names of the modules in which it may read any variable."""
+        self.own_modules: list[str] = []
+        """The names of the user's modules that the code uses."""
         self.reader: object = None
         self.hazards: list[str] = []
         """The warnings about the job's code that have not been shown to the user yet."""
@@ -94,6 +96,7 @@ class Namespaces:
             if is_lull_module(name):
                 step = Step("client_module", name)
             elif self.is_own(name):
+                self.own_modules.append(name)
                 step = Step("module", name, hasattr(module, "__path__"))
             else:
                 self._requirements.add_library(name, is_certain=False)

@@ -110,6 +110,8 @@ class JobPickler(pickle.Pickler):
         Their contents are not sent again, as that would change what those calls see.
         """
         self.generators: list[Any] = []
+        self.library_steps: dict[str, Step] = {}
+        """The instructions pickled so far that import a library's module, by the module's name."""
         self.entry_method: Any = None
         """The method that the user passed to the map, if any. All items share its `self`."""
         self.introspects = False
@@ -208,6 +210,8 @@ class JobPickler(pickle.Pickler):
         return (nan_key(value, {}) or self.number(value)) if is_nan(value) else None
 
     def reducer_override(self, value: Any) -> Any:
+        if type(value) is Step and value.call[0] == "library":
+            self.library_steps[value.call[1]] = value
         if type(value) in (Step, Lazy) or value is _lull_step:
             return NotImplemented
         self.visited.add(id(value))

@@ -17,7 +17,7 @@ from lull._values.instances import has_type
 from lull._values.registry import UnsupportedValue, with_article
 from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
-_CONTAINER_MODULES = ("argparse", "builtins", "collections", "functools", "types")
+CONTAINER_MODULES = ("argparse", "builtins", "collections", "functools", "types")
 _SHARED_STATE = {
     "multiprocessing.connection": "a pipe",
     "multiprocessing.managers": "a manager's object",
@@ -109,7 +109,7 @@ class TrialPickler(pickle.Pickler):
     def check(self, value: object) -> None:
         # Containers, code and objects for which `is_separate` is true are not tested, because their
         # unsendable parts can be replaced one by one with placeholders.
-        if type(value).__module__ in _CONTAINER_MODULES or has_type(value, (dict, list, tuple)):
+        if type(value).__module__ in CONTAINER_MODULES or has_type(value, (dict, list, tuple)):
             return
         try:
             if not self._skips(value):

@@ -9,7 +9,7 @@ import operator
 import sys
 import zlib
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, Callable
 
 ATOM_TYPES = frozenset({type(None), bool, int, float, complex, str, bytes, type(...)})
 _PLAIN_TYPES = ATOM_TYPES | {tuple, list, dict}
@@ -37,11 +37,13 @@ def atom_digest(value: Any) -> bytes:
     return short_digest(marshal.dumps(value, _MARSHAL_VERSION))
 
 
-def plain_digest(values: Any, mutable_ids: set[int] | None = None) -> bytes | None:
+def plain_digest(
+    values: Any, note_mutable: Callable[[Iterable[object]], None] | None = None
+) -> bytes | None:
     """Hashes a sequence of numbers, strings and the like, or of small containers of them.
 
-    It returns None if the data is too large, too deeply nested or of other types. It adds the ids
-    of the lists and dictionaries that it finds to `mutable_ids`.
+    It returns None if the data is too large, too deeply nested or of other types. It passes the
+    lists and dictionaries that it finds to `note_mutable`.
     """
     level = values
     for _ in range(_PLAIN_DEPTH_MAX):
@@ -50,8 +52,8 @@ def plain_digest(values: Any, mutable_ids: set[int] | None = None) -> bytes | No
             break
         if kinds <= ATOM_TYPES:
             return short_digest(marshal.dumps(values, _MARSHAL_VERSION))
-        if mutable_ids is not None:
-            mutable_ids.update(id(one) for one in level if type(one) in _MUTABLE_PLAIN_TYPES)
+        if note_mutable:
+            note_mutable(one for one in level if type(one) in _MUTABLE_PLAIN_TYPES)
         level = gc.get_referents(*level)
     return None
 

@@ -85,21 +85,6 @@ class StateReader:
         self._ignored.refresh()
         return _variable_digests(self._read_variables(map(module_variable, own_modules())))
 
-    def read_origin(self) -> dict[str, bytes]:
-        """Returns the digests of all the user's variables and of the settings, as `fits` takes."""
-        return {**self.read_all(), **self._read_settings()}
-
-    def fits(self, state: State, origin: Mapping[str, bytes]) -> bool:
-        """Whether a worker process has the same variables and settings as are digested in `state`.
-
-        `state` is what a call would see in this process. `origin` has the worker's digests from
-        when it started, by name. A name missing there counts as undefined. Cache entries are
-        ignored.
-        """
-        undefined = _variable_digests([(self._walk(()), StateVariable("", 0, ()))])[""]
-        entries = {**state.variables, **state.settings}.items()
-        return all(origin.get(name, undefined) == one for name, one in entries if " #" not in name)
-
     def forget(self) -> None:
         """Clears the cached digests, so that the next `read` sees the variables' current values."""
         self._readings.clear()

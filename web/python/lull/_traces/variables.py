@@ -72,7 +72,7 @@ def namespace_variables(namespace: dict[str, Any]) -> Iterator[StateVariable]:
             yield module_variable(value)
         elif type(name) is str and name not in _BOOKKEEPING_NAMES:
             names.append(name)
-            yield _global_variable(namespace, name)
+            yield global_variable(namespace, name)
     yield StateVariable(short_name(f"{module}.{ALL_NAMES}"), id(namespace), (sorted(names),))
 
 
@@ -88,7 +88,7 @@ def class_variables(cls: type) -> Iterator[StateVariable]:
 def variables_named_by(function: types.FunctionType) -> Iterator[StateVariable]:
     names, namespace = names_in_code(function.__code__), function.__globals__
     for name in names.variables - _BOOKKEEPING_NAMES:
-        yield _global_variable(namespace, name)
+        yield global_variable(namespace, name)
     if names.reaches_any_variable:
         yield from namespace_variables(namespace)
     own_package = str(namespace.get("__package__") or namespace.get("__name__")).partition(".")[0]
@@ -124,14 +124,18 @@ def _library_attribute(owner: Any, name: str) -> Iterator[StateVariable]:
     6`.
     """
     if module_namespace(owner):
-        yield _global_variable(module_namespace(owner), name)
+        yield global_variable(module_namespace(owner), name)
     elif issubclass(type(owner), type):
-        members = class_attribute(owner, "__dict__")
-        values = (members[name],) if name in members else ()
-        yield StateVariable(f"{short_name(qualified_name(owner))}.{name}", id(owner), values)
+        yield class_variable(owner, name)
 
 
-def _global_variable(namespace: dict[str, Any], name: str) -> StateVariable:
+def class_variable(cls: type, name: str) -> StateVariable:
+    members = class_attribute(cls, "__dict__")
+    values = (members[name],) if name in members else ()
+    return StateVariable(f"{short_name(qualified_name(cls))}.{name}", id(cls), values)
+
+
+def global_variable(namespace: dict[str, Any], name: str) -> StateVariable:
     module = canonical_module_name(namespace.get("__name__"))
     values = (namespace[name],) if name in namespace else ()
     return StateVariable(short_name(f"{module}.{name}"), id(namespace), values)

@@ -77,9 +77,10 @@ class ValueWalk:
         ignored: Container[int],
         layouts: dict[int, InstanceLayout],
         mutable_ids: MutableIds | None = None,
+        reading: Reading | None = None,
     ) -> None:
         self._ignored, self._layouts, self._mutable_ids = ignored, layouts, mutable_ids
-        self._reading = Reading()
+        self._reading = reading or Reading()
         # Holding the values keeps their ids from being reused.
         self._finished: dict[int, tuple[bytes, object]] = {}
         self._depths: dict[int, int] = {}
@@ -126,7 +127,7 @@ class ValueWalk:
         parts, cached = self._contents(unmapped)
         if self._mutable_ids is not None:
             self._mutable_ids.visited += value, parts
-            self._mutable_ids.update([id(value)] if _may_be_mutable(kind) else ())
+            self._mutable_ids.update([id(value)] if may_be_mutable(kind) else ())
         if kind is set or kind is frozenset:
             for part in parts:
                 digests.append((yield part))
@@ -134,7 +135,7 @@ class ValueWalk:
         else:
             for at in range(0, len(parts), _PARTS_PER_RUN):
                 run = parts[at : at + _PARTS_PER_RUN]
-                if plain := plain_digest(run, self._mutable_ids):
+                if plain := self._plain_digest(run):
                     digests.append(plain)
                 else:
                     for part in run:
@@ -148,6 +149,11 @@ class ValueWalk:
         del self._depths[id(value)]
         self._finished[id(value)] = digest, value
         return digest
+
+    def _plain_digest(self, values: Sequence[object]) -> bytes | None:
+        if (ids := self._mutable_ids) is None:
+            return plain_digest(values)
+        return plain_digest(values, lambda found: ids.update(map(id, found)))
 
     def _contents(self, value: Any) -> Contents:
         kind = type(value)
@@ -232,7 +238,7 @@ def _is_constant(value: Any) -> bool:
     return all(kind in ATOM_TYPES or issubclass(kind, numbers.Number) for kind in map(type, parts))
 
 
-def _may_be_mutable(kind: type) -> bool:
+def may_be_mutable(kind: type) -> bool:
     """Whether the instances of a class may be mutable.
 
     A library's class that defines `__hash__`, such as a date or a NumPy dtype, counts as immutable.
