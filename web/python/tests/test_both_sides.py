@@ -17,9 +17,10 @@ from front_ends import FRONT_ENDS, executor, lull_map, pool, restart
 from open_gateway import sent
 
 import lull
-from lull._local import sender
+from lull._local import offers, sender
 from lull._local.payoff import Payoff
 from lull._local.worker_session import WorkerSession
+from lull._local.workload import Workload
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
 
@@ -432,6 +433,40 @@ def test_resuming_covers_both_sides(open_gateway, script, capsys, monkeypatch):
     assert run() == first
     lines = pathlib.Path("log").read_text().split()
     assert capsys.readouterr().out.split() == sorted(lines) == [*"012345"]
+
+
+@pytest.mark.parametrize(("factor", "reused"), [("2", 1), ("3", 0)])
+def test_resuming_uses_the_results_that_no_worker_had_reached(
+    open_gateway, script, capsys, monkeypatch, factor, reused
+):
+    source = """
+        import pathlib
+        def work(n): return n * int(pathlib.Path("factor").read_text())
+    """
+    main, accept = script(source, {"factor": "2"}), WorkerSession.accept
+
+    def run():
+        with lull.Pool(1, local=True, seed=1, shared=["factor"], resume="saved") as local:
+            return local.map(main.work, range(6), 1)
+
+    def fail_at_last(session, id, *more):
+        if session._task(id) is [*session._tracker.tasks.values()][-1]:
+            raise OSError("The power has failed.")
+        return accept(session, id, *more)
+
+    restart()
+    with monkeypatch.context() as patch, pytest.raises(OSError, match="power"):
+        patch.setattr(WorkerSession, "accept", fail_at_last)
+        run()
+    restart()
+    capsys.readouterr()
+    pathlib.Path("factor").write_text(factor)
+    monkeypatch.setenv("TERM_SESSION_ID", "another")
+    monkeypatch.setattr(Payoff, "repays_start", lambda *_: False)
+    monkeypatch.setattr(Workload, "needs_check", False)
+    monkeypatch.setattr(offers.script_offers().sender, "has_asked", False)
+    assert run() == [n * int(factor) for n in range(6)]
+    assert taken(capsys.readouterr().err) == reused
 
 
 @pytest.mark.soak_only

@@ -13,6 +13,7 @@ import os
 import threading
 import time
 import weakref
+from collections.abc import Container
 
 from lull._local.reporter import first_line_of
 from lull._local.task import Span, Task
@@ -69,16 +70,16 @@ class CallLog:
             self._tasks[task] = _LoggedTask(first)
             self._call_counts[task.workload] = first + task.rows
 
-    def note_offer(self, span: Span) -> None:
+    def note_offer(self, span: Span, text: str = "offered to donors") -> None:
         """Records that donors get this range of calls. The caller holds the lock."""
         if _debug_logger:
             self._tasks[span.task].spans[span.start] = span.end, _TOO_LATE
-            self._record(span.task, span.start, span.end, "offered to donors")
+            self._record(span.task, span.start, span.end, text)
 
-    def note_withdrawal(self, task: Task, reason: str) -> None:
+    def note_withdrawal(self, task: Task, reason: str, kept: Container[Span]) -> None:
         """Records that this task's calls are taken back from donors. The caller holds the lock."""
         if _debug_logger:
-            for span in task.spans.values():
+            for span in (one for one in task.spans.values() if one not in kept):
                 self._tasks[task].spans.pop(span.start, None)
                 text = _with_reason("withdrawn from donors", reason)
                 self._record(task, span.start, span.end, text)

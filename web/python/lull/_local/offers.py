@@ -157,17 +157,26 @@ class Offers:
             if workload.note_failure():
                 self.keep_local(tracker, workload, reason)
 
-    def keep_local(self, tracker: TaskTracker, workload: Workload, reason: str) -> None:
-        """Takes a function's calls back from donors, sends none for a while, and says why."""
+    def keep_local(
+        self, tracker: TaskTracker, workload: Workload, reason: str, is_unfit: bool = False
+    ) -> None:
+        """Takes a function's calls back from donors, sends none for a while, and says why.
+
+        Results from an earlier run stay, unless `is_unfit` says that a worker objects to them.
+        """
         with self.lock:
             workload.pause()
             workload.local_reason = reason
             tracker.wants_more = False
             for task in tracker.tasks.values():
                 if task.workload is workload:
-                    self.log.note_withdrawal(task, reason)
-                    tracker.drop_spans(task, task.rows)
-                    task.offered_from, task.probes = task.rows, ()
+                    spans = list(task.spans.values())
+                    if is_unfit and tracker.saved_answers:
+                        tracker.saved_answers.discard(spans)
+                    kept = tuple(span for span in spans if span.is_restored and not is_unfit)
+                    self.log.note_withdrawal(task, reason, kept)
+                    tracker.drop_spans(task, task.rows, kept)
+                    task.offered_from, task.probes = task.rows, kept
             self.sender.retire_job()
         tracker.reporter.explain(workload.name, reason)
 

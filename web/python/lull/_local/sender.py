@@ -176,6 +176,8 @@ class Sender:
     def _keep(self, tracker: TaskTracker, span: Span, job: str, line: dict[str, Any]) -> None:
         """Stores a donor's result, which a worker will decode when it reaches those calls."""
         workload, rows = span.task.workload, span.end - span.start
+        if tracker.saved_answers and span.is_awaited and "error" not in line:
+            tracker.saved_answers.save(span, job, line)
         with self._lock:
             if not span.is_awaited:
                 return

@@ -34,6 +34,8 @@ class Span(JobCall):
         """The job's id and the donor's undecoded result, once that has arrived."""
         self.answer_bytes = 0
         self.is_used = False
+        self.is_restored = False
+        """Whether the answer arrived in an earlier run, and comes from the `resume=` folder."""
 
     @property
     def is_awaited(self) -> bool:
@@ -64,7 +66,7 @@ class Task:
     """Whether the length of the task's map was known in advance."""
     # `offered_from` ignores these, as it covers only the ranges taken from the end of the task.
     probes: tuple[Span, ...] = ()
-    """The ranges of calls that were sent to donors early, as a trial of whether donors can help."""
+    """The ranges of calls that were sent to donors early: as a trial, or in an earlier run."""
     next_row = 0
     """The index of the first call that has neither begun locally nor taken a donor's result."""
     endpoint: Endpoint

@@ -15,7 +15,8 @@ from lull._base.errors import LullError
 from lull._local.call_log import CallLog
 from lull._local.link import Endpoint, LinkServer
 from lull._local.reporter import Reporter
-from lull._local.task import Task
+from lull._local.saved_answers import SavedAnswers
+from lull._local.task import Span, Task
 from lull._local.task_executor import TaskExecutor
 from lull._local.workload import Workload
 from lull._receiving.receiver import Receiver
@@ -61,6 +62,7 @@ class TaskTracker:
         self.receiver, self.session, self.processes = receiver, receiver.session, processes
         self.reporter, self.lock, self.pickler = reporter, lock, pickler
         self.log = log
+        self.saved_answers = SavedAnswers(receiver.saved) if receiver.saved else None
         self.tasks: dict[int, Task] = {}
         """The unfinished tasks by their ids, in the order of their submission."""
         self.waiting_rows: collections.Counter[Workload] = collections.Counter()
@@ -106,9 +108,20 @@ class TaskTracker:
             self.waiting_rows[task.workload] += task.rows
             self.reporter.submitted += task.rows
             self.log.add(task)
+            self._restore_answers(task)
             if task.group and task.group.is_interrupted:
                 self._mark_cancelled([task])
         return task
+
+    def _restore_answers(self, task: Task) -> None:
+        """Gives a task the results that donors returned for it in an earlier run."""
+        if self.saved_answers and not task.workload.has_differed:
+            task.probes = tuple(self.saved_answers.find(task))
+            for span in task.probes:
+                task.spans[span.start] = span
+                self.span_count += 1
+                task.workload.answers += 1
+                self.log.note_offer(span, "have a donor's result from an earlier run")
 
     def add_all(self, workload: Workload, tasks: Iterable[Task], rows: int) -> Iterator[Task]:
         """Adds and yields a map's tasks one by one, as the pool reads them.
@@ -139,10 +152,11 @@ class TaskTracker:
                 task.next_row = row
                 self.drop_spans(task, row)
 
-    def drop_spans(self, task: Task, before_row: int) -> None:
+    def drop_spans(self, task: Task, before_row: int, kept: Container[Span] = ()) -> None:
         for start in [start for start in task.spans if start < before_row] if task.spans else ():
-            task.spans.pop(start).answer = None
-            self.span_count -= 1
+            if task.spans[start] not in kept:
+                task.spans.pop(start).answer = None
+                self.span_count -= 1
 
     def note_error(self, error: BaseException | None) -> None:
         """Records that a task has failed with `error`, unless `error` is None.

@@ -113,8 +113,11 @@ class WorkerSession:
         """
         task = self._task(id)
         self._tracker.log.note_outcome(task, start, "ran here, rejecting a donor's result", reason)
+        span = task.spans.get(start)
         self._tracker.advance(task, start + 1)
-        self._offers.note_failure(self._tracker, task.workload, reason)
+        # An outdated result of an earlier run says nothing about the present donors.
+        if not (span and span.is_restored):
+            self._offers.note_failure(self._tracker, task.workload, reason)
 
     def accept(self, id: int, start: int, effects: Effects, seconds: float) -> int:
         """Tells a worker whether to use a donor's result, spot-check it by rerunning, or drop it.
@@ -170,7 +173,7 @@ class WorkerSession:
         A worker calls this if it finds that a call has a side effect or cannot be serialized.
         """
         self.offer(None)
-        self._offers.keep_local(self._tracker, self._task(id).workload, reason)
+        self._offers.keep_local(self._tracker, self._task(id).workload, reason, is_unfit=True)
 
     def say(self, line: str) -> None:
         self._reporter.say(line)

@@ -73,6 +73,15 @@ class SavedCall:
         self.position: tuple[str | int, ...] = ()
         """The saved result's position in the `resume=` folder. Older results sort first."""
 
+    @property
+    def identity(self) -> CallIdentity:
+        return self._call
+
+    @property
+    def context(self) -> str:
+        """The digest of the code, variables, packages and options that the call depends on."""
+        return self._trace.context
+
     def look_up(self) -> None:
         """Checks whether `resume=` has a valid saved result for the call, and sets `is_saved`.
 
