@@ -274,3 +274,18 @@ def test_classes_and_state_survive_in_a_module_that_the_script_imports_late(star
     """
     printed, notices = start(source).communicate(timeout=120)
     assert printed == "red {'k': 1} 2 True 10 True\n", notices
+
+
+def test_a_new_file_beside_the_script_does_not_outdate_saved_results(start, tmp_path):
+    (tmp_path / "jobs.py").write_text("import os\ndef work(): return os.getpid()")
+    source = """
+        import multiprocessing, lull
+        if __name__ == "__main__":
+            import jobs
+            multiprocessing.set_start_method("spawn")
+            with lull.Pool(1, local=True, resume="saved") as pool: print(pool.apply(jobs.work))
+    """
+    first, _ = start(source).communicate(timeout=120)
+    (tmp_path / "notes.txt").touch()
+    second, notices = start(source).communicate(timeout=120)
+    assert int(first) == int(second), notices

@@ -77,8 +77,13 @@ def _installed_in(folder: pathlib.Path) -> set[str]:
 
     `pip install --target` can put them in the same folder as the user's own modules.
     """
-    files = [*folder.glob("*.dist-info/RECORD"), *folder.glob("*.dist-info/top_level.txt")]
-    records = (file.read_text("utf-8") for file in files)
+    try:
+        # Unlike `glob`, this shows `resume=` that Lull lists the folder, and not the user's call.
+        found = [folder / name for name in os.listdir(folder) if name.endswith(".dist-info")]
+    except OSError:
+        return set()
+    files = [one / name for one in found for name in ("RECORD", "top_level.txt")]
+    records = (file.read_text("utf-8") for file in files if file.exists())
     return {name for record in records for name in re.findall(r"(?m)^[^/,\n]+", record)}
 
 

@@ -124,6 +124,9 @@ def _audited_uses(
             yield from _code_uses(os.path.abspath(path), "import" if event == "import" else "read")
     elif isinstance(first, int) or module.startswith("importlib.metadata"):
         return
+    elif event == "os.listdir" and is_lull_module(module):
+        # Lull looks for installed packages.
+        return
     elif module == "tokenize" and str(first).endswith(".py"):
         # A traceback or a warning shows a line of it.
         return
