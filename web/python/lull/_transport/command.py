@@ -89,7 +89,7 @@ def missing_command(site: str) -> str:
     """Returns advice on installing the command line. `site` is an origin, or a placeholder."""
     return (
         "this copy of Lull has no command line. Install the one from your site, which has it:\n"
-        f'  pip install "lull[deno] @ {site}/lull-0.5.0-py3-none-any.whl"\n'
+        f'  pip install "lull[deno] @ {site}/lull-0.6.0-py3-none-any.whl"\n'
         "If your site has another address or a self-signed certificate, follow its /examples page"
     )
 
