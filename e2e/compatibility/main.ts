@@ -21,6 +21,7 @@ type Part = keyof typeof runners;
 
 const allParts = Object.keys(runners) as Part[];
 const partsOf: Record<ReleaseName, readonly Part[]> = {
+  '0.6.0': allParts,
   '0.5.0': allParts,
   '0.4.0': allParts,
   'wire 10': allParts,

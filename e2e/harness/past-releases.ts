@@ -23,6 +23,7 @@ export const releases = {
   ...releasesInCi,
   '0.4.0': 'a7f4a54a',
   '0.5.0': '14d5c3e6',
+  '0.6.0': '2277b811',
 } as const;
 export type ReleaseName = keyof typeof releases;
 
