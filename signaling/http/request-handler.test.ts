@@ -265,7 +265,7 @@ describe('the status endpoints', () => {
     expect(await (await server.get('/config.json')).json()).toEqual({
       iceServers: [{ urls: 'stun:stun.example.org' }],
       siteVersion: server.siteVersion,
-      protocol: '22.4',
+      protocol: '23.5',
       operator: null,
       stunPort: null,
       turn: false,

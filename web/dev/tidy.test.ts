@@ -559,12 +559,12 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 22,
+  version: 23,
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: '51fac7e5d1deeac9',
+    directory: 'a0dd500214425d32',
     executor: 'b4ddd7caf75a99e5',
     frame: 'f35b2af241253d8d',
     gossip: 'dd4b92dc110ff29b',
@@ -579,7 +579,7 @@ const recorded = {
     tracker: '1e5e8ea9e6fec6b1',
     resources: '114ba6bc2eeb1586',
     scheduler: '7261ad5bb5ab1d5d',
-    signed: '541103eced0e5725',
+    signed: '070704c2133648fc',
     clock: '6251b739367f06ef',
     kernel: '91f50fd2180b758c',
     storage: 'a17165faf99b883d',

@@ -141,7 +141,7 @@ export type Rerun = v.InferOutput<typeof rerunSchema>;
  */
 export const jobManifestSchema = v.strictObject({
   /** Only the latest is written. formats/job-rules.ts has the differences of earlier ones. */
-  v: v.picklist([1, 2, 3, manifestVersion]),
+  v: v.picklist([1, 2, 3, 4, manifestVersion]),
   network: text(128),
   submitter: identityIdSchema,
   /**
