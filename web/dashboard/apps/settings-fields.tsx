@@ -1,14 +1,13 @@
 // Form fields for the settings that an owner chooses when hosting an app, and may change later.
 import { appMembersMax, callMsMax } from '../../kernel/protocol/app-schemas.ts';
 import type { AppInfo } from '../../client/api/app-types.ts';
-import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
+import { toJson } from '../../data/values/write-json.ts';
 import { parseJsonField } from '../new-job/draft/parse-json-field.ts';
 import { Field, type FormValues } from '../components/form-fields.tsx';
 
 type Settings = Pick<AppInfo, 'name' | 'replicas' | 'callMs' | 'access' | 'args'>;
 
-const argsText = (args: unknown) =>
-  args === undefined || args === null ? '' : JSON.stringify(args, plainJsonReplacer);
+const argsText = (args: unknown) => (args === undefined || args === null ? '' : toJson(args));
 
 export const AppSettingsFields = ({
   settings,

@@ -23,7 +23,7 @@ describe('the JSON download', () => {
       job: { id: 'j', name: 'n', state: 'done', items: 2 },
       results: [
         { index: 0, value: { n: '5', data: { base64: 'AQID' } }, by: ['aa'], tookMs: 1.23456 },
-        { index: 1, value: [['k', 1]], by: ['aa'], tookMs: 1.23456 },
+        { index: 1, value: { k: 1 }, by: ['aa'], tookMs: 1.23456 },
       ],
       reduced: [['a', 1]],
     });

@@ -1,6 +1,6 @@
 // Serialises results as JSON or NDJSON, with every field.
 import type { Result } from '../../client/api/types.ts';
-import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
+import { toJson } from '../../data/values/write-json.ts';
 import { typesOf, type ValueTypes } from '../../data/text/json/value-types.ts';
 
 export interface ExportHead {
@@ -24,11 +24,7 @@ export const typeRecordOf = (results: readonly Result[], runtime?: string): Type
   ),
 });
 
-/**
- * Yields `{ job, results, reduced?, ...typeRecord }` as JSON. Values without a JSON form are converted: bytes to
- * `{ "base64": … }`, other typed arrays and sets to lists, maps to lists of pairs, files to
- * `{ "name": …, "type": …, "base64": … }`, and big integers, NaN and infinities to strings.
- */
+/** Yields `{ job, results, reduced?, ...typeRecord }` as JSON. */
 export function* jsonChunks(
   head: ExportHead,
   results: Iterable<Result>,
@@ -38,18 +34,18 @@ export function* jsonChunks(
   yield `{"job":${JSON.stringify(head)},\n"results":[`;
   let first = true;
   for (const result of results) {
-    yield `${first ? '\n' : ',\n'}${JSON.stringify(result, plainJsonReplacer)}`;
+    yield `${first ? '\n' : ',\n'}${toJson(result)}`;
     first = false;
   }
   yield '\n]';
-  if (reduced !== undefined) yield `,\n"reduced":${JSON.stringify(reduced, plainJsonReplacer)}`;
+  if (reduced !== undefined) yield `,\n"reduced":${toJson(reduced)}`;
   if (typeRecord !== undefined) yield `,\n${JSON.stringify(typeRecord).slice(1, -1)}`;
   yield '}\n';
 }
 
 /** One JSON result per line. */
 export function* ndjsonChunks(results: Iterable<Result>): Generator<string> {
-  for (const result of results) yield `${JSON.stringify(result, plainJsonReplacer)}\n`;
+  for (const result of results) yield `${toJson(result)}\n`;
 }
 
 /** A file name that is valid on every file system. */

@@ -3,7 +3,7 @@
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { fileBytes, isFile } from '../../kernel/lib/encoding/file-values.ts';
 import type { Result } from '../../client/api/types.ts';
-import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
+import { toJson } from '../../data/values/write-json.ts';
 import { programOutput } from '../../data/text/program-output.ts';
 import type { ZipEntry } from './zip.ts';
 import { csvLine } from '../../data/text/csv/write-csv.ts';
@@ -125,6 +125,6 @@ function fileOf(result: Result, items: number): ZipEntry {
   }
   return {
     name: `${number}.json`,
-    bytes: text(`${JSON.stringify(value, plainJsonReplacer, 2) ?? 'null'}\n`),
+    bytes: text(`${toJson(value, { isIndented: true })}\n`),
   };
 }

@@ -152,7 +152,7 @@ describe('number formatting', () => {
 describe('multi-line values', () => {
   it('are indented JSON without binary data', () => {
     expect(formatMultiline({ a: [1], rgba: new Uint8Array(2_048), m: new Map([['k', 2n]]) })).toBe(
-      '{\n  "a": [\n    1\n  ],\n  "rgba": "(2 kB of data)",\n  "m": [\n    [\n      "k",\n      "2n"\n    ]\n  ]\n}',
+      '{\n  "a": [\n    1\n  ],\n  "rgba": "(2 kB of data)",\n  "m": {\n    "k": "2n"\n  }\n}',
     );
     expect(formatMultiline('x'.repeat(9_000))).toHaveLength(8_000);
     expect([undefined, 10n, Number.NaN].map((value) => formatMultiline(value))).toEqual([

@@ -5,6 +5,7 @@ import { cellsOf } from '../values/table-row-codec.ts';
 import type { TableCell } from '../values/table-cell.ts';
 import { languageTag } from './language-tag.ts';
 import type { Transfer } from '../../kernel/lib/jobs/activity.ts';
+import { toJson } from '../values/write-json.ts';
 
 export interface NumberFormats {
   count(n: number): string;
@@ -161,20 +162,17 @@ export function formatInline(value: unknown, max = 90): string {
 export function formatMultiline(value: unknown, max = 8_000): string {
   if (typeof value === 'string') return value.slice(0, max);
   if (typeof value !== 'object') return inline(value, 0);
-  const replacer = (_key: string, each: unknown): unknown => {
+  const replace = (each: unknown): unknown => {
     if (typeof each === 'bigint') return `${each}n`;
-    if (typeof each === 'number' && !Number.isFinite(each)) return String(each);
-    if (Object.is(each, -0)) return '-0';
-    const description = describeBinary(each);
-    if (description !== undefined) return `(${description})`;
-    if (each instanceof Map || each instanceof Set || isNumericArray(each)) return [...each];
-    const data = bytesIn(each);
-    return data === undefined ? each : `(${bytes(data.length)} of data)`;
+    const data = isNumericArray(each) ? undefined : bytesIn(each);
+    const description = describeBinary(each) ?? (data && `${bytes(data.length)} of data`);
+    return description === undefined ? each : `(${description})`;
   };
+  const style = { replace, isIndented: true, placeholder: (reason: string) => `(${reason})` };
   const fields = cellsOf(value)?.map(
     (cell) => `  ${JSON.stringify(cell.column)}: ${asWritten(cell)}`,
   );
-  const text = fields ? `{\n${fields.join(',\n')}\n}` : JSON.stringify(value, replacer, 2);
+  const text = fields ? `{\n${fields.join(',\n')}\n}` : toJson(value, style);
   return text.length > max ? `${text.slice(0, max)}\n…` : text;
 }
 

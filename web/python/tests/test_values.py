@@ -199,7 +199,7 @@ def doubling(levels):
         (np.array([1 + 2j]), [{"real": 1, "imag": 2}]),
         (np.ma.array([1, 2], mask=[False, True]), [1, None]),
         (np.array([(1, 2.5)], "i8,f8"), [[1, 2.5]]),
-        (np.array(["2024-03", "NaT"], "M8[M]"), ["2024-03-01T00:00:00.000Z", None]),
+        (np.array(["2024-03", "NaT"], "M8[M]"), ["2024-03-01", None]),
         (range(10**12), TOO_LARGE),
         (np.empty((10**9, 0)), TOO_LARGE),
         (doubling(40), TOO_LARGE),

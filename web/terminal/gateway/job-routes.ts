@@ -6,7 +6,7 @@ import type { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import type { Job, JobSpec } from '../../client/api/types.ts';
-import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
+import { toTypedJson } from '../../data/text/json/typed-json.ts';
 import { attachmentsType } from '../output/attachments.ts';
 import {
   toJsonLine,
@@ -147,7 +147,7 @@ async function submit(
 async function* inputLines(job: Job, isEncoded: boolean): AsyncGenerator<ResultChunk> {
   for (let from = 0; from < job.progress.items; from += pageItemsMax) {
     const items = await job[isEncoded ? 'encodedInputs' : 'inputs'](from, pageItemsMax);
-    yield (await Promise.all(items.map((item) => toJsonLine(item, typedJsonReplacer)))).join('');
+    yield (await Promise.all(items.map((item) => toJsonLine(item, toTypedJson)))).join('');
   }
 }
 

@@ -4,7 +4,8 @@ import { text } from 'node:stream/consumers';
 import { packTable } from '../../../worker/codec/pack-table-pages.ts';
 import { badInput } from '../../client/sdk/errors.ts';
 import { readTableInput } from '../../client/sdk/inputs/table-input.ts';
-import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
+import { tagged } from '../../data/text/json/typed-json.ts';
+import { toJson } from '../../data/values/write-json.ts';
 import { decodeItemForPython } from '../../data/values/python/decode-item.ts';
 import { slicePacked, unpack } from '../../kernel/lib/bytes/packed-list.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -12,12 +13,10 @@ import { parseBody } from './parse-job-request.ts';
 
 const pageBytes = 1024 * 1024;
 
-/** A JSON replacer that drops the sign of a zero, as Pyodide does on donors. */
-function asOnDonors(this: unknown, key: string, value: unknown): unknown {
-  return value === 0 ? 0 : typedJsonReplacer.call(this, key, value);
-}
+/** A zero loses its sign, as it does in Pyodide on donors. */
+const asOnDonors = (value: unknown) => (value === 0 ? 0 : tagged(value));
 
-const lineOf = (value: unknown) => `${JSON.stringify(value, asOnDonors)}\n`;
+const lineOf = (value: unknown) => `${toJson(value, { replace: asOnDonors })}\n`;
 
 export async function printRows({ stdin, stdout }: CommandContext): Promise<void> {
   const inputs = (parseBody(await text(stdin)) ?? {}) as Parameters<typeof readTableInput>[0];

@@ -6,7 +6,7 @@ import express, { type Express, type Request, type Response } from 'express';
 import { Readable } from 'node:stream';
 import type { NodeNet } from '../../client/node/connect.ts';
 import { badInput, LullError } from '../../client/sdk/errors.ts';
-import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
+import { toTypedJson } from '../../data/text/json/typed-json.ts';
 import { InputFiles } from '../input/input-files.ts';
 import { attachmentsType } from '../output/attachments.ts';
 import { toJsonLine, type ResultChunk } from '../output/formatted-result-stream.ts';
@@ -156,7 +156,7 @@ async function handleRequest(
       stream: (as, chunks) => streamResponse(as, chunks, response, disconnected.signal),
     });
     if (response.headersSent || disconnected.signal.aborted) return;
-    const line = await toJsonLine(value, query['form'] === 'typed' ? typedJsonReplacer : undefined);
+    const line = await toJsonLine(value, query['form'] === 'typed' ? toTypedJson : undefined);
     write('application/json', line, route.status);
   } finally {
     await files.close();

@@ -8,9 +8,9 @@ import { LullError } from '../../client/sdk/errors.ts';
 import type { ItemFailure, Job, Result } from '../../client/api/types.ts';
 import type { CsvOptions } from '../../data/text/csv/write-csv.ts';
 import { pairedRows } from '../../data/text/csv/paired-rows.ts';
-import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
+import { toJson } from '../../data/values/write-json.ts';
 import { resultsCsv } from '../../data/text/csv/results-csv.ts';
-import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
+import { toTypedJson } from '../../data/text/json/typed-json.ts';
 import type { OutputFormat } from '../commands/output-flags.ts';
 import { toLineWithAttachments } from './attachments.ts';
 import { splitEffects, withoutBookkeeping } from '../../data/values/python/calls.ts';
@@ -242,7 +242,7 @@ export class FormattedResultStream {
     this.#push(
       await toJsonLine(
         isFullResult ? result : 'error' in result ? null : result.value,
-        isTyped ? typedJsonReplacer : plainJsonReplacer,
+        isTyped ? toTypedJson : toJson,
       ),
     );
   }
@@ -323,8 +323,8 @@ async function* inInputOrder(
  */
 export async function toJsonLine(
   value: unknown,
-  replacer: typeof plainJsonReplacer | typeof typedJsonReplacer = plainJsonReplacer,
+  write: (value: unknown) => string = toJson,
 ): Promise<string> {
   await readFiles(filesIn(value));
-  return `${JSON.stringify(value, replacer) ?? 'null'}\n`;
+  return `${write(value)}\n`;
 }

@@ -9,7 +9,7 @@ import { UsageError } from '../commands/definition.ts';
 import type { InputFiles } from '../input/input-files.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';
-import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
+import { toTypedJson } from '../../data/text/json/typed-json.ts';
 import type { CommandContext } from '../command-context.ts';
 
 /** Environments on Windows have no python3, so that name would find another Python or none. */
@@ -48,7 +48,7 @@ export class PythonSession {
   /** @throws LocalPythonError */
   async request<Answer>(request: object, site?: PackageIndex): Promise<Answer> {
     const { stdin, spawnfile } = this.child;
-    stdin.write(await toJsonLine(request, typedJsonReplacer));
+    stdin.write(await toJsonLine(request, toTypedJson));
     for (;;) {
       const { value: line } = await this.#lines.next();
       if (line === undefined) throw new LocalPythonError(`${spawnfile} exited without a response.`);

@@ -1,6 +1,6 @@
 // Lets the tests in web/python call a `TestGateway`: one request and one response per line.
 import { createInterface } from 'node:readline';
-import { parseTypedJson, typedJsonReplacer } from '../../data/text/json/typed-json.ts';
+import { parseTypedJson, toTypedJson } from '../../data/text/json/typed-json.ts';
 import { TestGateway } from './test-gateway.ts';
 
 let gateway!: TestGateway;
@@ -9,6 +9,6 @@ for await (const line of createInterface(process.stdin)) {
   const { method, args } = parseTypedJson(line) as { method: keyof TestGateway; args: unknown[] };
   if (method === 'start') gateway = new TestGateway(`gateway ${count++}`);
   const response: unknown = await Reflect.apply(gateway[method], gateway, args);
-  console.log(JSON.stringify(response ?? null, typedJsonReplacer));
+  console.log(toTypedJson(response ?? null));
 }
 process.exit();

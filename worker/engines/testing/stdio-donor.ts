@@ -7,8 +7,8 @@ import { wheelsImportedBy } from '../../../e2e/harness/python-wheels.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import { isSpentInterpreter } from '../../../web/kernel/lib/jobs/interpreter-crash.ts';
 import { decodeForPython, decodeValue } from '../../../web/data/values/decode-value.ts';
-import { plainJsonReplacer } from '../../../web/data/text/json/plain-json.ts';
-import { parseTypedJson, typedJsonReplacer } from '../../../web/data/text/json/typed-json.ts';
+import { toJson } from '../../../web/data/values/write-json.ts';
+import { parseTypedJson, toTypedJson } from '../../../web/data/text/json/typed-json.ts';
 import { pythonAssets } from '../../../web/dev/build/python-assets.ts';
 import { bytecodeOnDisk } from './bytecode-on-disk.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './node-worker.ts';
@@ -101,15 +101,13 @@ async function compute({ items, interpreter, ...job }: Job): Promise<object[]> {
 
 for await (const line of createInterface(process.stdin)) {
   const request = parseTypedJson(line) as Job | { readonly show: unknown };
-  if ('show' in request)
-    console.log(JSON.stringify(decodeValue(encodeValue(request.show)), plainJsonReplacer));
+  if ('show' in request) console.log(toJson(decodeValue(encodeValue(request.show))));
   else
     console.log(
-      JSON.stringify(
+      toTypedJson(
         await compute(request).catch((error: Error) =>
           request.items.map(([index]) => ({ index, ...failure(error) })),
         ),
-        typedJsonReplacer,
       ),
     );
 }

@@ -2,7 +2,7 @@ import { useEffect, useMemo, useRef, useState, useCallback, type KeyboardEvent }
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview, Result } from '../../../client/api/types.ts';
 import { Skeleton } from '../../components/widgets.tsx';
-import { plainJsonReplacer } from '../../../data/text/json/plain-json.ts';
+import { toJson } from '../../../data/values/write-json.ts';
 import { count, plural } from '../../../data/text/format.ts';
 import { columnRowsMax } from './numeric-columns.ts';
 import { decidedRanges, decidedRows } from '../../../client/api/decided-ranges.ts';
@@ -177,7 +177,7 @@ function ResultsJson({
       row += more;
     }
     return found
-      .map((result) => JSON.stringify(result, plainJsonReplacer).slice(0, 4_000))
+      .map((result) => toJson(result, { placeholder: String }).slice(0, 4_000))
       .join('\n');
   }, [job, rows, first, end]);
   const { value: text, error } = useLoaded(read);

@@ -2,7 +2,7 @@
 // included.
 import * as v from 'valibot';
 import { layerSpecsSchema } from '../../../client/api/layer-spec.ts';
-import { base64Of } from '../../../data/text/json/plain-json.ts';
+import { base64Of } from '../../../data/values/base64.ts';
 import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { defaultRuntime, runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
 import { codeBytesMax } from '../../../kernel/limits.ts';

@@ -9,7 +9,7 @@ import { fakeWheel } from '../../../client/sdk/testing/fake-wheel.ts';
 import { TestNetwork } from '../../../client/sdk/testing/test-network.ts';
 import { node, partsOf } from '../../../data/text/json/python-json.ts';
 import { jsonMembers } from '../../../data/text/json/json-members.ts';
-import { typedJsonReplacer } from '../../../data/text/json/typed-json.ts';
+import { toTypedJson } from '../../../data/text/json/typed-json.ts';
 import { usesCheckpoints } from '../../../data/text/code/uses-checkpoints.ts';
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import {
@@ -275,8 +275,7 @@ test.each([
   const seen = (item: unknown) =>
     name === 'Python' && !(item instanceof Uint8Array)
       ? seenByPython(item)
-      : JSON.stringify([item], typedJsonReplacer) +
-        (pythonBytesOf(item) ? '' : hexOf(encodeValue(item)));
+      : toTypedJson([item]) + (pythonBytesOf(item) ? '' : hexOf(encodeValue(item)));
   const hours = fc.option(fc.constantFrom(2, 36, 90 * 24), { nil: undefined });
   await fc.assert(
     fc.asyncProperty(

@@ -1,6 +1,6 @@
 // Compiled code carries the TypeScript that it was made from in a last line, as an inline source
 // map. Anybody can attach any text, so only `writtenSourceOf` may present it as the code's source.
-import { base64Of } from '../json/plain-json.ts';
+import { base64Of } from '../../values/base64.ts';
 
 const prefix = '\n//# sourceMappingURL=data:application/json;charset=utf-8;base64,';
 

@@ -4,12 +4,15 @@ import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
 import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
 import { describeCall } from '../describe-call.ts';
 import { formatInline } from '../format.ts';
+import { isTextMap } from '../../values/write-json.ts';
 import { unknownInput } from './missing-result.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface ShownInput {
   readonly fields: Fields;
+  /** The order of the fields, if an object cannot keep it. */
+  readonly keys?: readonly string[];
   /** Whether the fields are the whole input: a scalar, or a record of scalars. */
   readonly isFlat: boolean;
 }
@@ -30,6 +33,8 @@ export const isRow = (item: unknown): item is Fields =>
 /** Holds on to no large value, so that a table of many files stays small. */
 export function shownInputOf(input: unknown): ShownInput {
   if (input === undefined || input === unknownInput) return { fields: {}, isFlat: false };
+  if (isTextMap(input))
+    return { ...shownInputOf(Object.fromEntries(input)), keys: [...input.keys()] };
   if (isRow(input)) return { fields: input, isFlat: true };
   if (isScalar(input)) return { fields: { [itemField]: input }, isFlat: true };
   const call = describeCall(input);

@@ -3,6 +3,7 @@
 // client has always written keeps its name in a clash.
 import { tableColumnsMax } from '../../../kernel/limits.ts';
 import { cellsOf } from '../../values/table-row-codec.ts';
+import { entriesOf } from '../../values/write-json.ts';
 import { itemField, type Fields, type ShownInput } from './input-fields.ts';
 import { csvColumnsOf } from './write-csv.ts';
 
@@ -40,7 +41,11 @@ export interface ResultColumn {
 }
 
 const fieldOf = (fields: unknown, key: string): unknown =>
-  Object.hasOwn(fields as Fields, key) ? (fields as Fields)[key] : undefined;
+  fields instanceof Map
+    ? fields.get(key)
+    : Object.hasOwn(fields as Fields, key)
+      ? (fields as Fields)[key]
+      : undefined;
 
 const metaCells = {
   index: ({ index }) => index,
@@ -66,9 +71,9 @@ export class ResultColumns {
     for (const key of layout.columns ?? []) this.#inputKeys.set(key, true);
   }
 
-  add({ input: { fields, isFlat }, result }: TableRow): void {
+  add({ input: { fields, keys, isFlat }, result }: TableRow): void {
     const { columns, isDetailed = false } = this.layout;
-    const inputKeys = cellsOf(fields)?.map(({ column }) => column) ?? Object.keys(fields);
+    const inputKeys = cellsOf(fields)?.map(({ column }) => column) ?? keys ?? Object.keys(fields);
     for (const key of columns === undefined ? inputKeys : []) {
       if (isFlat && !isDetailed) this.#inputKeys.set(key, true);
       else if (!this.#inputKeys.has(key) && this.#inputKeys.size < tableColumnsMax)
@@ -79,7 +84,7 @@ export class ResultColumns {
     if ('error' in result || this.#valueKeys === null) return;
     this.#valueKeys = csvColumnsOf(result.value, this.#valueKeys);
     if (this.#valueKeys === null) return;
-    for (const key of [...inputKeys, ...Object.keys(result.value as Fields)])
+    for (const key of [...inputKeys, ...entriesOf(result.value as object).map(([name]) => name)])
       if (!Object.is(fieldOf(result.value, key), fieldOf(fields, key))) this.#computedKeys.add(key);
   }
 

@@ -131,3 +131,14 @@ it.each([
 ])('writes the value %o to one cell', (value, cell) => {
   expect(csv([7], [{ value }])).toBe(`item,result,error\n7,${cell},\n`);
 });
+
+it('gives a Map with text keys a column for each, in its order', () => {
+  const byYear = (name: string, year: string) =>
+    new Map([
+      [name, 3],
+      [year, 1],
+    ]);
+  expect(csv([byYear('shop', '2022')], [{ value: byYear('total', '2023') }])).toBe(
+    'shop,2022,total,2023,error\n3,1,3,1,\n',
+  );
+});

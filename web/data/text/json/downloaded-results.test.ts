@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import { makeFile } from '../../../kernel/lib/encoding/file-values.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { readDownload, readJsonDownload } from './downloaded-results.ts';
-import { plainJsonReplacer } from './plain-json.ts';
+import { toJson } from '../../values/write-json.ts';
 import { typesOf } from './value-types.ts';
 
 const ok = (index: number, value: unknown) => ({ index, value, by: [], tookMs: 1 });
 const failed = (index: number) => ({ index, error: { message: 'no' }, by: [], tookMs: 1 });
-const json = (value: unknown) => JSON.stringify(value, plainJsonReplacer);
+const json = toJson;
 
 const downloadOf = (value: unknown, more = {}) =>
   json({
@@ -23,6 +23,13 @@ test.each<[unknown]>([
   [['NaN', '5', '2026-05-01T00:00:00.000Z', { base64: 'AQ==' }, { type: 'Map', members: 1 }]],
   [{ at: new Date(5), never: new Date(NaN), constructor: 1n }],
   [new Map<unknown, unknown>([[1n, new Set([NaN, 'NaN'])]])],
+  [
+    new Map<string, unknown>([
+      ['total', 1n],
+      ['2023', NaN],
+      ['__proto__', new Map()],
+    ]),
+  ],
   [[new Float32Array([0.1, NaN, -0]), new Int16Array([-1]), new BigUint64Array([2n ** 63n])]],
   [[Uint8Array.of(1), Uint8ClampedArray.of(2), Uint8Array.of(3).buffer]],
   [makeFile(Uint8Array.of(1), 'a.bin', { type: 'a/b', lastModified: 7 })],

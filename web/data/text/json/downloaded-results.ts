@@ -33,7 +33,7 @@ const downloadSchema = v.object({
 });
 
 const useTheJob = 'For exact values, press “Use as input” on the job’s page.';
-const untypedNote = `This file does not record types. Any NaN, infinity, big integer or date is text now, a Map, Set or typed array is a list, and bytes are base64. ${useTheJob}`;
+const untypedNote = `This file does not record types. Any NaN, infinity, big integer or date is text now, a Map, Set or typed array is a list or an object, and bytes are base64. ${useTheJob}`;
 const pythonNote = `Python returned these values, and JSON has kept only their JavaScript types: 1.0 is 1, and tuples, arrays and data frames have changed. ${useTheJob}`;
 
 /** Tests cheaply whether a text begins like a JSON download. */

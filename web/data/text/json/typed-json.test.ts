@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseTypedJson, typedJsonReplacer } from './typed-json.ts';
+import { parseTypedJson, toTypedJson } from './typed-json.ts';
 
 test('every type of item or result survives a round trip', () => {
   const value = {
@@ -11,11 +11,11 @@ test('every type of item or result survives a round trip', () => {
     set: new Set([1, new Date(0)]),
     map: new Map<unknown, unknown>([[1, new Map([['deep', 1n]])]]),
   };
-  expect(parseTypedJson(JSON.stringify(value, typedJsonReplacer))).toEqual(value);
+  expect(parseTypedJson(toTypedJson(value))).toEqual(value);
 });
 
 test('escapes an object that looks like a tagged value', () => {
-  expect(parseTypedJson(JSON.stringify({ $date: 'no date', $set: 1 }, typedJsonReplacer))).toEqual(
+  expect(parseTypedJson(toTypedJson({ $date: 'no date', $set: 1 }))).toEqual(
     new Map<string, unknown>([
       ['$date', 'no date'],
       ['$set', 1],
@@ -24,8 +24,6 @@ test('escapes an object that looks like a tagged value', () => {
 });
 
 test('writes a typed array as a list, and rejects an invalid date', () => {
-  expect(JSON.stringify(Float64Array.of(1, Number.NaN), typedJsonReplacer)).toBe(
-    '[1,{"$number":"NaN"}]',
-  );
+  expect(toTypedJson(Float64Array.of(1, Number.NaN))).toBe('[1,{"$number":"NaN"}]');
   expect(() => parseTypedJson('{"$date":"May"}')).toThrow('"May" is not a valid date');
 });

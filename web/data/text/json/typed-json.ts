@@ -3,24 +3,22 @@
 import { bytesIn, isNumericArray } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { parseJson } from '../../../kernel/lib/encoding/exact-json.ts';
 import { fileBytes, isFile, makeFile } from '../../../kernel/lib/encoding/file-values.ts';
-import { base64Of, bytesOfBase64, plainJsonReplacer } from './plain-json.ts';
+import { dateText } from '../../values/python/exact-date.ts';
+import { base64Of, bytesOfBase64 } from '../../values/base64.ts';
+import { toJson } from '../../values/write-json.ts';
 
 type BytesWriter = (bytes: Uint8Array) => string | number;
 
-/** A `JSON.stringify` replacer. Files must have been read beforehand. */
-export const createTypedJsonReplacer = (writeBytes: BytesWriter) =>
-  function (this: unknown, key: string, raw: unknown): unknown {
-    // For a Date, `toJSON` has already turned `raw` into a string, so read the original.
-    const tag = tagged((this as Readonly<Record<string, unknown>>)[key], writeBytes);
-    return tag === undefined ? plainJsonReplacer(key, raw) : tag;
-  };
+/** Files must have been read beforehand. @throws TypeError as `toJson` does */
+export const toTypedJson = (value: unknown, writeBytes: BytesWriter = base64Of): string =>
+  toJson(value, { replace: (part) => tagged(part, writeBytes) });
 
-export const typedJsonReplacer = createTypedJsonReplacer(base64Of);
-
-/** Undefined if the value needs no tag. */
-function tagged(value: unknown, writeBytes: BytesWriter): object | null | undefined {
-  if (value instanceof Date)
-    return Number.isNaN(value.getTime()) ? null : { $date: value.toISOString() };
+/** Returns the value itself if it needs no tag. */
+export function tagged(value: unknown, writeBytes: BytesWriter = base64Of): unknown {
+  if (value instanceof Date) {
+    const text = dateText(value);
+    return text && { $date: text.includes('T') ? text : value.toISOString() };
+  }
   if (typeof value === 'bigint') return { $integer: String(value) };
   if (typeof value === 'number' && !Number.isFinite(value)) return { $number: String(value) };
   if (Object.is(value, -0)) return { $number: '-0' };
@@ -31,9 +29,10 @@ function tagged(value: unknown, writeBytes: BytesWriter): object | null | undefi
   const bytes = isNumericArray(value) ? undefined : bytesIn(value);
   if (bytes !== undefined) return { $bytes: writeBytes(bytes) };
   // Escape objects that a reader would mistake for a tagged value.
-  if (isObject(value) && Object.keys(value).some((name) => name.startsWith('$')))
+  const isRecord = isObject(value) && !Array.isArray(value) && !isNumericArray(value);
+  if (isRecord && Object.keys(value).some((name) => name.startsWith('$')))
     return { $map: Object.entries(value) };
-  return undefined;
+  return value;
 }
 
 /** What a number stands for in `$bytes` and in `$file`. */

@@ -1,9 +1,10 @@
-// Records the types that a value loses in plain JSON (plain-json.ts), and restores them. The record
+// Records the types that a value loses in plain JSON (write-json.ts), and restores them. The record
 // is kept beside the JSON, so programs that read only the JSON see no change.
 import * as v from 'valibot';
 import { bytesIn, isNumericArray } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { isFile, isPicture, makeFile } from '../../../kernel/lib/encoding/file-values.ts';
-import { bytesOfBase64 } from './plain-json.ts';
+import { bytesOfBase64 } from '../../values/base64.ts';
+import { entriesOf, isTextMap } from '../../values/write-json.ts';
 
 /** The types that a value loses in JSON. A type's name alone stands for `{ type }`. */
 export type ValueTypes = string | TypeRecord;
@@ -12,6 +13,8 @@ interface TypeRecord {
   readonly type?: string | undefined;
   /** Members are listed under the keys or positions that they have in the JSON. */
   readonly members?: Readonly<Record<string, ValueTypes>> | undefined;
+  /** The keys of a Map that is written as an object, in the order that `JSON.parse` may lose. */
+  readonly keys?: readonly string[] | undefined;
   readonly lastModified?: number | undefined;
   readonly colorSpace?: string | undefined;
 }
@@ -26,6 +29,7 @@ export function typesOf(value: unknown): ValueTypes | undefined {
   if (isFile(value)) return { type: 'Blob', lastModified: value.lastModified };
   if (isPicture(value))
     return { type, members: membersOf({ rgba: value.data }), colorSpace: value.colorSpace };
+  if (isTextMap(value)) return { type, members: membersOf(value), keys: [...value.keys()] };
   if (
     value instanceof Map ||
     value instanceof Set ||
@@ -42,7 +46,7 @@ const numberType = (value: number) => (value === 0 ? '-0' : 'number');
 
 function membersOf(parent: object): TypeRecord['members'] {
   const typed: [string, ValueTypes][] = [];
-  for (const [key, member] of Object.entries(parent)) {
+  for (const [key, member] of entriesOf(parent)) {
     const types = typesOf(member);
     if (types !== undefined) typed.push([key, types]);
   }
@@ -69,7 +73,13 @@ const restorers: Readonly<Record<string, (plain: unknown, record: TypeRecord) =>
   '-0': (plain) => (plain === 0 ? -0 : plain),
   bigint: (plain) => BigInt(scalar(plain)),
   Date: (plain) => new Date(plain === null ? NaN : scalar(plain)),
-  Map: (plain) => new Map(v.parse(v.array(v.strictTuple([v.unknown(), v.unknown()])), plain)),
+  Map(plain, { keys }) {
+    if (keys === undefined)
+      return new Map(v.parse(v.array(v.strictTuple([v.unknown(), v.unknown()])), plain));
+    const entries = new Map(Object.entries(plain as object));
+    const ordered = [...keys.filter((key) => entries.has(key)), ...entries.keys()];
+    return new Map(ordered.map((key) => [key, entries.get(key)]));
+  },
   Set: (plain) => new Set(list(plain)),
   ArrayBuffer: (plain) => bytes(plain).buffer,
   Uint8Array: bytes,
@@ -105,6 +115,7 @@ const restorers: Readonly<Record<string, (plain: unknown, record: TypeRecord) =>
 const recordSchema = v.object({
   type: v.optional(v.picklist(Object.keys(restorers))),
   members: v.optional(v.custom<object>((each) => typeof each === 'object' && each !== null)),
+  keys: v.optional(v.array(v.string())),
   lastModified: v.optional(v.number()),
   colorSpace: v.optional(v.string()),
 });

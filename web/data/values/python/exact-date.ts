@@ -1,5 +1,5 @@
 // A Date has only milliseconds, and always a time of day. One that comes from Python carries its
-// exact text too, for CSV.
+// exact text too, for JSON and CSV.
 
 /** Registered, because the SDK and the terminal are bundled separately. */
 const exactText = Symbol.for('lull:exact-date');
@@ -13,10 +13,13 @@ export const dateText = (date: Date): string | null =>
 
 export const dateOnly = (date: Date): Date => withText(date, dateText(date)?.split('T')[0]);
 
-/** A date for which `nanoseconds` were left over beyond its whole milliseconds. */
+/** Adds less than a millisecond to a date's exact text. */
 export function withNanoseconds(date: Date, nanoseconds: number): Date {
   if (nanoseconds === 0) return date;
-  const digits = String(nanoseconds).padStart(6, '0').replace(/000$/, '');
-  const text = dateText(date)?.replace(/(\.\d{3})\d*Z$/, `$1${digits}Z`);
+  const text = dateText(date)?.replace(/(?<=\.\d{3})\d*(?=Z$)/, (digits) =>
+    String(Number(digits.padEnd(6, '0')) + nanoseconds)
+      .padStart(6, '0')
+      .replace(/000$/, ''),
+  );
   return withText(date, text);
 }

@@ -121,8 +121,8 @@ function timeOf(type: string, count: bigint): unknown {
   if (nanosecondsPer[unit] === undefined) return `${units} ${unit}`;
   const nanoseconds = units * BigInt(nanosecondsPer[unit]);
   if (!isDate) return Number(nanoseconds) / 1e9;
-  const date = utcDay(1970, 1, 1, Number(nanoseconds / 1_000_000n));
-  if (unit === 'D' || unit === 'W') return dateOnly(date);
-  // Before 1970 the Date is rounded up, so the remainder is not a continuation of its digits.
-  return nanoseconds < 0n ? date : withNanoseconds(date, Number(nanoseconds % 1_000_000n));
+  // Before 1970, `%` alone would give a negative remainder.
+  const rest = ((nanoseconds % 1_000_000n) + 1_000_000n) % 1_000_000n;
+  const date = utcDay(1970, 1, 1, Number((nanoseconds - rest) / 1_000_000n));
+  return unit === 'D' || unit === 'W' ? dateOnly(date) : withNanoseconds(date, Number(rest));
 }

@@ -9,6 +9,7 @@ import {
   type Entry,
   type Repeat,
 } from './converter-helpers.ts';
+import { dateText, withNanoseconds } from './exact-date.ts';
 
 type Column = ArrayLike<unknown>;
 
@@ -44,7 +45,7 @@ export const pandasConverters: Converters = {
   'pandas.times': first,
   'pandas.array': first,
   'pandas.missing': () => null,
-  'pandas.Timestamp': first,
+  'pandas.Timestamp': ([date, nanoseconds]: [Date, number]) => withNanoseconds(date, nanoseconds),
   'pandas.Timedelta': first,
   'pandas.Period': first,
   'pandas.Interval': ([left, right, closed]: [unknown, unknown, string]) =>
@@ -99,4 +100,4 @@ function frame(
 }
 
 const textOf = (value: unknown) =>
-  typeof value === 'object' ? ((value as Partial<Date> | null)?.toJSON?.() ?? '') : String(value);
+  value instanceof Date ? dateText(value) : typeof value === 'object' ? '' : String(value);

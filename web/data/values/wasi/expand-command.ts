@@ -2,6 +2,7 @@
 // --dry-run prints it.
 import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { isFile, type FileLike } from '../../../kernel/lib/encoding/file-values.ts';
+import { toText } from '../write-json.ts';
 import {
   columnsIn,
   CommandLineError,
@@ -85,22 +86,13 @@ function fileOf(value: unknown): ItemFile | undefined {
 }
 
 function textOf(value: unknown): string {
-  if (value === undefined || value === null) return '';
-  const text = typeof value === 'object' ? json(value) : String(value);
+  const text = toText(value);
   if (text.includes('\0'))
     throw new CommandLineError(
       'The item contains a NUL character, which is not allowed in a program argument.',
     );
   return text;
 }
-
-/** JSON has no big integers, maps and sets. */
-const json = (value: object): string =>
-  JSON.stringify(value, (_key, part: unknown) => {
-    if (typeof part === 'bigint') return String(part);
-    if (part instanceof Map) return Object.fromEntries(part) as unknown;
-    return part instanceof Set ? [...part] : part;
-  });
 
 export const nameClashMessage = (name: string): string =>
   `Two files of the item are named "${name}".`;
