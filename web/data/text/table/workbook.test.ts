@@ -78,6 +78,23 @@ it.each([
   expect(await read(withRows(`<row>${cell}<c><v>1</v></c></row>`))).toEqual([{ x, column_2: 1 }]);
 });
 
+it.each([
+  [
+    ['1700000000123450', '1700000000123457'],
+    [1_700_000_000_123_450, 1_700_000_000_123_457],
+  ],
+  [
+    ['12345678901234568', '12345678901234567'],
+    ['12345678901234568', '12345678901234567'],
+  ],
+])('the whole numbers %j keep their digits', async (stored, values) => {
+  const rows = stored.map((digits) => `<row><c><v>${digits}</v></c></row>`).join('');
+  const { lines, cellsAt } = await readUnambiguousTable(withRows(rows), {});
+  expect(lines.flatMap(cellsAt)).toEqual(
+    values.map((value, i) => ({ column: 'x', value, text: stored[i], float: false })),
+  );
+});
+
 const rewritten = (rewrite: (path: string, xml: string) => [string, string | Uint8Array]) =>
   zipped(Object.fromEntries(Object.entries(workbookParts(seven)).map((part) => rewrite(...part))));
 const withChart = zipped(workbookParts(seven, { otherSheet: 'chartsheet' }));

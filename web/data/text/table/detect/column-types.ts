@@ -65,7 +65,8 @@ export function typedColumn(
     ...position,
     type,
     note,
-    float: type === 'number' && present.some((row) => isFloat(cell(row), sign)),
+    float:
+      type === 'number' && present.some((row) => isFloat(grid.written[row]![position.at]!, sign)),
   };
 }
 

@@ -11,6 +11,8 @@ const cellsMax = 20_000_000;
 interface Cell {
   readonly text: string;
   readonly isString: boolean;
+  /** The digits of a whole number for which `text` has an exponent. */
+  readonly digits?: string;
 }
 
 /** Stops at the first value or formula. */
@@ -76,11 +78,19 @@ function gridOf(rows: readonly (readonly Cell[] | undefined)[]): Grid {
       `The sheet has values up to column ${columnName(width - 1)}, which makes more than ${cellsMax.toLocaleString('en')} cells. Delete the cells outside the table.`,
     );
   const blank = [''];
-  const written = Array.from(rows, (row) =>
-    row === undefined ? blank : Array.from({ length: width }, (_, at) => row[at]?.text ?? ''),
-  );
+  const texts = (textOf: (cell: Cell) => string) =>
+    Array.from(rows, (row) =>
+      row === undefined
+        ? blank
+        : Array.from({ length: width }, (_, at) => (row[at] ? textOf(row[at]) : '')),
+    );
   const quoted = rows.map((row) => row?.map(({ isString }) => isString));
-  return { cells: written.map(normalized), written, quoted, typed: true };
+  return {
+    cells: texts(({ text }) => text).map(normalized),
+    written: texts(({ text, digits }) => digits ?? text),
+    quoted,
+    typed: true,
+  };
 }
 
 function hasFormula(cell: XmlElement): boolean {
@@ -106,10 +116,12 @@ function valueOf(cell: XmlElement, { strings, formatters }: Workbook): Cell | un
     if (text === undefined) throw new Error(`shared string ${value} is missing`);
     return { text, isString: true };
   }
+  const isLong = /^-?\d{16,21}$/.test(value);
   // Errors, ISO dates, and ids whose last digits a float would change.
-  if (Number.isNaN(number) || (/^-?\d{16,21}$/.test(value) && String(number) !== value))
+  if (Number.isNaN(number) || (isLong && String(number) !== value))
     return { text: value, isString: true };
-  return { text: (formatters[Number(style)] ?? plainNumber)(number), isString: false };
+  const text = (formatters[Number(style)] ?? plainNumber)(number);
+  return { text, isString: false, ...(isLong && text.includes('e') && { digits: value }) };
 }
 
 /** "B3" is [2, 1]. */
