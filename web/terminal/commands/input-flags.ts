@@ -49,6 +49,8 @@ export const resultsFlags = {
 
 export const tableFlags = {
   '--separator <separator>': 'Column separator: "," ";" "|" tab, space or none.',
+  '--quote <double|none>': 'With "none", quotes are ordinary characters, and enclose no cells.',
+  '--fill': 'Accept rows with too few cells, and take their last cells to be empty.',
   '--decimal <sign>': 'Decimal separator: "." or ",".',
   '--encoding <name>': 'Text encoding, such as windows-1252.',
   '--sheet <name>': 'Worksheet to read from an .xlsx file.',
@@ -142,8 +144,9 @@ function rangeOf(text: string): [number, number] {
 }
 
 function tableOptions(flags: Flags): TableOptions {
-  const [raw, sheet, encoding, decimal, header, skip] = [
+  const [raw, quote, sheet, encoding, decimal, header, skip] = [
     'separator',
+    'quote',
     'sheet',
     'encoding',
     'decimal',
@@ -153,6 +156,8 @@ function tableOptions(flags: Flags): TableOptions {
   const separator = separators.find((each) => each === raw || separatorNames[each] === raw);
   if (raw !== undefined && separator === undefined)
     throw new UsageError(`--separator must be "," ";" "|" tab, space or none, not "${raw}".`);
+  if (quote !== undefined && quote !== 'double' && quote !== 'none')
+    throw new UsageError(`--quote must be double or none, not "${quote}".`);
   if (decimal !== undefined && decimal !== '.' && decimal !== ',')
     throw new UsageError(`--decimal must be "." or ",", not "${decimal}".`);
   const types = flags.all('type').map((text) => {
@@ -165,6 +170,8 @@ function tableOptions(flags: Flags): TableOptions {
   });
   return {
     ...(separator !== undefined && { separator }),
+    ...(quote !== undefined && { quote }),
+    ...(flags.has('fill') && { fill: true }),
     ...(sheet !== undefined && { sheet }),
     ...(encoding !== undefined && { encoding }),
     ...(decimal !== undefined && { decimal }),

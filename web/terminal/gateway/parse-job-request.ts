@@ -117,6 +117,7 @@ const literalFields = new Set([
   'table',
   'sheet',
   'separator',
+  'quote',
   'encoding',
   'decimal',
   'results',

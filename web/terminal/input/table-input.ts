@@ -57,7 +57,8 @@ function formatAmbiguity({ option, message, choices }: TableQuestion): string {
     return value === 0 ? 'none' : shellQuoted(String(value));
   };
   const flags = choices.map(
-    ({ value, words }) => `--${option} ${argument(value)}${words === value ? '' : ` (${words})`}`,
+    ({ value, words }) =>
+      `--${option}${value === true ? '' : ` ${argument(value)}`}${words === value ? '' : ` (${words})`}`,
   );
   return `${message} Use ${flags.join(', or ')}.`;
 }

@@ -37,6 +37,7 @@ function pastedTable(rows: readonly (readonly TableCell[])[]): InputDraft {
     ...textInput('table', lines.map((line) => line.join(',') || '""').join('\n')),
     tableOptions: {
       separator: ',',
+      quote: 'double',
       decimal: hasDecimalCommas ? ',' : '.',
       header: 1,
       skip: 'none',

@@ -1,7 +1,14 @@
 // Opens a file or a string as a grid of cells, detecting its format, encoding and separator.
 import type { Separator } from './separators.ts';
 import type { TableOptions } from './options.ts';
-import { parseGrid, TableError, tableText, type OpenedTable } from './parse-grid.ts';
+import {
+  parseGrid,
+  parseUnquotedGrid,
+  TableError,
+  tableText,
+  type OpenedTable,
+} from './parse-grid.ts';
+import { malformedQuoteQuestion, swallowedRowsQuestion } from './detect/stray-quotes.ts';
 import { detectSeparator } from './detect/separator.ts';
 import type { TableQuestion } from './table-question.ts';
 import { isWorkbook, tableSizeError } from './size-limit.ts';
@@ -44,10 +51,16 @@ export function openText(source: Uint8Array | string, options: TableOptions): Op
     message: 'The encoding of the file is unknown. Which words look right?',
     choices: readings.map(({ encoding: value, words }) => ({ value, words })),
   };
+  const { quote = 'double' } = options;
+  const { grid, malformed } = parseGrid(text, separator);
+  const whichQuotes = malformed
+    ? malformedQuoteQuestion({ ...malformed, line: malformed.line + (declared ? 1 : 0) })
+    : swallowedRowsQuestion(grid, separator);
+  if (malformed && quote === 'double') throw new TableError(whichQuotes!.message, whichQuotes);
   return {
-    grid: parseGrid(text, separator, declared === null ? 0 : 1),
-    format: { encoding, separator },
-    questions: [readings.length > 0 ? whichEncoding : undefined, detected.question],
+    grid: quote === 'none' ? parseUnquotedGrid(text, separator) : grid,
+    format: { encoding, separator, quote },
+    questions: [readings.length > 0 ? whichEncoding : undefined, detected.question, whichQuotes],
     notes: detected.note === undefined || options.separator !== undefined ? [] : [detected.note],
   };
 }

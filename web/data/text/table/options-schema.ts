@@ -15,6 +15,8 @@ export const tableOptionsEntries = {
       'The separator of a table must be ",", ";", "|", a tab, a space or "none".',
     ),
   ),
+  quote: v.optional(v.picklist(['double', 'none'], '"quote" must be "double" or "none".')),
+  fill: v.optional(v.boolean('"fill" must be true or false.')),
   decimal: v.optional(v.picklist(['.', ','], 'The decimal sign of a table must be "." or ",".')),
   header: v.optional(row),
   skip: v.optional(

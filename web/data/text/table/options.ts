@@ -8,6 +8,10 @@ export interface TableOptions {
   readonly sheet?: string | undefined;
   /** 'none': each line is one cell. */
   readonly separator?: ',' | ';' | '\t' | '|' | ' ' | 'none' | undefined;
+  /** 'none': a quote is an ordinary character, and does not enclose a cell. */
+  readonly quote?: 'double' | 'none' | undefined;
+  /** Accepts rows with too few cells, and takes their last cells to be empty. */
+  readonly fill?: boolean | undefined;
   /** The decimal sign of its numbers. */
   readonly decimal?: '.' | ',' | undefined;
   /**

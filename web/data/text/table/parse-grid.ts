@@ -10,6 +10,7 @@ export interface OpenedTable {
   readonly format: {
     readonly encoding: string;
     readonly separator: Separator;
+    readonly quote?: 'double' | 'none';
     readonly sheet?: string;
   };
   readonly questions: readonly (TableQuestion | undefined)[];
@@ -31,13 +32,21 @@ export type Cells = readonly (readonly string[])[];
 
 /** Row i + 1 of the table, as a spreadsheet counts, is at index i. */
 export interface Grid {
-  /** Trimmed, with composed accents. */
+  /** What detection and column names use: trimmed, and with composed accents. */
   readonly cells: Cells;
+  /** The text that a job gets. */
   readonly written: Cells;
   /** Which cells were quoted or, in a workbook, stored as text. */
   readonly quoted: readonly (readonly boolean[] | undefined)[];
   /** From a workbook, which stores the type of each cell. */
   readonly typed: boolean;
+}
+
+export interface MalformedQuote {
+  /** The line of the opening quote, from 1. */
+  readonly line: number;
+  /** If so, text follows the closing quote. */
+  readonly isClosed: boolean;
 }
 
 /** How many rows detection looks at. */
@@ -82,22 +91,35 @@ export function tableText(source: Uint8Array | string, encoding: string | undefi
   }
 }
 
-/** @param linesBefore lines of the file that precede `raw` @throws TableError */
-export function parseGrid(raw: string, separator: Separator, linesBefore: number): Grid {
+/** Reads quotes as enclosing cells. `malformed` locates the first quote that cannot. */
+export function parseGrid(
+  raw: string,
+  separator: Separator,
+): { readonly grid: Grid; readonly malformed?: MalformedQuote } {
   const { text, data, wrong } = parsed(raw, separator);
-  if (wrong !== undefined) {
-    const line = text.slice(0, wrong.index).split('\n').length + linesBefore;
-    throw new TableError(
-      `Line ${line.toLocaleString('en')} has a quoted cell with ${wrong.code === 'MissingQuotes' ? 'no closing quote' : 'text after its closing quote'}. Write a quote inside a cell twice.`,
-    );
-  }
-  return {
-    cells: data.map(normalized),
-    written: data,
-    quoted: text.includes('"') ? quotedCells(text, data, separator) : [],
-    typed: false,
-  };
+  const grid = gridOf(data, text.includes('"') ? quotedCells(text, data, separator) : []);
+  if (wrong === undefined) return { grid };
+  const line = text.slice(0, wrong.index).split('\n').length;
+  return { grid, malformed: { line, isClosed: wrong.code !== 'MissingQuotes' } };
 }
+
+/** Reads quotes as ordinary characters, so that each line is a row. */
+export function parseUnquotedGrid(text: string, separator: Separator): Grid {
+  const cellsOf = (line: string) =>
+    separator === ' ' ? line.trim().split(/ +/) : line.split(delimiterOf(separator));
+  return gridOf(text.split('\n').map(cellsOf), []);
+}
+
+const gridOf = (written: Cells, quoted: Grid['quoted']): Grid => ({
+  cells: written.map(normalized),
+  written,
+  quoted,
+  typed: false,
+});
+
+/** No text contains NUL, because the reader of lines refuses it. */
+export const delimiterOf = (separator: Separator): string =>
+  separator === 'none' ? '\0' : separator;
 
 export const sampleRows = (text: string, separator: Separator): Cells =>
   parsed(text, separator, rowsSampled).data.map(normalized);
@@ -111,9 +133,8 @@ export function normalized(row: readonly string[]): readonly string[] {
 function parsed(raw: string, separator: Separator, preview = 0) {
   const text = withoutAlignment(separator === '|' ? quoteEscapedBars(raw) : raw, separator);
   const parse = (escapeChar: string) => {
-    const delimiter = separator === 'none' ? '\0' : separator;
     const { data, errors } = Papa.parse<string[]>(text, {
-      delimiter,
+      delimiter: delimiterOf(separator),
       newline: '\n',
       preview,
       escapeChar,
@@ -136,11 +157,16 @@ function quoteEscapedBars(text: string): string {
   );
 }
 
+/**
+ * Removes the spaces that align columns, because Papa Parse sees a quote only at the very start of a
+ * cell. Each quoted cell is matched whole, so that its text stays as it is.
+ */
 function withoutAlignment(text: string, separator: Separator): string {
-  if (separator === ' ') return text.replaceAll(/("(?:\\"|[^"])*")|^ +| +$|( ) +/gm, '$1$2');
+  if (separator === ' ')
+    return text.replaceAll(/(?<![^ \n])("(?:\\"|""|[^"])*")|^ +| +$|( ) +/gm, '$1$2');
   if (separator === 'none' || !text.includes(`${separator} "`)) return text;
-  // Some programs write a space after each separator. A quote after that space still begins a cell.
-  return text.replaceAll(new RegExp(`("[^"]*")|([${separator}]) +(?=")`, 'g'), '$1$2');
+  const quotedCell = new RegExp(`(^|[\n${separator}]) *("[^"]*(?:""[^"]*)*")`, 'g');
+  return text.replaceAll(quotedCell, '$1$2');
 }
 
 /**
@@ -163,7 +189,7 @@ function quotedCells(text: string, rows: Cells, separator: Separator): boolean[]
  * Normalises accents to NFC, because macOS stores them decomposed and a column name must match
  * either way.
  */
-export const composed = (text: string): string =>
+const composed = (text: string): string =>
   !/[\u0300-\u036f]/.test(text)
     ? text
     : text.replaceAll(/\p{L}[\u0300-\u036f]+/gu, (letter) => letter.normalize('NFC'));

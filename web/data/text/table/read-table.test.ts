@@ -56,7 +56,6 @@ describe('one table in many formats', () => {
     'with the line ends of old Macs': text.replaceAll('\n', '\r'),
     'with two kinds of line end': text.replace('\n', '\r\n'),
     'without a last line end': text.slice(0, -1),
-    'with accents apart from their letters': text.normalize('NFD'),
     'with semicolons': save(plain, ';'),
     'with tabs': save(plain, '\t'),
     'with bars': save(plain, '|'),
@@ -293,6 +292,77 @@ describe('no row is dropped on a guess:', () => {
   });
 });
 
+describe('stray quotes', () => {
+  it.each([
+    ['a TSV', 'id\tx\n1\tplain\n2\t"never closed\n3\tplain\n4\ta pipe of 5"'],
+    ['the first row', 'id,x\n1,"never closed\n2,plain\n3,plain\n4,a pipe of 5"'],
+    ['two columns', 'id,w,x\n1,a,b\n2,"never closed,b\n3,a,b\n4,a,a pipe of 5"'],
+    ['the only column', 'x\nplain\n"never closed\nplain\na pipe of 5"'],
+  ])('that swallow rows of %s become a question', (_, text) => {
+    expect(readText(text).questions[0]).toMatchObject({ option: 'quote', answered: false });
+    const rows = rowsOf(text, { quote: 'none' });
+    expect([rows.length, rows.at(-1)!['x']]).toEqual([4, 'a pipe of 5"']);
+  });
+
+  it('that are malformed can be read as text', () => {
+    const text = 'id\tx\n1\t"Yes," she said\n2\t"No';
+    expect(() => readText(text)).toThrow(
+      expect.objectContaining({ question: expect.objectContaining({ option: 'quote' }) }),
+    );
+    expect(rowsOf(text, { quote: 'none' }).map(({ x }) => x)).toEqual(['"Yes," she said', '"No']);
+  });
+
+  it.each([
+    ['id,x\n1,a\n2,"1 High Street\nLeeds, UK"', {}],
+    ['w,x\na,"one\ntwo"\nb,"1 High Street\nLeeds, UK"', {}],
+    ['w,x\na,b\nc,"1 High Street\nLeeds, UK"', { quote: 'double' }],
+  ] as const)('are not suspected in a cell of several lines: %j', (text, options) => {
+    expect(rowsOf(text, options)[1]!['x']).toBe('1 High Street\nLeeds, UK');
+  });
+});
+
+describe('too few cells', () => {
+  it.each([
+    ['a,b,c\n1,2,3\n4,6\n7,8,9', 'Row 3 ("4, 6") has only 2 of 3 cells.'],
+    ['a,b,c,\n1,2,3,\n4,6,\n7,8,9,', 'Row 3 ("4, 6") has only 3 of 4 cells.'],
+    ['a,b,c\n1,2\n4,6\n7,8', 'Row 2 ("1, 2") has only 2 of 3 cells; likewise rows 3, 4.'],
+  ])('in a row become a question: %j', (text, message) => {
+    for (const options of [{}, { fill: false }])
+      expect(notesOf(readText(text, options))).toEqual([expect.stringContaining(message)]);
+    expect(rowsOf(text, { fill: true })[1]).toEqual({ a: 4, b: 6, c: null });
+  });
+
+  it('in the header become a question', () => {
+    const text = 'a,b,c\nx,1,2,3,4';
+    expect(notesOf(readText(text))).toEqual([expect.stringContaining('header has only 3')]);
+    expect(rowsOf(text, { fill: true })).toEqual([
+      { a: 'x', b: 1, c: 2, column_4: 3, column_5: 4 },
+    ]);
+  });
+
+  it('do not matter in a row that is skipped', () => {
+    expect(rowsOf('a,b,c\n1,2,3\n4,6\n7,8,9', { skip: [3] })).toHaveLength(2);
+  });
+});
+
+describe('text arrives as it is written:', () => {
+  it('accents are composed only in column names', () => {
+    const decomposed = 'café'.normalize('NFD');
+    expect(rowsOf(`${decomposed},n\n${decomposed},1\n"${decomposed}",2`)).toEqual([
+      { café: decomposed, n: 1 },
+      { café: decomposed, n: 2 },
+    ]);
+  });
+
+  it.each([
+    ['id,x\n1,bolt 5" long\n2,"nut, ""wing"" type"', 'nut, "wing" type', {}],
+    ['id, x\n1, bolt\n2, "  indented "', '  indented ', {}],
+    ['id x\n1 5"\n2 "two  spaces"', 'two  spaces', { separator: ' ' }],
+  ] as const)('in quotes: %j', (text, cell, options) => {
+    expect(rowsOf(text, options)[1]!['x']).toBe(cell);
+  });
+});
+
 describe('lists, versions and addresses', () => {
   it.each([
     'a,b\n2.125,"1,2"\n1.250,"3,4"',
@@ -325,7 +395,6 @@ describe('lists, versions and addresses', () => {
 
 it.each([
   ['a,b\nx,2\ny,3\nz,"2,5"', { a: 'z', b: 2.5 }, '"2,5" is read as 2.5'],
-  ['a,b,c\nx,1,2,3,4', { a: 'x', b: 1, c: 2, column_4: 3, column_5: 4 }, 'have 5 fields'],
   ['a;b\nx;1,2', { a: 'x', b: 1.2 }, '"1,2" is read as 1.2'],
   ['a;b\nx;7,2', { a: 'x', b: 7.2 }, '"7,2" is read as 7.2'],
   ['# a,b\n1.0e+00,nan\n2.0e+00,3', { a: 2, b: 3 }, 'the first column is "a"'],

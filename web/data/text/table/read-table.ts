@@ -8,14 +8,7 @@ import { excerpt, limitNotes, rowExcerpt, rowList } from './note-format.ts';
 import { skippedRows } from './skipped-rows.ts';
 import type { ColumnType, TableOptions } from './options.ts';
 import { markupRows, repeatedHeaders, suspectRows } from './detect/data-rows.ts';
-import {
-  composed,
-  filledCount,
-  TableError,
-  type Cells,
-  type Grid,
-  type OpenedTable,
-} from './parse-grid.ts';
+import { filledCount, TableError, type Cells, type Grid, type OpenedTable } from './parse-grid.ts';
 import { openTable } from './open-table.ts';
 import {
   parseBoolean,
@@ -24,12 +17,14 @@ import {
   type TableBody,
   type Column,
 } from './detect/column-types.ts';
+import { shortRowsQuestion } from './detect/short-rows.ts';
 import { writtenResultsNotes } from './detect/written-results.ts';
 import type { TableQuestion } from './table-question.ts';
 
 /** Every option, as it was given or detected. */
 export type ResolvedTableOptions = OpenedTable['format'] & {
   readonly decimal: DecimalSign;
+  readonly fill: boolean;
   readonly header: number;
   readonly skip: NonNullable<TableOptions['skip']>;
   readonly types: Readonly<Record<string, ColumnType>>;
@@ -68,7 +63,6 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   const renamed = positions.filter(
     ({ name, at }) => (headings[at] ?? '') !== '' && headings[at] !== name,
   );
-  const unnamed = header === 0 ? [] : positions.filter(({ at }) => at >= headings.length);
   const declared = new Map(Object.entries(options.types ?? {}));
   const quotesMarkText =
     grid.typed ||
@@ -95,28 +89,33 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   if (grid.typed && options.decimal === ',') refuseTextDecimals(body, columns);
   const types = Object.fromEntries(columns.map(({ name, type }) => [name, type]));
   const unknown = [...declared.keys()].filter((name) => !Object.hasOwn(types, name));
+  const firstRow = header === 0 ? rows[0]! : header - 1;
   const dialect = {
-    padded: isPadded(grid, header === 0 ? rows[0]! : header - 1),
+    padded: isPadded(grid, firstRow, /^\s|\s$/),
+    paddedInQuotes: isPadded(grid, firstRow, /^\s.*\s$/s),
     decimalCommas: sign === ',' && format.separator !== ',',
   };
-  // Older sites do not know 'none', so it is passed on only where it makes a difference.
-  const skip =
-    options.skip === 'none' && rows.some((i) => filledCount(cells[i]!) === 0)
-      ? 'none'
-      : [...requested, ...total.map((i) => i + 1)];
+  const skip = options.skip === 'none' ? 'none' : [...requested, ...total.map((i) => i + 1)];
+  const questions = [
+    ...opened.questions,
+    layout.question,
+    decimal?.question,
+    suspects.question,
+    shortRowsQuestion(cells, rows, headings, positions),
+  ];
   const inferred =
     options.decimal === undefined ? columns.filter(({ type }) => type === 'number') : [];
   return {
     columns,
     lines: rows.map((i) => i + 1),
     cellsAt: (line) => columns.map((column) => cellOf(body, line - 1, column, dialect)),
-    taken: { ...format, decimal: sign, header, skip, types },
-    questions: [...opened.questions, layout.question, decimal?.question, suspects.question].flatMap(
-      (question) =>
-        question === undefined
-          ? []
-          : [{ ...question, answered: options[question.option] !== undefined }],
-    ),
+    taken: { ...format, fill: options.fill ?? false, decimal: sign, header, skip, types },
+    questions: questions
+      .filter((question) => question !== undefined)
+      .map((question) => ({
+        ...question,
+        answered: (options[question.option] ?? false) !== false,
+      })),
     notes: limitNotes([
       ...opened.notes,
       ...layout.notes,
@@ -135,12 +134,6 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
             `The header is one field short, so the first column is read as row names: ${excerpt(columns[0]!.name)}.`,
           ]
         : []),
-      ...unnamed
-        .slice(0, 1)
-        .map(
-          ({ name }) =>
-            `The rows have ${positions.at(-1)!.at + 1} fields, but the header has only ${headings.length}. The others are named from ${excerpt(name)} on: check that the names fit their columns.`,
-        ),
       ...renamed.map(
         ({ name, at }) =>
           `Column ${at + 1} is renamed to ${excerpt(name)}: the name ${excerpt(headings[at]!)} is taken.`,
@@ -253,11 +246,11 @@ function refuseTextDecimals({ grid, rows }: TableBody, columns: readonly Column[
 }
 
 /**
- * Spaces around the column names show that spaces around cells are layout, as in "a, b" and in
- * Markdown.
+ * Spaces beside the column names show that spaces beside cells are layout, as in "a, b" and in
+ * Markdown. @param spaces matches a name that has them
  */
-function isPadded({ written, cells, typed }: Grid, row: number): boolean {
-  const padded = written[row]!.filter((cell) => cell !== cell.trim()).length;
+function isPadded({ written, cells, typed }: Grid, row: number, spaces: RegExp): boolean {
+  const padded = written[row]!.filter((cell) => spaces.test(cell)).length;
   return !typed && padded > 0 && padded * 2 >= filledCount(cells[row]!);
 }
 
@@ -267,6 +260,8 @@ function isPadded({ written, cells, typed }: Grid, row: number): boolean {
  */
 interface Dialect {
   readonly padded: boolean;
+  /** A writer that puts spaces on both sides of each cell does so before it adds quotes. */
+  readonly paddedInQuotes: boolean;
   readonly decimalCommas: boolean;
 }
 
@@ -274,18 +269,14 @@ function cellOf(
   { grid, sign }: TableBody,
   row: number,
   { name, at, type, float }: Column,
-  { padded, decimalCommas }: Dialect,
+  { padded, paddedInQuotes, decimalCommas }: Dialect,
 ): TableCell {
   const cell = grid.cells[row]![at] ?? '';
   const written = grid.written[row]![at] ?? '';
-  const text = padded ? written.trim() : written;
+  const isQuoted = grid.quoted[row]?.[at] === true;
+  const text = (isQuoted ? paddedInQuotes : padded) ? written.trim() : written;
   if (type === 'text')
-    return {
-      column: name,
-      value: (grid.quoted[row]?.[at] === true ? composed(text) : cell) || null,
-      text,
-      float: false,
-    };
+    return { column: name, value: (isQuoted ? text : text.trim()) || null, text, float: false };
   const value = (type === 'number' ? parseDeclaredNumber(cell, sign) : parseBoolean(cell)) ?? null;
   const digits =
     decimalCommas && typeof value === 'number' ? text.replaceAll('.', '').replace(',', '.') : text;

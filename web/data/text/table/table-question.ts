@@ -5,7 +5,7 @@ export interface TableQuestion {
   readonly option: Exclude<keyof TableOptions, 'types'>;
   readonly message: string;
   readonly choices: readonly {
-    readonly value: string | number | readonly number[];
+    readonly value: string | number | true | readonly number[];
     readonly words: string;
   }[];
 }
