@@ -3,13 +3,14 @@ import { settingHelp } from '../../signaling/setting-names.ts';
 import { flagSections } from './flags-page.ts';
 import { routes } from './gateway/routes.ts';
 import { entry } from './markdown.ts';
-import { pythonTables } from './python-tables.ts';
+import { pythonTables, pythonVersion } from './python-tables.ts';
 
 const page = (title: string, source: string, ...blocks: string[]) =>
   `${[`# ${title}`, `<!-- Generated from ${source}. -->`, ...blocks].join('\n\n')}\n`;
 
 export const generatedPages: Readonly<Record<string, () => string>> = {
   'web/python/lull/_options/generated.py': pythonTables,
+  'web/python/lull/_base/version.py': pythonVersion,
   'docs/reference/flags.md': () =>
     page(
       'Commands and flags',

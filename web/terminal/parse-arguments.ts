@@ -21,7 +21,7 @@ import { store } from './commands/store.ts';
 import { map, run } from './commands/submit.ts';
 import { usage } from './commands/usage.ts';
 import { open } from './commands/open.ts';
-import { version } from './version.ts';
+import { version } from '../client/node/version.ts';
 import { expandWildcards } from './input/expand-wildcards.ts';
 import { variableNames } from '../client/node/variable-names.ts';
 import { noticeUnknown } from '../client/sdk/option-names.ts';

@@ -40,7 +40,7 @@ test("without it, Python's error has the manual's command", async () => {
 });
 
 test('it has its version and its notices, and none of the development tools', async () => {
-  expect(await project.lull('--version')).toBe(`${manifest.version}\n`);
+  expect(await project.lull('--version')).toContain(`${manifest.version} (protocol `);
   const packages = await readdir(join(project.folder, 'node_modules'));
   for (const name of ['vite', 'tsx', '@playwright', 'typescript'])
     expect(packages).not.toContain(name);

@@ -22,7 +22,7 @@ import sys
 from collections.abc import Iterable
 from typing import Any, Callable
 
-from lull._base.errors import ItemError, LullError, LullWarning, warn
+from lull._base.errors import ItemError, LullError, LullWarning
 from lull._base.file import File
 from lull._base.import_hooks import when_imported
 from lull._base.secrets import Sensitive
@@ -156,8 +156,6 @@ def job(id: str, *, outputs: Any = None, strict: bool = True, unpickle: bool = F
     session = Session(Options(MAP, {**files, "unpickle": unpickle}), current_gateway())
     found = Job(id, receiver=Receiver(session))
     show_expiry(found.status())
-    if not current_gateway().has("encodedValues"):
-        warn("The gateway is too old to keep the types of this job's results. Update Lull.")
     return found
 
 
@@ -179,7 +177,7 @@ def get(reference: dict[str, Any] | str) -> bytes:
 
 def delete_file(reference: dict[str, Any] | str) -> None:
     """Deletes a file that `put` has stored, unless a job or an app uses it."""
-    current_gateway().manage_storage("DELETE", _object_path(reference))
+    current_gateway().request("DELETE", _object_path(reference))
 
 
 def _object_path(reference: dict[str, Any] | str) -> str:
@@ -191,7 +189,7 @@ def storage() -> dict[str, Any]:
 
     The dict has the total in `bytes`, and the details in `jobs` (by id) and `files`.
     """
-    return dict(current_gateway().manage_storage("GET", "/storage"))
+    return dict(current_gateway().request("GET", "/storage"))
 
 
 def host(code: str | os.PathLike[str], **options: Any) -> App:

@@ -18,9 +18,9 @@ from lull._checking.cross_check import mismatches, run_of_module
 from lull._files.file_session import FileSession
 from lull._files.job_outputs import JobOutputs
 from lull._options.file_rules import FileRules
-from lull._protocol.caller_platform import PLATFORM_REVISION, platform_files
+from lull._protocol.caller_platform import platform_files
 from lull._protocol.effects import WITH_EFFECTS, WORKSPACE_FILE, split_effects
-from lull._protocol.revision import revision_check
+from lull._protocol.revision import REVISION_CHECK
 from lull._shipping.package_choice import compiled_uses, local_wheels
 from lull._shipping.site_index import SiteIndex
 from lull._transport.typed_json import load_typed
@@ -58,7 +58,7 @@ def _describe_platform(_: Send, folder: str, mirrors: bool) -> dict[str, Any]:
     for name, data in platform_files(mirrors).items():
         files[name] = os.path.join(folder, os.path.basename(name))
         pathlib.Path(files[name]).write_bytes(data)
-    return {"files": files, "code": f"\n{revision_check(PLATFORM_REVISION)}" if files else ""}
+    return {"files": files, "code": f"\n{REVISION_CHECK}" if files else ""}
 
 
 class _Outputs:
@@ -72,7 +72,7 @@ class _Outputs:
         files = self._outputs.shared_files()
         settings = pathlib.Path(folder, "workspace.json")
         settings.write_bytes(files[WORKSPACE_FILE])
-        return {"files": {**files, WORKSPACE_FILE: str(settings)}, "code": self._outputs.code}
+        return {"files": {**files, WORKSPACE_FILE: str(settings)}, "code": f"\n{REVISION_CHECK}"}
 
     def apply(self, _: Send, job: str, index: int, effects: Any) -> None:
         self._outputs.apply(job, index, split_effects({WITH_EFFECTS: (None, effects)})[1])

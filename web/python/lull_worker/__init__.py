@@ -182,7 +182,6 @@ def skip_items(flags: str) -> None:
 
 
 def track_uses(is_checked: bool) -> None:
-    """Older clients would refuse results that report them."""
     if _call_files is not None:
         _call_files.use_chain = UseChain(is_checked)
 

@@ -1,4 +1,4 @@
-"""Unpacks the Python clients of earlier releases from the git history."""
+"""Unpacks the Python clients of earlier releases, which write the `resume=` folders of tests."""
 
 import pathlib
 import subprocess
@@ -15,4 +15,12 @@ def client_of(release, folder):
         target.mkdir()
         archive = subprocess.check_output(["git", "archive", COMMITS[release], "lull"], cwd=TODAY)
         subprocess.run(["tar", "-xC", target], input=archive, check=True)
+        _pass_version_check(next(target.rglob("*gateway.py")))
     return target
+
+
+def _pass_version_check(module):
+    """Lets a past client use today's gateway, which would refuse it and lists no features."""
+    text = module.read_text().replace("*/*;q=0.5", "application/*;q=0.5")
+    has_feature = 'self._info.get(feature, feature != "pythonVersions")'
+    module.write_text(text.replace("self._info.get(feature)", has_feature))

@@ -7,15 +7,10 @@ import base64
 import io
 import json
 
+from lull._base.version import VERSION
 from lull._transport.typed_json import load_typed
 
-INFO = {
-    "site": "http://localhost",
-    "network": "digest",
-    "encodedValues": True,
-    **dict.fromkeys(("attachedResults", "attachedJobs", "attachedFiles", "attachedItems"), True),
-    **dict.fromkeys(("transientJobs", "releases", "handover", "itemPieces", "withdrawals"), True),
-}
+INFO = {"site": "http://localhost", "network": "digest", "version": VERSION}
 
 
 class StubGateway:

@@ -20,6 +20,8 @@ import dask.base
 import joblib
 import pytest
 
+from lull._base.version import VERSION
+
 SITE, OTHER, KEY = "https://lab.example", "https://public.example", "ab" * 32
 NETWORK = hashlib.sha256(f"gateway {KEY}".encode()).hexdigest()
 NODE_PROGRAMS = {name: shutil.which(name) for name in ("node", "npx")}
@@ -81,8 +83,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 @pytest.fixture
 def gateway(tmp_path):
     with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
-        server.info = {"site": SITE, "network": None, "encodedValues": True}
-        server.note_kinds = None
+        server.info = {"site": SITE, "network": None, "version": VERSION}
+        server.note_kinds = []
         server.jobs, server.notes, server.url = [], [], f"http://127.0.0.1:{server.server_port}"
         (tmp_path / "lull").mkdir()
         (tmp_path / "lull/gateway").write_text(f"LULL_GATEWAY={server.url}\n")
@@ -118,6 +120,18 @@ def test_sends_nothing_to_another_site_or_network(lull, gateway, monkeypatch, si
     with pytest.raises(lull.LullError, match="does not serve" if pinned else "Could not start"):
         lull.submit(abs, [1], shared={"secret": b"x"})
     assert len(gateway.jobs) == 1
+
+
+@pytest.mark.parametrize("info", [{}, {"version": "9.0.0 (protocol 99.9)"}])
+def test_sends_nothing_to_a_gateway_of_another_version(lull, gateway, monkeypatch, info):
+    gateway.info = {"site": SITE, "network": None, **info}
+    monkeypatch.setenv("LULL_GATEWAY", gateway.url)
+    with pytest.raises(lull.LullError) as raised:
+        lull.submit(abs, [1])
+    theirs = info.get("version", "0.6.0 or earlier")
+    assert f"is Lull {theirs}, but this client is Lull {VERSION}" in str(raised.value)
+    assert f'pip install --force-reinstall "lull[deno] @ {SITE}/lull-' in str(raised.value)
+    assert gateway.jobs == []
 
 
 def test_avoids_the_gateway_of_another_script(lull, gateway):
@@ -272,13 +286,10 @@ def test_results_of_a_job_that_ended_early_stay_beside_their_items(lull, gateway
     assert seen == [0]
 
 
-@pytest.mark.parametrize(
-    "note, kinds", [("Nobody else has it.", ["sole-copy"]), ("Only the gateway has this job", None)]
-)
-def test_tells_notes_apart_by_kind_or_else_by_their_words(lull, gateway, capsys, note, kinds):
-    gateway.notes, gateway.note_kinds = [note], kinds
+def test_tells_notes_apart_by_kind(lull, gateway, capsys):
+    gateway.notes, gateway.note_kinds = ["Nobody else has it."], ["sole-copy"]
     lull.submit(abs, [1])
-    assert f"lull: warning: {note}" in capsys.readouterr().err
+    assert "lull: warning: Nobody else has it." in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("stack, is_advised", [("", True), ("Traceback", False)])
@@ -291,7 +302,7 @@ def test_only_a_donors_timeout_gets_advice_on_limits(lull, gateway, stack, is_ad
 
 
 def test_shows_table_notes_and_the_output_of_items(lull, gateway, capsys):
-    gateway.notes = ["Row 9 was left out."]
+    gateway.notes, gateway.note_kinds = ["Row 9 was left out."], ["input"]
     logs = ["no \x1b[2Jfit", "no \x1b[2Jfit", *map(str, range(50))]
     gateway.readings = [[{"index": 0, "logs": logs}]]
     with pytest.warns(lull.LullWarning, match="Row 9 was left out"):

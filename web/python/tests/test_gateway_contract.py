@@ -5,7 +5,6 @@ import pathlib
 import random
 
 import pytest
-from stub_gateway import INFO
 
 import lull
 from lull._shipping.local_packages import _make_wheel
@@ -19,10 +18,8 @@ def gateway(request):
     return request.getfixturevalue(request.param)
 
 
-def test_the_client_takes_the_same_paths():
+def test_a_package_that_the_site_lacks_has_no_requirements():
     gateway = lull.current_gateway()
-    features = {name for name, value in gateway.request("GET", "/").items() if value is True}
-    assert features == {name for name, value in INFO.items() if value is True}
     assert gateway.request("GET", "/python-packages/absent/requirements") is None
 
 

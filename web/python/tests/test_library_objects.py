@@ -13,7 +13,6 @@ from sklearn import linear_model, multioutput, neighbors, svm
 
 import lull
 from lull._front_ends.local_fallback import _notify_once
-from lull._protocol.revision import revision_check
 from lull._shipping.narrowed_state import set_compiled_state
 from lull._shipping.pickler import JobPickler
 from lull._values.data_objects import _ESTIMATORS
@@ -84,11 +83,10 @@ def test_every_named_estimator_returns_and_works(scientific):
         np.testing.assert_allclose(use(model), use(fit(name)), atol=1e-3, err_msg=name)
 
 
-def test_a_job_requires_the_package_of_a_compiled_module_and_donors_that_narrow():
+def test_a_job_requires_the_package_of_a_compiled_module():
     job = JobPickler(())
     job.dump([linear_model.PoissonRegressor().fit(AT, [1, 2]), neighbors.BallTree(AT)])
     assert set(job.requirements.libraries) == {"numpy", "sklearn"}
-    assert revision_check(9) in job.requirements.declaration()
 
 
 def test_raw_memory_is_refused_with_its_class_and_the_remedy(network):

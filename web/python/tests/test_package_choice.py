@@ -14,7 +14,7 @@ from compare import assert_like_loop
 import lull
 from lull._shipping import local_packages, package_choice, site_index
 from lull._shipping.package_choice import local_wheels
-from lull._shipping.site_index import OpaqueSiteIndex, SiteIndex
+from lull._shipping.site_index import SiteIndex
 from lull._shipping.specifiers import satisfies
 
 
@@ -136,12 +136,6 @@ def test_a_slow_download_is_explained_and_a_stalled_one_changes_no_version(insta
 
     with pytest.raises(lull.LullError, match="could not download slow"):
         sent("slow", site_with(["slow 2"], ask=ask))
-
-
-def test_an_older_gateway_leaves_the_choice_to_the_site(install):
-    install("outer", {"outer.py": ""}, ["inner>=1"])
-    install("inner", {"inner.py": ""})
-    assert sent("outer", OpaqueSiteIndex("inner".__eq__)) == ["outer"]
 
 
 TRIED = "try:\n from .{} import f\nexcept ImportError:\n {}"

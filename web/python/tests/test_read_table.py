@@ -51,5 +51,5 @@ def test_a_large_table_is_refused_before_anything_starts(tmp_path):
 @pytest.mark.parametrize("command", [None, LullCommand(["node", "absent.mjs"])])
 def test_missing_software_is_named(table, monkeypatch, command):
     monkeypatch.setattr(tables, "find_command", lambda: command)
-    with pytest.raises(lull.LullError, match="table= needs a current version"):
+    with pytest.raises(lull.LullError, match="table= needs Lull's command line"):
         tables.read_table({"table": table})

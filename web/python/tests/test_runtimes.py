@@ -10,6 +10,7 @@ import sys
 import pytest
 
 import lull
+from lull._base.version import VERSION
 from lull._transport import command, runtimes
 
 MANIFEST = pathlib.Path(__file__).parents[3] / "package.json"
@@ -21,7 +22,7 @@ def add(tmp_path, monkeypatch):
 
     def add(path, version=""):
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / path).write_text(f"#!/bin/sh\necho {version}")
+        (tmp_path / path).write_text(f"#!/bin/sh\n[ -x \"$1\" ] && exec $1\necho '{version}'")
         (tmp_path / path).chmod(0o755)
         return str(tmp_path / path)
 
@@ -50,10 +51,12 @@ def test_each_better_choice_replaces_the_last(add, tmp_path):
     assert runtime_and_script() == ("env/node", "wheel/main.js")
     add("second/node", "v20.19.0")
     assert runtime_and_script() == ("second/node", "wheel/main.js")
-    script = add("node_modules/lull/web/terminal/lull.mjs")
+    script = add("node_modules/lull/web/terminal/lull.mjs", VERSION)
     assert runtime_and_script() == ("second/node", os.path.relpath(script))
     (tmp_path / "second/lull").symlink_to(script)
     assert runtime_and_script() == ("second/lull", "second/lull")
+    add("node_modules/lull/web/terminal/lull.mjs", "0.6.0")
+    assert runtime_and_script() == ("second/node", "wheel/main.js")
 
 
 def test_the_oldest_nodes_are_those_of_the_npm_package(add):

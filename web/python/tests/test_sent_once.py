@@ -10,7 +10,6 @@ from open_gateway import sent
 
 import lull
 from lull._jobs import job_code, open_job, pieces
-from lull._transport.gateway import Gateway
 
 DATA = random.Random(0).randbytes(100_000)
 
@@ -178,14 +177,11 @@ def test_a_library_setting_does_not_outlive_its_calls(open_gateway, script):
     assert with_joblib(other.limit, [()] * 2) == [default] * 2
 
 
-@pytest.mark.parametrize("reason", ["package", "size", "time limit", "old gateway"])
+@pytest.mark.parametrize("reason", ["package", "size", "time limit"])
 def test_some_functions_need_a_new_job(manual, script, monkeypatch, reason):
     main = script("import six\ndef as_bytes(text): return six.b(text)\ndef plain(x): return x")
     if reason == "size":
         monkeypatch.setattr(job_code, "_COPIED_BYTES_MAX", 100)
-    if reason == "old gateway":
-        has = Gateway.has
-        monkeypatch.setattr(Gateway, "has", lambda *it: it[1] != "itemPieces" and has(*it))
     pool = lull.Executor(limits={"itemMs": 5000} if reason == "time limit" else {})
     pool.submit(len, DATA)
     sent(manual, 1)

@@ -7,7 +7,6 @@ import pickle
 import random
 import subprocess
 import sys
-import warnings
 
 import generate
 import numpy as np
@@ -245,15 +244,12 @@ def test_an_attribute_dict_keeps_its_alias(network, pyodide):
     assert pyodide(show={"lull:python": Encoder({}).encode(Params({"a": 1}))}) == {"a": 1}
 
 
-def test_only_jobs_that_need_the_current_revision_fail_on_older_donors(network):
-    # Filters that raise, as this suite has them, need the current revision too.
-    warnings.resetwarnings()
-    lull.map(len, [{}])
-    assert "REVISION" not in network.jobs[0]["code"]
-    job = lull.submit(len, [Params({})])
-    spec = network.jobs[1]
-    spec["code"] = f"import lull_worker\ndel lull_worker.REVISION\n{spec['code']}"
-    with pytest.raises(lull.ItemError, match="too old for this job"):
+@pytest.mark.parametrize("function", [len, "run = len"])
+def test_a_job_fails_on_a_donor_with_an_older_worker(network, function):
+    job = lull.submit(function, [[]])
+    spec = network.jobs[0]
+    spec["code"] = f"import lull_worker\nlull_worker.REVISION = 12\n{spec['code']}"
+    with pytest.raises(lull.ItemError, match=r"needs revision \d+ .* this donor has 12. Upgrade"):
         job.results()
 
 

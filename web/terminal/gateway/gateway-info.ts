@@ -1,20 +1,10 @@
 // The facts that a client checks before it reuses a running gateway.
 import { createHash } from 'node:crypto';
 import type { NodeNet } from '../../client/node/connect.ts';
+import { version } from '../../client/node/version.ts';
 import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
 import type { GatewayCommand } from '../commands/gateway.ts';
 import { countOtherPeers } from '../output/job-status.ts';
-
-/** What older gateways lack, with its description. Each is `true` in the response to GET /. */
-export const features = {
-  attachedResults: 'Results can be read with `attached=on`.',
-  attachedJobs: 'Jobs can be submitted with `attached=on`.',
-  attachedFiles: 'Shared files can follow a job in its request.',
-  attachedItems: 'So can the bytes and files in its items.',
-  transientJobs: 'Jobs take the option `transient`.',
-  releases: 'Jobs can be acknowledged, released and deleted.',
-  handover: 'Before it exits, the gateway hands over what GET /sole-copies lists.',
-};
 
 export interface GatewayInfo {
   /** Identifies the private network without revealing its key; null for the public one. */
@@ -39,15 +29,11 @@ export const networkInfoOf = (net: NodeNet, about: GatewayInfo) => ({
   identity: net.self.identity,
   name: net.self.name,
   others: countOtherPeers(net),
-  encodedValues: net.encodedValues === true,
-  itemPieces: net.itemPieces === true,
-  withdrawals: net.withdrawals === true,
+  version,
   embedded: net.embedded,
-  ...Object.fromEntries(Object.keys(features).map((name) => [name, true])),
   ...about,
 });
 
-/** lull.py recognises it by its first words. */
 export const soleCopyNote = (kind: 'job' | 'file', { attached }: GatewayInfo): string =>
   `Only the gateway has this ${kind} so far. Until a donor or a store takes a copy, ${
     attached

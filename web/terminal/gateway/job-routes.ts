@@ -162,11 +162,10 @@ export const jobRoutes: readonly GatewayRoute[] = [
     responses: { ...json('Status'), ...results },
     async handle(exchange) {
       const { net, query } = exchange;
-      const encodedValues = net.encodedValues === true;
       const spec =
         exchange.type === jobWithFilesType
-          ? await parseJobWithFiles(await exchange.upload(), encodedValues)
-          : await parseJobRequest(exchange.body(), encodedValues);
+          ? await parseJobWithFiles(await exchange.upload())
+          : await parseJobRequest(exchange.body());
       const job = await submit(exchange, spec);
       if (job.notes.length > 0) exchange.header('Lull-Notes', asciiJson(job.notes));
       if ('form' in query || 'order' in query) return streamResults(job, exchange);
@@ -273,9 +272,7 @@ export const jobRoutes: readonly GatewayRoute[] = [
           : { json: await exchange.body().text(), attachments: undefined };
       const inputs = inputsOf(parseBody(body, attachments));
       const job = await exchange.job();
-      const isPython =
-        exchange.net.encodedValues === true &&
-        descriptorOf((await job.source()).runtime).values === 'python';
+      const isPython = descriptorOf((await job.source()).runtime).values === 'python';
       return job.append((isPython ? parsePythonItems(body, attachments) : undefined) ?? inputs);
     },
   },

@@ -17,12 +17,11 @@ import { parseJsonForPython } from '../../data/text/json/python-json.ts';
 import { hasTypeTags, parseTypedJson, type Attachments } from '../../data/text/json/typed-json.ts';
 
 /**
- * `encodedValues`: the site supports exact Python values. The SDK validates the options.
+ * The SDK validates the options.
  * @throws LullError 'bad-input' for a malformed body
  */
 export async function parseJobRequest(
   request: Response,
-  encodedValues = true,
   attachments?: Attachments,
 ): Promise<JobSpec> {
   const isForm = request.headers.get('content-type')?.startsWith('multipart/form-data') === true;
@@ -45,7 +44,7 @@ export async function parseJobRequest(
       typeof code === 'string' && extensions.length === 0 ? code.slice(0, jobNameCharsMax) : 'map',
     ...spec,
     inputs: inputsOf(inputs),
-    ...(values === 'python' && encodedValues && (await pythonValuesIn(body, attachments))),
+    ...(values === 'python' && (await pythonValuesIn(body, attachments))),
     ...(expiresAt !== undefined && {
       expiresAt: typeof expiresAt === 'string' ? new Date(expiresAt) : expiresAt,
     }),

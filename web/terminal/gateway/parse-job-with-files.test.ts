@@ -15,10 +15,7 @@ test('files of any size are read back from the spooled body', async ({ onTestFin
   const texts = { a: 'first', empty: '', large: ''.padEnd(2_500_000, 'abcdefg'), z: 'last' };
   const sizes = Object.entries(texts).map(([path, text]) => [path, text.length]);
   const body = bodyOf(sizes, Object.values(texts).join(''));
-  const spec = await parseJobWithFiles(
-    await files.spool(concatenatedSegments([body], 65_536)),
-    true,
-  );
+  const spec = await parseJobWithFiles(await files.spool(concatenatedSegments([body], 65_536)));
   expect(spec).toMatchObject({ code: 'x', inputs: { items: [1] } });
   for (const [path, text] of Object.entries(texts)) {
     let read = '';
@@ -41,7 +38,7 @@ function bodyWithAttachments(inputs: unknown[]): Blob {
 
 test('items refer to attached bytes and files by number', async () => {
   const body = bodyWithAttachments([{ $set: [{ $bytes: 1 }] }, { $file: 0, name: 'a.txt' }]);
-  const { inputs } = await parseJobWithFiles(body, true);
+  const { inputs } = await parseJobWithFiles(body);
   const [set, file] = (inputs as { items: [unknown, File] }).items;
   expect(set).toEqual(new Set([Uint8Array.of(66, 67)]));
   expect([file.name, await file.text()]).toEqual(['a.txt', 'file']);
@@ -53,5 +50,5 @@ test.each([
   [bodyOf([['a', 3]], 'ab'), 'shorter'],
   [bodyOf([['a', -1]], ''), 'invalid'],
 ])('a malformed body is refused (%#)', async (body, message) => {
-  await expect(parseJobWithFiles(body, true)).rejects.toThrow(message);
+  await expect(parseJobWithFiles(body)).rejects.toThrow(message);
 });

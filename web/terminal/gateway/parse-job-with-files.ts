@@ -34,9 +34,9 @@ interface BodyParts {
 }
 
 /** @throws LullError 'bad-input' for a malformed body */
-export async function parseJobWithFiles(body: Blob, encodedValues: boolean): Promise<JobSpec> {
+export async function parseJobWithFiles(body: Blob): Promise<JobSpec> {
   const { json, shared, attachments } = await splitBody(body);
-  return { ...(await parseJobRequest(new Response(json), encodedValues, attachments)), shared };
+  return { ...(await parseJobRequest(new Response(json), attachments)), shared };
 }
 
 /** @throws LullError 'bad-input' for a malformed body */

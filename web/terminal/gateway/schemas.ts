@@ -23,7 +23,7 @@ import type {
 } from '../../client/api/types.ts';
 import { tableOptionsEntries } from '../../data/text/table/options-schema.ts';
 import type { JobStatusReport } from '../output/job-status.ts';
-import { features, type networkInfoOf } from './gateway-info.ts';
+import type { networkInfoOf } from './gateway-info.ts';
 
 export interface Schema {
   readonly [keyword: string]: unknown;
@@ -264,10 +264,7 @@ const network: PropertiesOf<ReturnType<typeof networkInfoOf>> = {
       'SHA-256 of "gateway " and the key of its private network; null for the public one.',
   },
   attached: flag('The gateway exits with the program that started it.'),
-  encodedValues: flag('The site supports the form `encoded`.'),
-  withdrawals: flag('Items can be withdrawn.'),
-  itemPieces: flag("Python items may refer to other items' data, and bring code."),
-  ...Object.fromEntries(Object.entries(features).map(([name, about]) => [name, flag(about)])),
+  version: text('The release and protocol of Lull, which the Python client must share.'),
   site: text(),
   identity: id('The identity that submits jobs.'),
   name: text("The identity's two-word name."),

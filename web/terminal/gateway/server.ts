@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import express, { type Express, type Request, type Response } from 'express';
 import { Readable } from 'node:stream';
 import type { NodeNet } from '../../client/node/connect.ts';
+import { pipUpgradeCommand, version } from '../../client/node/version.ts';
 import { badInput, LullError } from '../../client/sdk/errors.ts';
 import { toTypedJson } from '../../data/text/json/typed-json.ts';
 import { InputFiles } from '../input/input-files.ts';
@@ -125,6 +126,7 @@ async function handleRequest(
   const disconnected = new AbortController();
   response.on('close', () => disconnected.abort());
   const net = await deps.net();
+  refuseUncheckedClient(request, net.site);
   const id = request.params['id'] ?? '';
   const type = request.headers['content-type'];
   const write: RequestContext['write'] = (as, text, status = 200) =>
@@ -161,6 +163,18 @@ async function handleRequest(
   } finally {
     await files.close();
   }
+}
+
+/**
+ * The Python client compares its version with the one in GET /. Up to 0.6.0 it did not, and sent
+ * these headers.
+ */
+function refuseUncheckedClient({ headers }: Request, site: string): void {
+  if (headers.accept === `${attachmentsType}, */*;q=0.5` && headers['user-agent'] === undefined)
+    throw new LullError(
+      'refused',
+      `The gateway is Lull ${version}, but this client is Lull 0.6.0 or earlier. Upgrade it:\n  ${pipUpgradeCommand(site)}`,
+    );
 }
 
 function checkedQuery(

@@ -155,7 +155,7 @@ class JobRunner {
 
   submit(command: SubmitCommand, submission: PreparedSubmission): Promise<number> {
     const { first, program, spec, python, resumeFolder } = submission;
-    const parse = jsonParserFor(program, this.net.encodedValues);
+    const parse = jsonParserFor(program);
     this.#source = submission.source;
     return this.#unlessInterrupted(async () => {
       const wheels = await localWheels(

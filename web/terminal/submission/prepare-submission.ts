@@ -133,9 +133,8 @@ async function specOf(
 
 export type JsonParser = (json: string) => unknown;
 
-/** `encodedValues`: the site supports exact Python values. */
-export const jsonParserFor = ({ runtime }: JobProgram, encodedValues = false): JsonParser =>
-  descriptorOf(runtime).values === 'python' && encodedValues ? parseJsonForPython : parseJson;
+export const jsonParserFor = ({ runtime }: JobProgram): JsonParser =>
+  descriptorOf(runtime).values === 'python' ? parseJsonForPython : parseJson;
 
 export function inputsOf(raw: RawInputs, parse: JsonParser): Inputs {
   if ('lines' in raw)

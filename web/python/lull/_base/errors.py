@@ -10,7 +10,6 @@ import warnings
 from collections.abc import Iterator
 from typing import Any
 
-from lull._base.message_codes import is_unsupported_result
 from lull._base.secrets import redact
 
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
@@ -65,7 +64,8 @@ def describe_failure(error: dict[str, Any]) -> str:
     # A TimeoutError that the code raises has a traceback.
     if name == "TimeoutError" and not error["stack"]:
         message += ' Allow more with limits={"itemMs": ...}.'
-    elif name == "ResultError" and is_unsupported_result(message):
+    # Stored failures have no code. A message that ends in parentheses suggests a remedy itself.
+    elif name == "ResultError" and " is a" in message and not message.endswith(")."):
         message += f" Return plain values or arrays instead. {UNPICKLE_REMEDY}"
     return f"{name}: {message}"
 

@@ -11,19 +11,12 @@ from lull._base.errors import LullError
 from lull._files.file_session import FileSession
 from lull._files.output_journal import OutputJournal
 from lull._protocol.effects import WORKSPACE_FILE, Effects
-from lull._protocol.revision import revision_check
 
 
 class JobOutputs:
     def __init__(self, session: FileSession) -> None:
         session.announce()
         self.session = session
-        has_other_names = session.workspace.layout.keys() & {"aliases", "ignores", "links"}
-        self.code = f"\n{revision_check(10 if has_other_names else 5)}"
-        """A version check to append to the job's code.
-
-        It raises on a donor whose Lull is too old to handle the job's `outputs=`.
-        """
         self._is_submitter = False
         self._written: set[int] = set()
         self._journal: OutputJournal | None = None

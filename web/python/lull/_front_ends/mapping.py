@@ -13,7 +13,7 @@ from lull._files.shared_files import files_by_name
 from lull._jobs.job import Job
 from lull._options.inputs import Inputs
 from lull._options.options import Options
-from lull._protocol.revision import worker_call
+from lull._protocol.revision import REVISION_CHECK, worker_call
 from lull._receiving.receiver import Receiver
 from lull._resume.map_identities import MapIdentities
 from lull._resume.saved_results import SavedResults
@@ -37,8 +37,10 @@ def submit_function(function: Any, inputs: Inputs, options: Options, is_detached
     )
     job = Job("", gateway, inputs.items, inputs.labelled, bundle, receiver)
     code = f"{bundle.code}\n{tail}" if (tail := session.result_code()) else bundle.code
+    # The user's own text must stay first, because of its line numbers and `__future__` imports.
+    code = f"{code}\n{REVISION_CHECK}" if isinstance(function, str) else REVISION_CHECK + code
     if job.outputs:
-        code, shared = code + job.outputs.code, job.outputs.shared_files()
+        shared = job.outputs.shared_files()
     else:
         shared = (
             session.files.workspace.files if options.resume else files_by_name(options.files.shared)
@@ -49,9 +51,6 @@ def submit_function(function: Any, inputs: Inputs, options: Options, is_detached
     spec["inputs"] = inputs.description or [{ENCODED_VALUE: item} for item in bundle.items]
     if options.args is not None:
         spec["args"] = {ENCODED_VALUE: bundle.args}
-    if not gateway.has("encodedValues"):
-        # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
-        spec["encodedResults"] = True
     with receiver.abandoning_on_error():
         if saved := receiver.saved:
             _resume(job, spec, saved, MapIdentities(session, saved, bundle, inputs))

@@ -41,7 +41,7 @@ class CallEncoder:
         if (start := setup.initializer) is not None and not callable(start):
             raise TypeError("initializer must be a callable")
         self.initializer = None if start is None else Invocation(start, tuple(setup.initargs), {})
-        self.options, self._session = options, Session(options, gateway := current_gateway())
+        self.options, self._session = options, Session(options, current_gateway())
         self.receiver = Receiver(self._session)
         self.seed = None if options.seed is None else Seed(options.seed)
 
@@ -51,7 +51,7 @@ class CallEncoder:
         # The key of a saved result covers the modules that only calls import.
         self.is_passive = options.is_local and not options.resume
         self._inheritance: Inheritance | None = None
-        self.splitter = ItemSplitter(lambda: options.is_local or gateway.has("itemPieces"))
+        self.splitter = ItemSplitter()
 
     def inherit(self) -> Inheritance | None:
         """Records the script's globals on first use, which must be when a standard pool would fork.

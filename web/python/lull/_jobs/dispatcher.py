@@ -84,8 +84,8 @@ class Dispatcher(CallEncoder):
         return DonorRequest(self, *inputs)
 
     def create_future(self, group: CallGroup) -> CallFuture:
-        if not self._gateway.has("encodedValues"):
-            raise LullError("The gateway or the site is too old for this. Update it.", "not-built")
+        # Without a gateway, the caller should get one error, and not one in each future.
+        self._gateway.connect()
         future = CallFuture(group, self._on_settled)
         future.add_done_callback(self._on_done)
         return future

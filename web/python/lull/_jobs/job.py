@@ -125,8 +125,7 @@ class Job:
         """Returns the job's items as they were when it was submitted."""
         if self._items is not None:
             return [self._item(index) for index in range(len(self._items))]
-        query = "?form=encoded" if self._gateway.has("encodedValues") else ""
-        items = [self._decoder.unwrap(line) for line in self._lines(f"inputs{query}")]
+        items = [self._decoder.unwrap(line) for line in self._lines("inputs?form=encoded")]
         if len(items) != self.status()["progress"]["items"]:
             raise LullError("The job's input could not be read completely.", "unreachable")
         return items
@@ -168,7 +167,7 @@ class Job:
 
     def delete(self) -> None:
         """Deletes the job and its results from the network, cancelling it if it is unfinished."""
-        self._gateway.manage_storage("DELETE", f"/jobs/{self.id}")
+        self._gateway.request("DELETE", f"/jobs/{self.id}")
         unwatch_copies(self.id)
 
     def wait_or_cancel(self, return_exceptions: bool, progress: bool) -> Results:
@@ -222,7 +221,7 @@ class Job:
         """Makes this job's web page link to the earlier job that `resume=` continues."""
         # No count of reused results is sent, because this job also contains the saved items.
         _, earlier = self._receiver.reused.take(self.id)
-        if earlier and self._gateway.has("withdrawals"):
+        if earlier:
             body = json.dumps({"ranges": [], "resumedFrom": earlier}).encode()
             with contextlib.suppress(LullError):
                 self._gateway.request("POST", f"/jobs/{self.id}/withdraw", body)
@@ -242,7 +241,7 @@ class Job:
     def _acknowledge(self) -> None:
         # If this fails, the job merely stays until it expires.
         with contextlib.suppress(LullError):
-            if self._is_submitter and self._gateway.has("releases") and not self._has_omissions:
+            if self._is_submitter and not self._has_omissions:
                 self._gateway.request("POST", f"/jobs/{self.id}/acknowledge")
 
     def _item(self, index: int) -> Any:

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 from lull._base.errors import LullError
 from lull._jobs.pieces import ItemPart, Piece
 from lull._protocol.increments import OWN_CODE, CodeLoadError, Increment
+from lull._protocol.revision import REVISION_CHECK
 from lull._shipping.bundle import PICKLE_FILE
 from lull._shipping.call_bundle import CallBundle, CodeSnapshot
 from lull._shipping.local_packages import local_version
@@ -72,7 +73,8 @@ def job_key(session: Session, prelude: str, code: BundleCode, owner: object) -> 
     This may download packages, so do not call it while holding a lock that calls need.
     """
     workspace = session.files.workspace
-    spec = session.spec(code.name, code.needs, prelude + code.text, workspace.files)
+    text = REVISION_CHECK + prelude + code.text
+    spec = session.spec(code.name, code.needs, text, workspace.files)
     # Enable checkpoints now, because a function that joins the job later cannot.
     if any(".checkpoint" in source for source in code.snapshot.sources):
         spec["checkpoints"] = True
@@ -135,7 +137,7 @@ class JobCode:
         # Results that donors must agree on cannot depend on what an interpreter has yet to load.
         is_unchecked = spec.get("redundancy", 1) == 1
         has_time = spec["limits"]["itemMs"] >= _CALL_MS_MIN
-        return is_unchecked and has_time and self._own.gateway.has("itemPieces")
+        return bool(is_unchecked and has_time)
 
     def _has_packages_for(self, key: JobKey) -> bool:
         wheels, own = key.spec.get("packages", {}), self._own

@@ -54,12 +54,9 @@ class OpenJob:
         self._carriers = Carriers()
         self._appends = self._size = 0
         items = self._encode(calls, [OWN_CODE])
-        spec = {**key.spec, "open": True, "inputs": items}
-        if key.gateway.has("transientJobs"):
-            spec["transient"] = True
+        spec = {**key.spec, "open": True, "transient": True, "inputs": items}
         # An attached job ends even if this process is killed.
-        path = "/jobs?attached=on" if key.gateway.has("attachedJobs") else "/jobs"
-        self.id = post_job(key.gateway, spec, path)
+        self.id = post_job(key.gateway, spec, "/jobs?attached=on")
         self.code = JobCode(key, self.id)
         self._closes_at = time.time() + _OPEN_SECONDS_MAX
         self._is_open, self._has_ended = True, False
@@ -144,7 +141,7 @@ class OpenJob:
     def report_reuse(self, reused: ReusedResults) -> None:
         count, earlier = reused.take(self.id)
         self._reused += count
-        if count and self._gateway.has("withdrawals"):
+        if count:
             link = {"resumedFrom": earlier} if earlier else {}
             # A failure is harmless, because only the job's web page needs the count.
             with contextlib.suppress(LullError):
@@ -202,8 +199,7 @@ class OpenJob:
         failure: BaseException = LullError("The job ended before the call finished.", "job-ended")
         delivering: list[JobCall] = []
         try:
-            query = "&attached=on" if self._gateway.has("attachedResults") else ""
-            path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
+            path = f"/jobs/{self.id}/results?form=encoded&order=completed&attached=on"
             for line in follow_results(self._gateway, path, self._is_pending, self._before_retry):
                 # The call may have been withdrawn a moment ago.
                 if call := self._pending.pop(line["index"], None):
@@ -266,7 +262,7 @@ class OpenJob:
         kept.update(self._undecided.copy().values(), self._withdrawn)
         gaps = [-1, *sorted(index for index in kept if index < size), size]
         ranges = [(gap + 1, end) for gap, end in zip(gaps, gaps[1:]) if gap + 1 < end]
-        if ranges != self._released and self._gateway.has("releases"):
+        if ranges != self._released:
             self._post("release", ranges)
             self._released = ranges
 

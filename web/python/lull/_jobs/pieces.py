@@ -11,7 +11,7 @@ import hashlib
 import threading
 import weakref
 from collections.abc import Iterable, Sequence
-from typing import Callable, Union
+from typing import Union
 
 from lull._jobs.boundaries import boundaries_in
 from lull._protocol.increments import context_header
@@ -64,8 +64,7 @@ class ItemSplitter:
     Equal pieces of waiting calls are the same object, so they take up memory only once.
     """
 
-    def __init__(self, has_pieces: Callable[[], bool]) -> None:
-        self._has_pieces = has_pieces
+    def __init__(self) -> None:
         self._pieces: weakref.WeakValueDictionary[bytes, Piece] = weakref.WeakValueDictionary()
 
     def split(self, call: bytes, changes: list[ItemPart], streams: bytes) -> SplitItem:
@@ -79,7 +78,7 @@ class ItemSplitter:
         return SplitItem(context, parts, weight)
 
     def cut(self, data: bytes, bytes_min: int = PIECE_BYTES_MIN) -> list[ItemPart]:
-        if len(data) < bytes_min or not self._has_pieces():
+        if len(data) < bytes_min:
             return [data]
         cuts = boundaries_in(data, PIECE_BYTES_MIN)
         parts: list[ItemPart] = []

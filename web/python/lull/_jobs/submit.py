@@ -6,9 +6,8 @@ import os
 import pathlib
 from typing import Any
 
-from lull._base.errors import LullError, notify, warn
+from lull._base.errors import notify, warn
 from lull._base.file import File
-from lull._base.message_codes import lacks_encoded_results
 from lull._files.shared_files import expand_folders, files_by_name
 from lull._progress.display import notes_of, show_expiry
 from lull._transport.gateway import Gateway
@@ -21,20 +20,9 @@ def post_job(
     # As text, a seed may have any size.
     if (seed := spec.pop("seed", None)) is not None:
         spec["seed"] = str(seed)
-    shared = {}
-    if spec.get("shared") and gateway.has("attachedFiles"):
-        shared, spec = expand_folders(files_by_name(spec["shared"])), {**spec, "shared": {}}
-    spec = with_uploads(gateway, spec, inline=gateway.has("releases"))
-    try:
-        status = post_fields(gateway, path, spec, shared)
-    except LullError as error:
-        if not lacks_encoded_results(str(error)):
-            raise
-        raise LullError(
-            "This lull.py is newer than the site, or than the site was when the gateway started. "
-            "Restart the gateway, or download lull.py from the site.",
-            "not-built",
-        ) from None
+    shared = expand_folders(files_by_name(spec.get("shared", {})))
+    spec = with_uploads(gateway, {**spec, "shared": {}}, inline=True)
+    status = post_fields(gateway, path, spec, shared)
     show_expiry(status)
     for note in notes_of(status, "input"):
         warn(note)

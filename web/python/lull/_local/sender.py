@@ -14,7 +14,7 @@ import threading
 import time
 from typing import Any, Callable
 
-from lull._base.errors import LullError, describe_failure, held_warnings, printable
+from lull._base.errors import describe_failure, held_warnings, printable
 from lull._jobs.call import CallFuture, CallGroup, CallThread, JobCall
 from lull._jobs.dispatcher import BATCH_BYTES_MAX
 from lull._jobs.job_code import BundleCode, job_key
@@ -139,8 +139,6 @@ class Sender:
         if is_first := not reporter.has_asked:
             reporter.reason, reporter.has_asked = "The site did not answer in time.", True
         session.gateway.connect_to_site()
-        if not session.gateway.has("withdrawals"):
-            raise LullError("The gateway or the site is too old for local=True. Update it.")
         session.check_trust()
         site = session.gateway.origin()
         reporter.say(f"asking the donors of {site} for help. They can read the code and its data.")

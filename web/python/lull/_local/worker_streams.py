@@ -32,7 +32,7 @@ from lull._protocol.call_context import (
 )
 from lull._protocol.default_states import DEFAULT_SOURCES, unpack_default_state
 from lull._protocol.effects import Effects
-from lull._protocol.revision import revision_check, worker_call
+from lull._protocol.revision import worker_call
 from lull._random.call_streams import REPLACEMENT_NOTICE, CallStreams, seed_from_key
 from lull._random.discovery import find_generators
 from lull._random.seed_watch import seed_watch
@@ -68,7 +68,7 @@ class StreamScope(NamedTuple):
 
 def donor_prelude(has_streams: bool, has_seed: bool) -> str:
     """Returns the lines of a job's code that make donors seed generators as local workers do."""
-    return revision_check(12) + worker_call("match_local_generators", has_streams, has_seed)
+    return worker_call("match_local_generators", has_streams, has_seed)
 
 
 class LocalStreams:

@@ -10,7 +10,6 @@ import time
 from typing import Any, Callable
 
 from lull._base.errors import LullError, notify, printable, warn
-from lull._base.message_codes import kind_of_note
 from lull._progress.bars import progress_bar
 from lull._protocol.notices import FILE_NOTICES, applies_here
 from lull._transport.gateway import Gateway
@@ -139,8 +138,7 @@ def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:
 
 
 def notes_of(status: Any, kind: str) -> list[str]:
-    notes = status.get("notes", ())
-    kinds = status.get("noteKinds") or [kind_of_note(note) for note in notes]
+    notes, kinds = status.get("notes", ()), status.get("noteKinds", ())
     return [note for note, its_kind in zip(notes, kinds) if its_kind == kind]
 
 

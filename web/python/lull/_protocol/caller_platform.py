@@ -13,7 +13,6 @@ PLATFORM_FILE = ".lull/platform.json"
 
 A job omits the file if the values are the defaults, which donors already have.
 """
-PLATFORM_REVISION = 9
 
 
 class CallerPlatform(NamedTuple):

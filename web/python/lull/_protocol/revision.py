@@ -1,16 +1,18 @@
-"""Lets a job require a minimum revision of `lull_worker`, which older donors may not have."""
+"""Lets a job require this client's revision of `lull_worker`, which older donors may not have."""
 
-REVISION = 12
+REVISION = 13
 """The revision of the protocol between the client and `lull_worker`.
 
-Increase it with each new loader method or value tag. Revision 1 did not define this constant.
+Increase it with each new loader method or value tag. Stored jobs call the methods of earlier
+revisions, so those must stay.
 """
 
-
-def revision_check(revision: int) -> str:
-    return f"""\
-if getattr(__import__("lull_worker"), "REVISION", 1) < {revision}:
-    raise RuntimeError("This donor's Lull is too old for this job. Update the site or reload it.")
+REVISION_CHECK = f"""\
+if (_revision := __import__("lull_worker").REVISION) < {REVISION}:
+    raise RuntimeError(
+        f"This job needs revision {REVISION} of Lull's worker, and this donor has {{_revision}}. "
+        "Upgrade the site, and reload the donor's page."
+    )
 """
 
 

@@ -64,9 +64,10 @@ class ItemStream:
             self.arrived[index] = outcome._replace(effects=NO_EFFECTS)
 
     def _streamed(self, job: str) -> Iterator[Outcome]:
-        query, last = "&acknowledge=off" if self._gateway.has("releases") else "", -1
-        for form in ("encoded", "typed") if self._gateway.has("encodedValues") else ("typed",):
-            outcomes = self._receive(job, f"form={form}{query}", lambda at: at > last)  # noqa: B023
+        last = -1
+        for form in ("encoded", "typed"):
+            query = f"form={form}&acknowledge=off"
+            outcomes = self._receive(job, query, lambda at: at > last)  # noqa: B023
             for outcome in outcomes:
                 if isinstance(error := outcome.error, ImportError) and form == "encoded":
                     warn(

@@ -13,7 +13,7 @@ from typing import Any, Callable, NamedTuple
 from lull._base.digests import digest_of, files_digest
 from lull._base.errors import LullError
 from lull._files.file_session import FileSession
-from lull._protocol.revision import revision_check
+from lull._protocol.caller_platform import PLATFORM_FILE
 from lull._protocol.warning_filters import export_filters
 from lull._shipping.analysis import imported_modules
 from lull._shipping.captures import SentVariables
@@ -48,6 +48,13 @@ class JobContents(NamedTuple):
     """Whether the job captures random generators. Donors derive each item's stream from them."""
 
 
+# Journals that `resume=` has already written have keys which include this text.
+_KEY_SALT = """\
+if getattr(__import__("lull_worker"), "REVISION", 1) < {}:
+    raise RuntimeError("This donor's Lull is too old for this job. Update the site or reload it.")
+"""
+
+
 class Bundle:
     """A function and its items, converted into the code, files and input that donors receive.
 
@@ -70,7 +77,6 @@ class Bundle:
         # A path that belongs to `shared=` or `outputs=` may have to be sent without its file.
         self.may_send_file = lambda path: not (files and files.covers(path))
         self.filters = export_filters()
-        self._revision_check = ""
         self._interpreter = interpreter_settings()
         self.job = job = JobPickler(wheels, is_stable, is_passive)
         self._library_settings = LibrarySettings(job)
@@ -110,9 +116,9 @@ class Bundle:
         job = self.job
         streams = job.output.getvalue(), "".join(ascii(text) for text in job.sources).encode()
         digests = [hashlib.sha256(stream).digest() for stream in streams]
-        return digest_of(
-            digest_of(*digests, job.requirements.declaration(), self._files_digest()), self.filters
-        )
+        salt = _KEY_SALT.format(9 if PLATFORM_FILE in job.requirements.files else 7)
+        declaration = job.requirements.declaration() + salt
+        return digest_of(digest_of(*digests, declaration, self._files_digest()), self.filters)
 
     def settings_digest(self) -> str:
         """Returns a hash of the job's settings, so that `resume=` notices when they change.
@@ -169,7 +175,6 @@ class Bundle:
     def _add_library_settings(self, job: JobPickler) -> None:
         if steps := self._library_settings.steps():
             job.dump(steps)
-            self._revision_check = revision_check(5)
 
     def _module(self, job: JobPickler, function: Any) -> str:
         """Returns the text of the module that donors run to load the job.
@@ -190,7 +195,7 @@ class Bundle:
             state += f", lines={job.first_lines}"
         sources = "".join(f'"""\n{_escaped(source)}\n""",\n' for source in job.sources)
         load = f'__import__("lull_worker").load([\n{sources}], {state})\n'
-        declaration = job.requirements.declaration() + self._revision_check
+        declaration = job.requirements.declaration()
         # Preloading libraries is unsafe if a module's text must run before any import, if a wheel
         # may replace one of the site's packages, or if imports could add to the script's warning
         # filters.
@@ -201,7 +206,7 @@ class Bundle:
         return "\n".join(part for part in (function, declaration, load if data else "") if part)
 
     def _filter_code(self) -> str:
-        code = f'{revision_check(5)}__import__("lull_worker").import_filters({self.filters!a})\n'
+        code = f'__import__("lull_worker").import_filters({self.filters!a})\n'
         return code if self.filters else ""
 
 

@@ -11,7 +11,7 @@ from typing import Any, Callable, NamedTuple
 
 from lull._base.errors import LullError
 from lull._base.function_names import function_name
-from lull._protocol.revision import revision_check, worker_call
+from lull._protocol.revision import worker_call
 from lull._shipping.bundle import Bundle, encode_input
 from lull._shipping.call_seeds import inherited_states
 from lull._shipping.captures import Capture, CapturedVariable, Change
@@ -241,7 +241,7 @@ class CallBundle(Bundle):
         """
         code = self._session.prelude(calls_max)
         if not self._session.options.has_streams:
-            code += revision_check(12) + worker_call("keep_generators", self._inherited_states)
+            code += worker_call("keep_generators", self._inherited_states)
         return code
 
     def update_code(self) -> None:

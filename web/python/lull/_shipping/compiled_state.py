@@ -16,7 +16,6 @@ from typing import Any
 
 from lull._base.modules import is_standard_module
 from lull._shipping.narrowed_state import kd_node_layout
-from lull._shipping.requirements import Requirements
 from lull._shipping.steps import Step
 from lull._values.registry import Reduced, UnsupportedValue, with_article
 from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
@@ -31,7 +30,7 @@ def import_name(module: str) -> str:
     return str(vars(sys.modules[module])["__spec__"].name) if _is_compiled(module) else module
 
 
-def reduce_compiled(value: Any, requirements: Requirements) -> tuple[Any, ...] | None:
+def reduce_compiled(value: Any) -> tuple[Any, ...] | None:
     """Returns a reduce tuple for a library object whose state may not load on a 32-bit donor.
 
     Returns None if the object needs no special handling.
@@ -40,7 +39,6 @@ def reduce_compiled(value: Any, requirements: Requirements) -> tuple[Any, ...] |
     if str(cls.__module__).startswith("pandas.") and "_cache" in getattr(value, "__dict__", ()):
         return _without_cache(value)
     if spline := _reduce_spline(value):
-        requirements.add_revision(9)
         return Step("value", *spline).then()
     owner = _compiled_base(cls)
     if owner is None or cls in copyreg.dispatch_table or "numpy" not in sys.modules:
@@ -50,7 +48,6 @@ def reduce_compiled(value: Any, requirements: Requirements) -> tuple[Any, ...] |
         return None
     create, arguments, state, elements, entries, setter = (*reduced, *[None] * 4)[:6]
     if owner.__name__ == "cKDTree" and (step := _kd_tree_step(value, state)):
-        requirements.add_revision(9)
         return create, arguments, step, elements, entries, operator.is_
     dtypes = [array.dtype for array in _arrays_in(state)]
     if any(dtype.str == "|S1" or (dtype.kind == "V" and not dtype.names) for dtype in dtypes):
@@ -60,7 +57,6 @@ def reduce_compiled(value: Any, requirements: Requirements) -> tuple[Any, ...] |
         )
     if setter is not None or not any(dtype.names or dtype.str == "<i8" for dtype in dtypes):
         return reduced
-    requirements.add_revision(9)
     return create, arguments, Step("compiled_state", value, state), elements, entries, operator.is_
 
 

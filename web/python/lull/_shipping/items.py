@@ -24,7 +24,7 @@ from lull._shipping.sorted_sets import SortedSets, sorted_elements
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._shipping.unsendable import placeholder_step
 from lull._values.encoder import Encoder, label_of, reduce_library_value
-from lull._values.instances import aliased_dict, class_kind, has_type
+from lull._values.instances import class_kind, has_type
 from lull._values.nans import is_nan, nan_key
 from lull._values.numpy_values import reduce_mapped_array
 from lull._values.registry import Reduced, UnsupportedValue, with_article
@@ -89,8 +89,6 @@ class ItemEncoder(Encoder):
         is_own = self.job.namespaces.is_own(cls.__module__)
         has_attributes = class_kind(cls) if is_own else class_kind(cls) == "namedtuple"
         if has_attributes and not self._customizes_pickling(cls):
-            if aliased_dict(value) is not None:
-                self.job.requirements.add_revision(2)
             return None
         # A bound method of the user's class captures its object, as a closure would.
         is_method = cls is types.MethodType and self.job.namespaces.is_own(value.__module__)
@@ -198,7 +196,6 @@ class _ItemPickler(pickle.Pickler):
             job.check_definition(value)
             return self._reduce(value, job.reduce_captured)
         except Exception as error:
-            job.requirements.add_revision(10)
             name = self._names.get(id(value), "A value")
             step = placeholder_step(name, value, error, job.is_passive)
             return job.substitutes.get(id(value), step).then()

@@ -198,10 +198,8 @@ def _known_settings(job: JobPickler, used: set[str]) -> Iterator[tuple[str, Step
         for name in sorted(set(csv.list_dialects()) - {"excel", "excel-tab", "unix"}):
             dialect = csv.get_dialect(name)
             options = {key: getattr(dialect, key) for key in dir(dialect) if key[0] != "_"}
-            job.requirements.add_revision(10)
             yield f"csv {name}", Step("csv_dialect", name, options)
     if "matplotlib" in used and (style := _plot_style()):
-        job.requirements.add_revision(6)
         yield "matplotlib", Step("plot_style", style)
 
 

@@ -209,7 +209,6 @@ class Namespaces:
             for problem, name in _process_state(value, usage):
                 message = f"{user} reads {problem}, which donors do not have. {_READ_OUTSIDE}"
                 if is_entry and name:
-                    self._requirements.add_revision(10)
                     steps.append(Step("withhold", name, message))
                 self.hazards.append(message)
         for text in usage.strings:

@@ -90,8 +90,6 @@ class JobPickler(pickle.Pickler):
         self.requirements = Requirements()
         self.is_stable, self._sets = is_stable, SortedSets()
         self.first_lines: list[int] = []
-        if is_stable:
-            self.requirements.add_revision(7)
         self.order = LoadOrder()
         self.namespaces = Namespaces(self.requirements, self.order, wheels, self._named)
         self.is_passive = self.namespaces.is_passive = is_passive
@@ -308,7 +306,7 @@ class JobPickler(pickle.Pickler):
         # sent without pandas.
         if not self.namespaces.is_own(module) and not isinstance(value, tuple):
             self._require(module, value)
-        return reduce_wrapper(value) or reduce_compiled(value, self.requirements) or NotImplemented
+        return reduce_wrapper(value) or reduce_compiled(value) or NotImplemented
 
     def reduce_singleton(self, value: Any) -> tuple[Any, ...] | None:
         """Reduces a library's global object to its name, or returns None for any other value.
@@ -528,7 +526,6 @@ class JobPickler(pickle.Pickler):
             steps += self._assign(member, member_attributes(member))
         steps += self._assign(cls, data)
         for step in registration_steps(cls):
-            self.requirements.add_revision(2)
             steps.append(self.order.defer(None, step))
         return steps
 
@@ -573,7 +570,6 @@ class JobPickler(pickle.Pickler):
         elif is_certain_to_be_used:
             # A placeholder would only postpone the failure.
             raise error
-        self.requirements.add_revision(10)
         self.substitutes[id(value)] = step
         return Step("second", imports, step, None)
 

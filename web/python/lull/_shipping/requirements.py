@@ -11,15 +11,12 @@ import zoneinfo
 
 from lull._base.errors import is_lull_module
 from lull._base.modules import SCRIPT_MODULES, is_installed, is_standard_module
-from lull._protocol.caller_platform import PLATFORM_REVISION, platform_files
-from lull._protocol.revision import revision_check
+from lull._protocol.caller_platform import platform_files
 from lull._shipping.local_packages import local_version
 from lull._values.numpy_values import has_builtin_equivalent
 from lull._values.registry import Reduced
 
 _OPTIONAL_TAGS = ("pandas.Timestamp", "pandas.Timedelta", "pandas.missing")
-_TAG_REVISIONS = {"file-path": 2, "utf-32": 2}
-_VIEW_REVISIONS = {"memmap": 6, "read-only": 6}
 
 
 class Requirements:
@@ -32,7 +29,6 @@ class Requirements:
         """The dotted names of the modules that every donor of the job is certain to import."""
         self.variables: set[str] = set()
         """The names of the environment variables that are set here and that the script mentions."""
-        self._revision = 1
         self._libraries: dict[str, bool] = {}
         self._comments: dict[str, str] = {}
         self._installed_locally: set[str] = set()
@@ -90,23 +86,11 @@ class Requirements:
     def is_withheld(self, name: str) -> bool:
         return name in self._withheld
 
-    def add_revision(self, revision: int) -> None:
-        """Records that the job needs at least this revision of the donors' `lull_worker` package.
-
-        Older donors thus refuse only the jobs that use newer features.
-        """
-        self._revision = max(self._revision, revision)
-
     def add_platform(self, mirrors: bool) -> None:
-        if files := platform_files(mirrors):
-            self.files.update(files)
-            self.add_revision(PLATFORM_REVISION)
+        self.files.update(platform_files(mirrors))
 
     def add_value(self, reduced: Reduced) -> None:
         tag = reduced[0]
-        self.add_revision(_TAG_REVISIONS.get(tag, 1))
-        if tag == "numpy.view":
-            self.add_revision(_VIEW_REVISIONS.get(reduced[2], 1))
         if tag == "zone":
             self.add_zone(reduced[1])
         elif tag.startswith(("numpy.", "pandas.")):
@@ -138,7 +122,7 @@ class Requirements:
             text += f"_variable_checksums = {checksums}\n"
         if time.timezone or time.daylight:
             text += "_has_time_zone = True\n"
-        return text + (revision_check(self._revision) if self._revision > 1 else "")
+        return text
 
     def _imports(self) -> str:
         """Returns the source of a function that imports the job's libraries, and is never called.

@@ -11,15 +11,13 @@ from lull._base.errors import LullError, warn
 from lull._files.file_session import FileSession
 from lull._files.shared_files import expand_folders, files_by_name
 from lull._options.options import Options
-from lull._protocol.revision import revision_check, worker_call
+from lull._protocol.revision import worker_call
 from lull._shipping.bundle import Bundle
 from lull._shipping.local_limits import LocalLimits
 from lull._shipping.package_choice import compiled_uses, is_unavailable, local_wheels
 from lull._shipping.requirements import without_libraries
-from lull._shipping.site_index import OpaqueSiteIndex, SiteIndex
+from lull._shipping.site_index import SiteIndex
 from lull._transport.gateway import Gateway
-
-PICKLING_CODE = f"{revision_check(5)}{worker_call('pickle_results')}"
 
 
 class JobNeeds(NamedTuple):
@@ -107,12 +105,9 @@ class Session:
         For example, `resume=` needs to know which random generators a call used. With
         `unpickle=True`, the code also tells donors to pickle their results.
         """
-        code, is_checked = (
-            PICKLING_CODE if self.trusts_donors else "",
-            self.options.files.is_checked,
-        )
+        code = worker_call("pickle_results") if self.trusts_donors else ""
+        is_checked = self.options.files.is_checked
         if self.options.resume:
-            code += revision_check(10)
             if self.files.workspace.outputs:
                 code += worker_call("track_uses", is_checked)
             # An import may draw random numbers, so donors whose results are compared would differ.
@@ -122,9 +117,8 @@ class Session:
 
     def prelude(self, calls_max: int | None = None) -> str:
         """Returns the source that sets up a donor for a pool's job, before the user's code."""
-        code = revision_check(10)
         # Donors who view the code should know that there may be more.
-        code += "# Items may bring further functions, which run in the same sandbox.\n"
+        code = "# Items may bring further functions, which run in the same sandbox.\n"
         code += worker_call("take_contexts") + self.result_code()
         if calls_max is not None:
             code += f"_calls_max = {calls_max:d}\n"
@@ -157,22 +151,7 @@ class Session:
 
 @functools.cache
 def _site_index_of(gateway: Gateway) -> SiteIndex:
-    try:
-        return SiteIndex(
-            gateway.request("GET", "/python-packages"),
-            lambda name: gateway.request("GET", f"/python-packages/{name}/requirements"),
-        )
-    except LullError as error:
-        if error.code != "not-found":
-            raise
-        return OpaqueSiteIndex(functools.partial(_site_has, gateway))
-
-
-def _site_has(gateway: Gateway, package: str) -> bool:
-    try:
-        return gateway.request("GET", f"/python-packages/{package}") is True
-    except LullError as error:
-        # An older gateway cannot tell. Its site will name what is missing.
-        if error.code != "not-found":
-            raise
-        return True
+    return SiteIndex(
+        gateway.request("GET", "/python-packages"),
+        lambda name: gateway.request("GET", f"/python-packages/{name}/requirements"),
+    )

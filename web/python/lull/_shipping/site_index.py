@@ -27,7 +27,6 @@ class SiteRelease(NamedTuple):
     """A Python package as the site offers it, with its version, modules and dependencies."""
 
     version: str
-    """The package's version, or "" if it is unknown."""
     is_compiled: bool
     modules: list[str]
     depends: list[str]
@@ -81,19 +80,6 @@ class SiteIndex:
         for name, found in list(self._requirements.items()):
             if found is None:
                 self._requirements.pop(name, None)
-
-
-class OpaqueSiteIndex(SiteIndex):
-    """A fallback index of the site's Python packages, for an older Lull that cannot list them.
-
-    It can only tell whether the site has a given package, and knows no versions or requirements.
-    """
-
-    def __init__(self, has: Callable[[str], bool]) -> None:
-        super().__init__([], lambda name: [] if has(name) else None)
-
-    def release(self, name: str) -> SiteRelease:
-        return SiteRelease("", True, [], [])
 
 
 @contextlib.contextmanager

@@ -1,4 +1,4 @@
-"""Finds the `lull` command: the npm package's, which can do more, or else this package's."""
+"""Finds the `lull` command, and checks that it has this client's version."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import sys
 from typing import NamedTuple, NoReturn
 
 from lull._base.errors import PACKAGE, LullError
+from lull._base.version import VERSION
 from lull._transport.programs import find_program, find_programs, path_folders
 from lull._transport.runtimes import find_deno, find_node, runtime_install_command
 
@@ -18,6 +19,7 @@ _NPM_SCRIPT = "web/terminal/lull.mjs"
 _THIS_FILE = pathlib.Path(__file__).absolute()
 # This script exists only in the wheel, and not in a clone of the repository.
 _WHEEL_SCRIPT = _THIS_FILE.parent.parent / "_command/terminal/main.js"
+_WHEEL_NAME = f"lull-{VERSION.split()[0]}-py3-none-any.whl"
 _LINUX_CERTIFICATE_FILES = (
     "/etc/ssl/certs/ca-certificates.crt",
     "/etc/pki/tls/certs/ca-bundle.crt",
@@ -35,29 +37,56 @@ class LullCommand(NamedTuple):
 def find_command() -> LullCommand | None:
     """Returns the command that starts Lull's command line, or None if there is none.
 
-    Raises if this package includes one, but there is neither Node nor Deno to run it.
+    The npm package's command can do more than the one in this package, so it is preferred unless
+    it has another version. Raises if there is neither Node nor Deno to run this package's.
     """
-    is_single_file = __name__ == PACKAGE
-    for installed in find_programs("lull", path_folders()):
-        # A wheel's `lull` would come back here, so a package accepts only npm's link or batch file.
-        if is_single_file or os.path.realpath(installed).lower().endswith((".mjs", ".cmd")):
-            return LullCommand([installed])
-    node = find_node()
-    # npx finds this script too, but takes longer to start than the gateway itself.
-    if node and (script := _npm_script()):
-        return LullCommand([node, str(script)])
-    if not is_single_file and _WHEEL_SCRIPT.is_file():
-        if runtime := [node] if node else find_deno():
-            return LullCommand([*runtime, str(_WHEEL_SCRIPT)])
-        raise LullError(
-            "Lull needs Deno, or Node 22.12 or later, and found neither. To install one, run:\n"
-            f"  {runtime_install_command()}",
-            "unreachable",
-        )
-    if npx := find_program("npx"):
+    installed = _installed_command()
+    if __name__ != PACKAGE and _WHEEL_SCRIPT.is_file():
+        return installed if installed and version_of(installed) == VERSION else _own_command()
+    if not installed and (npx := find_program("npx")):
         # npx must not look for this name in the registry.
         return LullCommand([npx, "--no", "--offline", "lull"], is_guess=True)
+    return installed
+
+
+def version_of(command: LullCommand) -> str:
+    """Returns the version of a command line, or "" if it does not start."""
+    # Without "--", npx would print its own version.
+    words = [*command.words, *["--"] * command.is_guess, "--version"]
+    ran = subprocess.run(words, input="", capture_output=True, text=True, env=command_environment())
+    return ran.stdout.strip() if ran.returncode == 0 else ""
+
+
+def check_version(subject: str, version: str, site: str = "https://lull.example") -> None:
+    """Raises unless `subject`, a gateway or a command line, has this client's version."""
+    if version != VERSION:
+        raise LullError(
+            f"{subject} is Lull {version}, but this client is Lull {VERSION}. Install your site's "
+            "version, which has both, and restart any running gateway:\n"
+            f'  pip install --force-reinstall "lull[deno] @ {site}/{_WHEEL_NAME}"',
+            "refused",
+        )
+
+
+def _installed_command() -> LullCommand | None:
+    for installed in find_programs("lull", path_folders()):
+        # A wheel's `lull` would come back here, so a package accepts only npm's link or batch file.
+        if __name__ == PACKAGE or os.path.realpath(installed).lower().endswith((".mjs", ".cmd")):
+            return LullCommand([installed])
+    # npx finds this script too, but takes longer to start than the gateway itself.
+    if (script := _npm_script()) and (node := find_node()):
+        return LullCommand([node, str(script)])
     return None
+
+
+def _own_command() -> LullCommand:
+    if runtime := [node] if (node := find_node()) else find_deno():
+        return LullCommand([*runtime, str(_WHEEL_SCRIPT)])
+    raise LullError(
+        "Lull needs Deno, or Node 22.12 or later, and found neither. To install one, run:\n"
+        f"  {runtime_install_command()}",
+        "unreachable",
+    )
 
 
 def command_environment() -> dict[str, str]:
@@ -89,7 +118,7 @@ def missing_command(site: str) -> str:
     """Returns advice on installing the command line. `site` is an origin, or a placeholder."""
     return (
         "this copy of Lull has no command line. Install the one from your site, which has it:\n"
-        f'  pip install "lull[deno] @ {site}/lull-0.6.0-py3-none-any.whl"\n'
+        f'  pip install "lull[deno] @ {site}/{_WHEEL_NAME}"\n'
         "If your site has another address or a self-signed certificate, follow its /examples page"
     )
 

@@ -22,14 +22,13 @@ from lull._base.errors import PACKAGE, LullError, notify
 from lull._base.interruptible import InterruptibleConnection
 from lull._base.secrets import Sensitive, load_secret, save_secret
 from lull._base.unknown_names import notice_near_misses
+from lull._transport.command import check_version
 from lull._transport.gateway_process import advertised_gateway, start_gateway
 from lull._transport.shared_site import find_shared_site
 
 _JSON = "application/json"
-# An older gateway ignores this Accept header, and sends bytes as base64.
-_ACCEPT = "application/vnd.lull.attachments, */*;q=0.5"
+_ACCEPT = "application/vnd.lull.attachments, application/*;q=0.5"
 _PROBE_TIMEOUT_SECONDS = 60
-_OLD_GATEWAY = "The gateway is too old for this. Update it."
 _EMBEDDED_NOTICE = "No site is named or running, so this machine computes alone."
 
 
@@ -59,17 +58,12 @@ class Gateway:
             return Gateway, (self._site if isinstance(self._site, DefaultSite) else site,)
         return Gateway, (site, self._network, self._saved_link or save_secret(self._site))
 
-    def has(self, feature: str) -> bool:
-        """Whether the gateway has a feature, which older gateways may lack.
-
-        The names of features are in web/terminal/gateway/gateway-info.ts.
-        """
-        self._connect()
-        return bool(self._info.get(feature))
-
     @property
     def is_connected(self) -> bool:
         return self._address is not None
+
+    def connect(self) -> None:
+        self._connect()
 
     def connect_to_site(self) -> None:
         """Connects to the site through a gateway process, which it starts only if the site is up.
@@ -93,18 +87,18 @@ class Gateway:
         self._connect()
         return str(self._info["site"])
 
-    def manage_storage(self, method: str, path: str) -> Any:
-        if not self.has("releases"):
-            raise LullError(_OLD_GATEWAY, "not-built")
-        return self.request(method, path)
+    def is_embedded(self) -> bool:
+        """Whether no site was named or running, so that the gateway computes on this machine."""
+        self._connect()
+        return bool(self._info.get("embedded"))
 
     def is_private(self) -> bool:
         """Whether all donors are either the user's own cores or invited to a private network."""
-        return self.has("embedded") or self.has("network")
+        return self.is_embedded() or bool(self._info.get("network"))
 
     def is_temporary(self) -> bool:
         """Whether the site, with all its jobs, ends with this process."""
-        return self.has("embedded") and self.has("attached")
+        return self.is_embedded() and bool(self._info.get("attached"))
 
     def request(
         self, method: str, path: str, body: bytes | Iterable[bytes] | None = None, type: str = _JSON
@@ -132,7 +126,7 @@ class Gateway:
     def uploads(self) -> list[str]:
         """Returns a description of each upload in progress, without connecting to a gateway first.
 
-        The list is empty if no gateway is connected, or if it is too old to report uploads.
+        The list is empty if no gateway is connected.
         """
         with contextlib.suppress(LullError):
             return [] if self._address is None else list(self.request("GET", "/uploads"))
@@ -140,13 +134,9 @@ class Gateway:
 
     def python_versions(self) -> list[str]:
         """Returns the versions of the site's Python and packages, cached from the first request."""
-        if not self.has("pythonVersions"):
-            try:
-                self._info["pythonVersions"] = self.request("GET", "/python-versions")
-            except LullError as error:
-                if error.code != "not-found":
-                    raise
-                raise LullError(_OLD_GATEWAY, "not-built") from None
+        self._connect()
+        if "pythonVersions" not in self._info:
+            self._info["pythonVersions"] = self.request("GET", "/python-versions")
         return list(self._info["pythonVersions"])
 
     def sole_copies(self) -> list[str]:
@@ -154,7 +144,7 @@ class Gateway:
 
         It never starts a gateway to find out.
         """
-        if self._address is None or not self._info.get("handover"):
+        if self._address is None:
             return []
         try:
             with _send(self._address, "GET", "/sole-copies", timeout=_PROBE_TIMEOUT_SECONDS) as got:
@@ -200,7 +190,7 @@ class Gateway:
         is_named = needs_site or not isinstance(self._site, DefaultSite)
         certificate = shared.certificate if shared and shared.link == self._link() else None
         address = start_gateway(self._link(), is_named, sys.modules[PACKAGE].local, certificate)
-        return address, {"network": self._network, **_probe(address)}
+        return address, _probe(address)
 
     def _link(self) -> str:
         """Returns the site's address, or the invite link if the network is private.
@@ -246,7 +236,7 @@ def _serves(info: dict[str, Any], site: str, network: str | None, exactly: bool)
     """Whether a running gateway, described by `info`, is connected to this site and network."""
     # Unless `exactly` is set, a site that was named without an invite link also matches a gateway
     # that the user started with one.
-    is_same_network = info.get("network", "unknown") == network or not (network or exactly)
+    is_same_network = info["network"] == network or not (network or exactly)
     return is_same_network and _origin(info["site"]) == _origin(site)
 
 
@@ -265,9 +255,11 @@ def _probe(address: str) -> dict[str, Any]:
     try:
         with _send(address, "GET", "/", timeout=_PROBE_TIMEOUT_SECONDS) as response:
             info: dict[str, Any] = json.loads(response.read())
-            return {**info, "site": info["site"]}
+        site = info["site"]
     except (OSError, http.client.HTTPException, ValueError, KeyError) as error:
         raise LullError(f"The gateway does not respond: {error}", "unreachable") from None
+    check_version("The gateway", info.get("version", "0.6.0 or earlier"), site)
+    return info
 
 
 def _connection_to(address: str, timeout: float | None) -> http.client.HTTPConnection:

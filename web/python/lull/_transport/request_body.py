@@ -19,7 +19,7 @@ _UPLOAD_CHUNK_BYTES = 2**20
 
 def post_fields(gateway: Gateway, path: str, fields: dict[str, Any], shared: dict[str, Any]) -> Any:
     attachments = Attachments()
-    job = dump_fields(fields, attachments if gateway.has("attachedItems") else None)
+    job = dump_fields(fields, attachments)
     if not (shared or attachments.bytes or attachments.files):
         return gateway.request("POST", path, job)
     return gateway.request("POST", path, job_with_files(job, shared, attachments), _JOB_WITH_FILES)
