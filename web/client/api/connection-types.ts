@@ -22,12 +22,10 @@ export interface ConnectOptions {
 export interface Net extends Lull, AutoClosing {
   /** The site's origin. */
   readonly site: string;
-  /** Whether jobs have `encodedResults`. Absent in older releases. */
-  readonly encodedValues?: boolean;
-  /** Whether Python items may share data and bring code. Absent in older releases. */
-  readonly itemPieces?: boolean;
-  /** Whether jobs have `withdraw`. Absent in older releases. */
-  readonly withdrawals?: boolean;
+  /** @deprecated These three are always true, since a site of another version is refused. */
+  readonly encodedValues?: true;
+  readonly itemPieces?: true;
+  readonly withdrawals?: true;
   /**
    * Whether the identity, and so its jobs, outlive this visit. False if the browser gives embedded
    * pages no persistent storage, as Safari does: save `exportIdentity()` then.

@@ -13,7 +13,6 @@ import { EmbedHost } from './host.ts';
 import type { Port } from '../sdk/remote/port-calls.ts';
 import { hostOf, lullOf } from '../sdk/testing/lull-of.ts';
 import { analyzeFunctions } from '../sdk/functions/analyze-functions.ts';
-import { StateMirror } from './state-mirror.ts';
 
 /** Two ends of a port that delivers cloned messages in order. */
 function ports(): { page: Port; host: Port; messages: { t: string }[] } {
@@ -79,28 +78,6 @@ async function served(
   await group.clock.finish(connection.up);
   return { group, embedded, lull, net: connection.net, page, host, messages, givers };
 }
-
-it("derives the activity of an older site's job from its message", () => {
-  const { page, host } = ports();
-  const { net, up } = createPortConnection(page, 'https://lull.example', { onEnd() {}, runReduce });
-  closing.push(() => net.close());
-  const reasons = ['The results are waiting for their audit, which…', 'Waits for more input.'];
-  const jobs = reasons.map((reason, at) => ({ key: null, id: `${at}`, state: 'running', reason }));
-  host.postMessage({ t: 'up', kept: true, state: { jobs, ids: ['0', '1'] } });
-  return expect(up.then(() => net.jobs())).resolves.toMatchObject([
-    { activity: { kind: 'waiting', cause: 'audit' }, notes: [] },
-    { activity: { kind: 'unknown', message: reasons[1] }, notes: [] },
-  ]);
-});
-
-it("says that an older site cannot take a job's results as input", async () => {
-  const { page, host } = ports();
-  const { net } = createPortConnection(page, 'https://lull.example', { onEnd() {}, runReduce });
-  closing.push(() => net.close());
-  host.postMessage({ t: 'up', kept: true, methods: ['start', 'find'], state: {} });
-  const job = net.map('export default (n) => n', { results: 'a'.repeat(64) });
-  await expect(job.ready).rejects.toMatchObject({ code: 'not-built' });
-});
 
 describe('an embedding page', () => {
   it('acknowledges what it has read even if it closes at once, but not what was prefetched', async () => {
@@ -169,11 +146,6 @@ describe('an embedding page', () => {
     expect(JSON.stringify(messages)).not.toContain(earlier);
     const ids = [earlier, ...later].toReversed();
     expect(net.jobs().map(({ id }) => id)).toEqual(ids);
-
-    const forOlderPage = new StateMirror(lull);
-    const jobs = lull.jobs().map((job) => ({ job, key: null, isListed: true }));
-    expect(forOlderPage.changes(jobs.toReversed())?.ids).toEqual(ids);
-    expect(forOlderPage.changes([{ ...jobs[0]!, isListed: false }])?.ids).toEqual(ids.slice(1));
   });
 
   it('no longer lists a job that it has deleted', async () => {
@@ -207,15 +179,14 @@ describe('an embedding page', () => {
     );
   });
 
-  it.each([true, false])('makes calls transient if the site can: %s', async (can) => {
-    const { group, embedded, net, host } = await served('embed transient', 1);
-    if (!can) host.postMessage({ t: 'up', kept: true, state: {} });
+  it('makes calls transient', async () => {
+    const { group, embedded, net } = await served('embed transient', 1);
     const double = net.wrap((n: number) => 2 * n, {
       expiresAt: new Date(group.clock.wall() + 3_600_000),
     });
     expect(await group.clock.finish(double(0))).toBe(0);
     const reply = await embedded.kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
-    expect(unwrap(reply).body.jobs[0]!.manifest.transient ?? false).toBe(can);
+    expect(unwrap(reply).body.jobs[0]!.manifest.transient).toBe(true);
   });
 
   it('runs a map, follows it, and reads results in order, as completed and one by one', async () => {

@@ -10,13 +10,7 @@ import type { App, AppSource, HostOptions } from '../api/app-types.ts';
 import { statementsTrackerKey } from '../../kernel/protocol/contracts/usage.ts';
 import { wakeTabs } from '../sdk/host/waking-bus.ts';
 import { LullError } from '../sdk/errors.ts';
-import {
-  netMethods,
-  portFeatures,
-  type StateUpdate,
-  type ToPage,
-  type WireFault,
-} from '../sdk/remote/port-protocol.ts';
+import { type StateUpdate, type ToPage, type WireFault } from '../sdk/remote/port-protocol.ts';
 import type { Semaphore } from '../../kernel/runtime/semaphore.ts';
 import { callSemaphore } from '../sdk/lib/call-semaphore.ts';
 import type { Inputs, Job, JobSpec, ObjectRef, PutOptions } from '../api/types.ts';
@@ -79,7 +73,6 @@ const costly = new Set<string>([
   'services',
 ]);
 const appHandlesMax = 256;
-const methods = [...Object.keys(jobMethods), ...netMethods, ...portFeatures];
 
 type Call = Extract<EmbedFrame, { t: 'call' }>;
 
@@ -183,7 +176,7 @@ export class EmbedHost {
         this.#changed();
       }),
     ];
-    this.#send({ t: 'up', kept: this.options.kept, methods, state: this.#takeChanges() ?? {} });
+    this.#send({ t: 'up', kept: this.options.kept, state: this.#takeChanges() ?? {} });
   }
 
   #onMessage(data: unknown): void {
@@ -213,8 +206,6 @@ export class EmbedHost {
       case 'watch':
         // Watching an unknown job fails silently.
         return this.#reportingFaults(null, () => this.#watch(frame.job, frame.on));
-      case 'omit-ids':
-        return void (this.#mirror.sendsIds = false);
       case 'reply':
         return this.#services.settle(frame.id, frame.reply);
       case 'ping':

@@ -51,7 +51,6 @@ const frameSchema = v.variant('t', [
   }),
   v.strictObject({ t: v.literal('shut'), id }),
   v.strictObject({ t: v.literal('watch'), job: jobKey, on: v.boolean() }),
-  v.strictObject({ t: v.literal('omit-ids') }),
   v.strictObject({
     t: v.literal('reply'),
     id,

@@ -18,11 +18,8 @@ export const toSentJob = ({ job, ...rest }: MirroredJob): SentJob => ({
 });
 
 export class StateMirror {
-  /** Older pages need the whole list whenever it changes. */
-  sendsIds = true;
   readonly #sentJobs = new WeakMap<Job, string>();
   readonly #sentParts = new Map<string, string>();
-  readonly #listed = new Set<Job>();
   #apps: readonly AppInfo[] = [];
   #appsChanged = false;
 
@@ -53,24 +50,15 @@ export class StateMirror {
       if (!remember(this.#sentJobs, job, sent)) return [];
       return isFirst ? { ...sent, args: job.args } : sent;
     });
-    const ids = this.sendsIds ? this.#changedIds(touched) : undefined;
     const state: StateUpdate = {
       ...Object.fromEntries(
         Object.entries(parts).filter(([name, part]) => remember(this.#sentParts, name, part)),
       ),
       ...(jobs.length > 0 && { jobs }),
-      ...(ids && { ids }),
       ...(this.#appsChanged && { apps: this.#apps }),
     };
     this.#appsChanged = false;
     return Object.keys(state).length === 0 ? undefined : state;
-  }
-
-  #changedIds(touched: readonly MirroredJob[]): string[] | undefined {
-    const moved = touched.filter(({ job, isListed }) => isListed !== this.#listed.has(job));
-    if (moved.length === 0) return undefined;
-    for (const { job, isListed } of moved) this.#listed[isListed ? 'add' : 'delete'](job);
-    return [...this.#listed].toSorted((a, b) => b.createdAt - a.createdAt).map(({ id }) => id);
   }
 }
 

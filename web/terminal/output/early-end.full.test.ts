@@ -14,7 +14,6 @@ import { downloadResults } from '../../dashboard/job/results/download-results.ts
 import { envelope } from '../../kernel/lib/encoding/soap.ts';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import type { NodeNet } from '../../client/node/connect.ts';
-import { withoutGaps } from '../../client/sdk/remote/legacy-terminal.ts';
 import { lullOf } from '../../client/sdk/testing/lull-of.ts';
 import type { Job } from '../../client/api/types.ts';
 import { parseArguments } from '../parse-arguments.ts';
@@ -264,8 +263,4 @@ async function expectReportedAsIncomplete(job: Job, finished: readonly number[])
     /no fit|cancelled|processor time/,
   );
   expect(folded).toEqual(local.slice(0, folded.length));
-  const byPosition = (await Readable.from(withoutGaps(job)).toArray()) as { value?: unknown }[];
-  expect(
-    itemsIn('json', byPosition.map(({ value }) => JSON.stringify(value ?? null)).join('\n')),
-  ).toEqual(finished);
 }

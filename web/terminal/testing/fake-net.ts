@@ -70,7 +70,6 @@ export function fakeNet(
     site: 'http://localhost:8787',
     self: { identity: jobId, name: 'calm-otter' },
     embedded: false,
-    encodedValues: true,
     closed: new Promise(() => undefined),
     map: (code: string, inputs: JobSpec['inputs'], options: object) =>
       submit({ ...options, code, inputs }),

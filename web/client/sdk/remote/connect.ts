@@ -84,7 +84,7 @@ async function connectLocally(lull: Lull): Promise<Net> {
       ),
     close: () => undefined,
     [asyncDispose]: () => Promise.resolve(),
-  };
+  } as const;
   return Object.assign(Object.create(lull) as Lull, more);
 }
 
@@ -110,8 +110,10 @@ function openFrame(
     const isFromFrame = source !== null && source === frame.contentWindow && origin === site;
     if (hasAnswered || !isFromFrame || data?.lull !== 'up') return;
     hasAnswered = true;
-    const mismatch = `${site} runs a different version of Lull: import ${site}/sdk.js.`;
-    if (data.version !== portVersion) return connection.end(new LullError('unreachable', mismatch));
+    if (data.version !== portVersion) {
+      const mismatch = `${site} has version ${data.version} of Lull's SDK protocol, but this copy of sdk.js has version ${portVersion}. Import ${site}/sdk.js, or copy it again.`;
+      return connection.end(new LullError('unreachable', mismatch));
+    }
     const message: WindowMessage = { lull: 'open', version: portVersion, identity, network };
     frame.contentWindow?.postMessage(message, site, [port2]);
   };

@@ -11,14 +11,12 @@ import {
   resultsPerPullMax,
   type JobKey,
   type NetMethod,
-  type portFeatures,
   type ResultOrder,
   type StateUpdate,
   type ToHost,
   type ToPage,
 } from './port-protocol.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
-import { laterMethods } from './older-sites.ts';
 import type { UserRequest } from '../../../kernel/protocol/contracts/kernel.ts';
 import type { HandlerReply } from '../services/service-backend.ts';
 
@@ -70,7 +68,6 @@ export class PortCalls {
   readonly #calls = callSemaphore(concurrentCallsMax);
   readonly #streams = callSemaphore(concurrentStreamsMax);
   #next = 1;
-  #methods: readonly string[] | undefined;
   #endError: LullError | undefined;
   #pinged = 0;
   #ponged = 0;
@@ -86,11 +83,6 @@ export class PortCalls {
     port.start();
   }
 
-  /** An installed package may be newer than the site. */
-  supports(method: JobMethod | NetMethod | (typeof portFeatures)[number]): boolean {
-    return this.#methods?.includes(method) ?? !laterMethods.includes(method);
-  }
-
   /**
    * @throws LullError: the host's fault; 'unreachable' if the host is gone; 'bad-input' if an
    * argument cannot be cloned
@@ -102,11 +94,6 @@ export class PortCalls {
   ): Promise<unknown> {
     const { job = null, signal } = options;
     throwIfAborted(signal);
-    if (!this.supports(method))
-      throw new LullError(
-        'not-built',
-        `The site runs an older version of Lull, which has no ${method}().`,
-      );
     if (this.#closing !== undefined) throw this.#closing.error;
     if (options.lingers) this.#lingering++;
     const release = await this.#calls.acquire();
@@ -205,8 +192,6 @@ export class PortCalls {
         if (this.#endError !== undefined) return undefined;
         // Until now, the timeout of connect() applied.
         this.#ping ??= setInterval(() => this.#checkAlive(), pingEveryMs);
-        this.#methods = message.methods;
-        if (this.supports('omit-ids')) this.port.postMessage({ t: 'omit-ids' } satisfies ToHost);
         this.listener.state(message.state);
         return this.listener.up(message.kept);
       case 'refused':

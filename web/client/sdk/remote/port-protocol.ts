@@ -17,7 +17,8 @@ import type { GroupInfo, Lull, Metrics, PeerInfo, JobSnapshot, Result } from '..
 import type { UserRequest } from '../../../kernel/protocol/contracts/kernel.ts';
 import type { HandlerReply } from '../services/service-backend.ts';
 
-export const portVersion = 1;
+/** Rises with every change to these messages or to the methods that they call. */
+export const portVersion = 2;
 
 /** Limits on concurrent calls and result streams. Further ones queue in the page. */
 export const concurrentCallsMax = 256;
@@ -78,15 +79,6 @@ export const netMethods = [
   'removeService',
 ] as const;
 export type NetMethod = (typeof netMethods)[number];
-/** A frame lists these among its methods. */
-export const portFeatures = [
-  'analyze-modules',
-  'encoded-completed',
-  'transient',
-  'omit-ids',
-  'item-pieces',
-  'results-input',
-] as const;
 
 /** The last two are those of `Job.encodedResults`. */
 export type ResultOrder = 'input' | 'completed' | 'encoded' | 'encoded-completed';
@@ -110,8 +102,6 @@ export type ToHost =
   | { readonly t: 'shut'; readonly id: number }
   /** The job has subscribers, so the host should also report how many of its items are running. */
   | { readonly t: 'watch'; readonly job: JobKey; readonly on: boolean }
-  /** The page follows `SentJob.isListed`, and needs no `StateUpdate.ids`. */
-  | { readonly t: 'omit-ids' }
   | { readonly t: 'reply'; readonly id: number; readonly reply: HandlerReply }
   | { readonly t: 'ping'; readonly n: number };
 
@@ -123,8 +113,8 @@ export interface WireFault {
 export interface SentJob extends JobSnapshot {
   /** The number of a job that this connection started. */
   readonly key: number | null;
-  /** Whether `jobs()` has it. Older frames send only `StateUpdate.ids`. */
-  readonly isListed?: boolean;
+  /** Whether `jobs()` has it. */
+  readonly isListed: boolean;
   /** Only in the first snapshot of a job. */
   readonly args?: unknown;
 }
@@ -137,21 +127,11 @@ export interface StateUpdate {
   readonly metrics?: Metrics;
   readonly apps?: readonly AppInfo[];
   readonly jobs?: readonly SentJob[];
-  /** The ids of all listed jobs, the newest first. */
-  readonly ids?: readonly string[];
 }
 
 export type ToPage =
-  /**
-   * `kept`: the identity outlives this visit. `methods`: those that the frame supports; older
-   * frames omit it.
-   */
-  | {
-      readonly t: 'up';
-      readonly kept: boolean;
-      readonly state: StateUpdate;
-      readonly methods?: readonly string[];
-    }
+  /** `kept`: the identity outlives this visit. */
+  | { readonly t: 'up'; readonly kept: boolean; readonly state: StateUpdate }
   | { readonly t: 'refused'; readonly fault: WireFault }
   | { readonly t: 'answer'; readonly id: number; readonly value: unknown }
   | { readonly t: 'fault'; readonly id: number; readonly fault: WireFault }

@@ -69,8 +69,7 @@ export function remoteApps(
       },
       app,
       apps: alive,
-      findApps: async () =>
-        calls.supports('findApps') ? (calls.call('findApps', []) as Promise<AppInfo[]>) : alive(),
+      findApps: async () => calls.call('findApps', []) as Promise<AppInfo[]>,
       onApps(listener) {
         listener(alive());
         listeners.add(listener);

@@ -20,7 +20,6 @@ import type {
 } from '../../api/types.ts';
 import type { JobKey, SentJob, ResultOrder, SentList } from './port-protocol.ts';
 import { callListener, Listeners } from '../lib/listeners.ts';
-import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
 import type { Notifier } from '../lib/notifier.ts';
 import { snapshot as snapshotOf } from '../lib/snapshot.ts';
@@ -63,8 +62,7 @@ export interface RemoteJobHost {
 const freeingMethods = new Set<JobMethod>(['acknowledge', 'release', 'close']);
 
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these members
-export interface RemoteJob
-  extends JobSnapshot, Omit<JobMethods, 'append' | 'acknowledge' | 'cancel' | 'release'> {}
+export interface RemoteJob extends JobSnapshot, Omit<JobMethods, 'append' | 'cancel'> {}
 
 export class RemoteJob extends JobResults implements Job {
   static {
@@ -92,8 +90,6 @@ export class RemoteJob extends JobResults implements Job {
 
   #snapshot: SentJob;
   readonly args: unknown;
-  /** Whether results in input order leave Python values encoded by default. */
-  isEncoded = false;
   /** Whether the program has ever waited for the job's results or its end. */
   wasAwaited = false;
   wasRead = false;
@@ -180,14 +176,8 @@ export class RemoteJob extends JobResults implements Job {
   read({ order, encoded }: StreamOptions): AsyncGenerator<Result, void> {
     this.wasAwaited = this.wasRead = true;
     this.#reportWait();
-    if (encoded) {
-      // An older site has only input order.
-      const asCompleted = order === 'completed' && this.host.calls.supports('encoded-completed');
-      return this.#results(asCompleted ? 'encoded-completed' : 'encoded');
-    }
-    if (order === 'completed') return this.#results(order);
-    const results = this.#results(this.isEncoded ? 'encoded' : 'input');
-    return isLegacyTerminal() ? withoutGaps(results) : results;
+    if (order === 'completed') return this.#results(encoded ? 'encoded-completed' : 'completed');
+    return this.#results(encoded ? 'encoded' : 'input');
   }
 
   async *#results(order: ResultOrder): AsyncGenerator<Result, void> {
@@ -203,16 +193,6 @@ export class RemoteJob extends JobResults implements Job {
 
   async cancel(): Promise<void> {
     if (!(this.submission && (await this.abortSubmission()))) await this.#call('cancel');
-  }
-
-  /** An older site keeps everything, and an older command line reads ahead of its output. */
-  async acknowledge(): Promise<void> {
-    if (this.host.calls.supports('acknowledge') && !isLegacyTerminal())
-      await this.#call('acknowledge');
-  }
-
-  async release(ranges: Parameters<Job['release']>[0]): Promise<void> {
-    if (this.host.calls.supports('release')) await this.#call('release', snapshotOf(ranges));
   }
 
   /** The step runs on the caller's side, because the site's frame runs nothing. */

@@ -15,7 +15,6 @@ import { callSemaphore } from '../lib/call-semaphore.ts';
 import { unsendableItem } from '../inputs/unsendable-item.ts';
 import type { Inputs, Job, JobSpec, Lull } from '../../api/types.ts';
 import { wrap } from '../submit/wrap.ts';
-import { legacyOptions } from './legacy-terminal.ts';
 import type { Net } from '../../api/connection-types.ts';
 import { PortCalls, type Port } from './port-calls.ts';
 import { valuesPerMessageMax, type SentJob, type StateUpdate } from './port-protocol.ts';
@@ -30,7 +29,6 @@ import type { IdentityId } from '../../../kernel/lib/ids.ts';
 import { isResultsInput, type ResultsInput } from '../../api/data.ts';
 import { waitForEarlierJob, type Waiter } from '../inputs/earlier-job.ts';
 import { listOf } from '../inputs/input-forms.ts';
-import { withLaterFields } from './older-sites.ts';
 import { SoleCopies } from './sole-copies.ts';
 import { jobLifeMsDefault } from '../../../kernel/limits.ts';
 import { createServices } from '../services/services-api.ts';
@@ -74,7 +72,7 @@ export interface ConnectionHooks {
 export function createPortConnection(port: Port, site: string, hooks: ConnectionHooks): Connection {
   const byKey = new Map<number, RemoteJob>();
   const byId = new Map<string, RemoteJob>();
-  let ids = new Set<string>();
+  const ids = new Set<string>();
   const listed = () => [...ids].flatMap((id): Job | [] => byId.get(id) ?? []);
   /** The latest value of each field. */
   let mirror: StateUpdate = {};
@@ -103,10 +101,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
 
   const soleCopies = new SoleCopies(calls);
   const preflight = new Preflight(
-    async (request) =>
-      calls.supports(request.isWholeModule ? 'analyze-modules' : 'analyze')
-        ? (calls.call('analyze', [request]) as Promise<Analysis>)
-        : undefined,
+    async (request) => calls.call('analyze', [request]) as Promise<Analysis | undefined>,
     hooks.outerNamesOf,
     hooks.onNotice,
     hooks.bundler,
@@ -116,16 +111,14 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   function take(state: StateUpdate): void {
     mirror = { ...mirror, ...state };
     for (const snapshot of state.jobs ?? []) jobOf(snapshot);
-    if (state.ids !== undefined) ids = new Set(state.ids);
     if (state.apps !== undefined) takeApps(state.apps);
   }
 
-  function jobOf(sent: SentJob): RemoteJob {
-    const snapshot = withLaterFields(sent);
+  function jobOf(snapshot: SentJob): RemoteJob {
     const existing =
       (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
-    if (snapshot.isListed === true) ids.add(snapshot.id);
-    if (snapshot.isListed === false) ids.delete(snapshot.id);
+    if (snapshot.isListed) ids.add(snapshot.id);
+    else ids.delete(snapshot.id);
     existing?.update(snapshot);
     const job = existing ?? new RemoteJob(host, snapshot);
     if (snapshot.activity.kind === 'removed') forget(job);
@@ -152,11 +145,6 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
 
   /** The frame would wait too, but the call would hold a slot that the earlier job may need. */
   async function waitForResults(inputs: ResultsInput, waiter: Waiter): Promise<void> {
-    if (!calls.supports('results-input'))
-      throw new LullError(
-        'not-built',
-        "The site runs an older version of Lull, which cannot take a job's results as input. Pass the job's values instead.",
-      );
     await waitForEarlierJob(inputs, async (id) => net.job(id) ?? net.find(id), waiter);
   }
 
@@ -188,6 +176,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     const key = nextKey++;
     const job = new RemoteJob(host, {
       key,
+      isListed: false,
       id: '',
       name: String(spec.name),
       state: 'uploading',
@@ -224,9 +213,6 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
         job.mapStack = mapStack;
       }
       await up;
-      // An older site would refuse the option, and its jobs are merely slower.
-      if (!calls.supports('transient')) delete plain.transient;
-      if (!calls.supports('release')) delete plain.autoRelease;
       if (fn !== undefined) plain.code = await preflight.link(spec.code as string, [fn], 1);
       else await preflight.checkSource(spec);
       const resolved = hasJobHandle(inputs)
@@ -273,15 +259,9 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     ...apps,
     ...createServices(services.backend, () => net.self),
     site,
-    get encodedValues() {
-      return calls.supports('encodedInputs');
-    },
-    get itemPieces() {
-      return calls.supports('item-pieces');
-    },
-    get withdrawals() {
-      return calls.supports('withdraw');
-    },
+    encodedValues: true,
+    itemPieces: true,
+    withdrawals: true,
     ready: up,
     get kept() {
       return persistent;
@@ -296,21 +276,13 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
           `A page that embeds Lull cannot donate. Donate on ${site} itself.`,
         ),
       ),
-    ...jobStarters({
-      clock: pageClock,
-      begin,
-      submit(raw) {
-        const { spec, encodedResults } = legacyOptions(raw);
-        return Object.assign(begin(spec), { isEncoded: encodedResults });
-      },
-    }),
+    ...jobStarters({ clock: pageClock, begin, submit: begin }),
     wrap: ((fn, options) =>
       wrap(net.map, preflight, pageClock, fn as () => unknown, options)) as Lull['wrap'],
     jobs: () => listed().toSorted((a, b) => b.createdAt - a.createdAt),
     async findJobs() {
       await up;
-      // An older frame catches up with its group before it makes a statement of usage.
-      await (calls.supports('findJobs') ? calls.call('findJobs', []) : calls.call('usage', [{}]));
+      await calls.call('findJobs', []);
       return net.jobs();
     },
     job(id) {

@@ -10,7 +10,7 @@ function page() {
   const frames: { isOpen: boolean; comeUp(): void }[] = [];
   const open = (evict: () => void) => {
     const { port1, port2 } = new MessageChannel();
-    const comeUp = () => port2.postMessage({ t: 'up', kept: true, methods: [], state: {} });
+    const comeUp = () => port2.postMessage({ t: 'up', kept: true, state: {} });
     const frame = { isOpen: true, comeUp };
     frames.push(frame);
     const onEnd = () => {

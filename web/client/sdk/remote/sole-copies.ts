@@ -41,8 +41,7 @@ export class SoleCopies {
   }
 
   addFile({ object, copies }: ObjectRef & { readonly copies?: number }): void {
-    if (copies === 0 && this.calls.supports('isSoleCopy'))
-      this.#files.set(object, { isUsed: false });
+    if (copies === 0) this.#files.set(object, { isUsed: false });
   }
 
   /** Call when the program downloads something or starts a job, which has its own files copied. */
