@@ -2,20 +2,21 @@
 // browser.
 //
 // Both serve the messages of the /embed frame, so one client works with either.
-import { protocolVersion } from '../../kernel/limits.ts';
 import { LullError, messageOf } from '../sdk/errors.ts';
 import type { Channel } from './channel.ts';
 import type { Environment } from './folders.ts';
 import { iceUrlsOf, type OpenedSite } from './open-site.ts';
 import { isReachableOverUdp } from './udp-probe.ts';
+import { checkSiteVersion } from './version.ts';
 
-/** @throws LullError 'unreachable' */
+/** @throws LullError 'unreachable'; 'refused' if the site has another protocol */
 export async function openChannel(
   opened: OpenedSite,
   identity: string,
   env: Environment,
   statementsFolder?: string,
 ): Promise<Channel> {
+  checkSiteVersion(opened);
   const fallbackReason = await browserFallbackReason(opened, env);
   if (fallbackReason === undefined) {
     const { startPeer } = await import('./peer/peer.ts');
@@ -38,7 +39,6 @@ async function browserFallbackReason(
   env: Environment,
 ): Promise<string | undefined> {
   if (env['LULL_PEER'] === 'browser') return 'LULL_PEER is set';
-  if (opened.site.protocol !== protocolVersion) return 'The site runs another version of Lull';
   // All that a browser adds is WebRTC, with TURN over TCP, which the server's own relay replaces.
   if (opened.site.relay) return undefined;
   if ((await import('./shims/native-webrtc.ts')).nativeWebRtc === undefined)

@@ -18,6 +18,14 @@ def gateway(request):
     return request.getfixturevalue(request.param)
 
 
+@pytest.mark.parametrize("gateway", ["open_gateway"], indirect=True)
+def test_a_client_that_checks_no_version_is_told_to_upgrade(monkeypatch):
+    accept = "application/vnd.lull.attachments, */*;q=0.5"
+    monkeypatch.setattr("lull._transport.gateway._ACCEPT", accept)
+    with pytest.raises(lull.LullError, match=r"client is Lull 0.6.0 or earlier.*\n  pip install"):
+        lull.storage()
+
+
 def test_a_package_that_the_site_lacks_has_no_requirements():
     gateway = lull.current_gateway()
     assert gateway.request("GET", "/python-packages/absent/requirements") is None

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import manifest from '../../../package.json' with { type: 'json' };
+import { connect } from '../../client/node/connect.ts';
 import { issueCertificate } from '../../../signaling/lan/issue-certificate.ts';
 import { serverUnderTest } from '../../../signaling/testing/server-under-test.ts';
 import type { OpenedSite } from '../../client/node/open-site.ts';
@@ -113,7 +113,7 @@ test('checks what it can of an older site, whose silent STUN server no relay mak
   };
   expect(await findings(await behind(await startSite(), { responses }))).toMatchObject({
     exitCode: 1,
-    version: like(/^warning.*an older protocol.*Upgrade the site/),
+    version: like(/^failed.*an older protocol.*Upgrade the site/),
     websockets: like(/^ok/),
     address: like(/^skipped/),
     stun: like(/^failed.*cannot connect.*Open that UDP port/),
@@ -122,13 +122,14 @@ test('checks what it can of an older site, whose silent STUN server no relay mak
   });
 });
 
-test('a newer build of the same release is told apart, and its remedy replaces this one', async () => {
-  const responses = {
-    '/config.json': { siteVersion: 'v', iceServers: [], protocol: '9999' },
-    '/health': { version: manifest.version },
-  };
-  expect(await findings(await behind(await startSite(), { responses }))).toMatchObject({
-    version: like(/^warning.*another build of Lull.*a newer protocol.*--force-reinstall/),
+test('a site with a newer protocol fails the check, and commands refuse it, with the same remedy', async () => {
+  const responses = { '/config.json': { siteVersion: 'v', iceServers: [], protocol: '9999.1' } };
+  const url = await behind(await startSite(), { responses });
+  const refusal = /newer protocol \(9999\.1\).*\(protocol \d+\.\d+\).*pip install.*npm install/;
+  expect(await findings(url)).toMatchObject({ exitCode: 1, version: like(refusal) });
+  await expect(connect(url, { identity: '5'.repeat(64) })).rejects.toMatchObject({
+    code: 'refused',
+    message: like(refusal),
   });
 });
 

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { backoffMs } from '../../kernel/lib/async/backoff.ts';
-import { protocolVersion } from '../../kernel/limits.ts';
+import { checkSiteVersion } from '../../client/node/version.ts';
 import { storesFolder } from '../../client/node/folders.ts';
 import { findNetworkFolder, labelFolder } from '../../client/node/network-folder.ts';
 import type { OpenedSite } from '../../client/node/open-site.ts';
@@ -78,11 +78,7 @@ export async function superviseStore(
   const { signal } = context;
   const report = stderrReporter(context);
   const address = { ...opened.address, proxy: opened.address.proxy?.href };
-  const mismatch = new LullError(
-    'refused',
-    `${address.origin} runs another version of Lull. A store must match the site's version.`,
-  );
-  if (opened.site.protocol !== protocolVersion) throw mismatch;
+  checkSiteVersion(opened);
   const site = withPublicStun(opened.site, address.origin, publicUrl);
   // A self-signed site serves only its local network.
   if (hasLoopbackStun(site) && site.fingerprint === null)
@@ -119,7 +115,11 @@ export async function superviseStore(
   for (let attempt = 1; !signal.aborted; attempt++) {
     try {
       await runStoreProcess({ kind: 'serve', folder, address, site, quotaMiB }, signal, onEvent);
-      if (!signal.aborted) throw mismatch;
+      if (!signal.aborted)
+        throw new LullError(
+          'refused',
+          `${address.origin} now runs another version of Lull. Upgrade this store to match.`,
+        );
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       const status = isDiskFull(folder) ? diskFull : { state: error.state, reason: error.message };

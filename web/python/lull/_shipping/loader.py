@@ -1,7 +1,7 @@
 """Rebuilds a job's functions, classes and variables from the pickle that the client made.
 
-The pickle calls the public methods of `Loader` by name. Stored jobs and older copies of lull.py
-make such pickles too, so these methods' names and arguments must not change.
+The pickle calls the public methods of `Loader` by name. Stored jobs have such pickles too, so
+these methods' names and arguments must not change.
 """
 
 from __future__ import annotations
