@@ -20,7 +20,7 @@ jobs:
         arguments:
           - quick
           - full simulations unit
-          - full built python compatibility
+          - full built python
           - full fixtures browser
           - full fixtures browser-alone
     uses: ./.github/workflows/run.yml

@@ -1,10 +1,11 @@
-// Runs the examples of a past release's manual on today's site, and compares their output.
+// Runs the JavaScript and shell examples of a released manual on today's site, and compares their output.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { readdirSync } from 'node:fs';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { startCrossOriginServer } from '../../web/client/node/chromium/cross-origin-server.ts';
@@ -14,17 +15,21 @@ import {
   examplesOf,
   type MarkdownExample,
 } from '../harness/markdown-examples.ts';
-import { builtRelease } from '../harness/past-releases.ts';
 import { embeddedStorageArgs, waitForMembers } from '../harness/profile.ts';
-import type { Outcome } from './exceptions.ts';
-import { root, type PastTree } from './history.ts';
 
 interface Example extends MarkdownExample {
-  readonly id: string;
+  readonly title: string;
+}
+
+interface Outcome {
+  readonly title: string;
+  readonly ms: number;
+  readonly failure?: string;
 }
 
 /** The site's address in the manual. */
 const named = 'https://lull.example';
+const root = fileURLToPath(new URL('../..', import.meta.url));
 const lull = join(root, 'web/terminal/lull.mjs');
 const timeoutMs = 180_000;
 
@@ -35,8 +40,9 @@ const importsSdk = ({ code }: Example): boolean => code.includes(`${named}/sdk.j
 const isCommand = ({ language, code, output }: Example): boolean =>
   language === 'sh' && (output !== undefined || code.includes(named));
 
-export async function runManual(past: PastTree, folder: string): Promise<Outcome[]> {
-  const examples = await examplesIn(past, folder);
+/** `folder` has the release's `docs`, and becomes the working folder of the examples. */
+export async function runManual(folder: string): Promise<Outcome[]> {
+  const examples = examplesIn(join(folder, 'docs'));
   const inBrowser = examples.filter((one) => isScript(one) && one.info !== 'node');
   return withDonors(async (cluster) => [
     ...(await runInBrowser(cluster, inBrowser)),
@@ -44,25 +50,16 @@ export async function runManual(past: PastTree, folder: string): Promise<Outcome
   ]);
 }
 
-/** Runs a release's examples as in a project that has copied or bundled the release's `sdk.js`. */
-export async function runWithCopiedSdk(past: PastTree, folder: string): Promise<Outcome[]> {
-  const { site } = await builtRelease(past.commit);
-  const copy = await readFile(join(site, 'sdk.js'), 'utf8');
-  const examples = (await examplesIn(past, folder)).filter(
-    (one) => isScript(one) && importsSdk(one),
-  );
-  return withDonors((cluster) => runInBrowser(cluster, examples, copy));
-}
-
-async function examplesIn(past: PastTree, folder: string): Promise<Example[]> {
-  const examples: Example[] = [];
-  const copy = pathToFileURL(join(folder, 'page.md'));
-  for (const page of past.files(/^docs\/(?!operating).*\.md$/)) {
-    await writeFile(copy, past.read(page));
-    examples.push(...examplesOf(copy).map((one) => ({ ...one, id: `${page} > line ${one.line}` })));
-  }
-  return examples;
-}
+const examplesIn = (docs: string): Example[] =>
+  readdirSync(docs, { recursive: true, encoding: 'utf8' })
+    .filter((page) => /^(?!operating).*\.md$/.test(page))
+    .toSorted()
+    .flatMap((page) =>
+      examplesOf(pathToFileURL(join(docs, page))).map((example) => ({
+        ...example,
+        title: `${page} > line ${example.line}`,
+      })),
+    );
 
 async function withDonors<T>(work: (cluster: Cluster) => Promise<T>): Promise<T> {
   const opened = await openCluster();
@@ -87,25 +84,20 @@ async function outcomesOf(
       () => ({}),
       (error: unknown) => ({ failure: String(error) }),
     );
-    outcomes.push({ id: example.id, ms: Date.now() - startedAt, ...failed });
+    outcomes.push({ title: example.title, ms: Date.now() - startedAt, ...failed });
   }
   return outcomes;
 }
 
-async function runInBrowser(
-  cluster: Cluster,
-  examples: readonly Example[],
-  sdk?: string,
-): Promise<Outcome[]> {
+async function runInBrowser(cluster: Cluster, examples: readonly Example[]): Promise<Outcome[]> {
   const { url } = cluster.server;
   const { context } = await cluster.profile({ extraArgs: embeddedStorageArgs });
-  const other = await startCrossOriginServer(sdk === undefined ? {} : { '/sdk.js': sdk });
-  const sdkUrl = `${sdk === undefined ? url : other.origin}/sdk.js`;
+  const other = await startCrossOriginServer();
   try {
     const [elsewhere, onSite] = [await context.newPage(), await context.newPage()];
     await elsewhere.goto(other.origin);
     return await outcomesOf(examples, async (example) => {
-      const code = example.code.replace(`${named}/sdk.js`, sdkUrl).replaceAll(named, url);
+      const code = example.code.replaceAll(named, url);
       const expected = documentedOutputOf(code);
       if (importsSdk(example))
         return assert.deepEqual(await printedBy(elsewhere, moduleOf(code)), expected);

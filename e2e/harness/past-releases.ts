@@ -9,23 +9,8 @@ import { cachedBuild } from './build-cache.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const install = ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
 
-/** The commits whose installed clients CI tests against the current site. */
-export const releasesInCi = {
-  '0.1.0': 'f0c8a37',
-  '0.2.0': '851ad735',
-  'wire 4': '6de6c55c',
-  'wire 10': '77b6a7af',
-} as const;
-
-/** The soak tests them all. Add each new release at the end. */
-export const releases = {
-  '0.0.1': '8334c88',
-  ...releasesInCi,
-  '0.4.0': 'a7f4a54a',
-  '0.5.0': '14d5c3e6',
-  '0.6.0': '2277b811',
-} as const;
-export type ReleaseName = keyof typeof releases;
+/** The commit of 0.6.0. Replace it after each release. */
+export const lastRelease = '2277b811';
 
 export interface BuiltRelease {
   readonly server: string;
@@ -48,7 +33,7 @@ export async function builtRelease(commit: string): Promise<BuiltRelease> {
 }
 
 async function build(commit: string, folder: string): Promise<void> {
-  execFileSync('tar', ['-x', '-C', folder], { input: sourcesOf(commit) });
+  unpack(commit, folder);
   const run = (program: string, args: readonly string[]) =>
     promisify(execFile)(program, args, { cwd: folder });
   await run('npm', install);
@@ -63,16 +48,21 @@ async function build(commit: string, folder: string): Promise<void> {
     await run(process.execPath, [vite, 'build', '-c', config, '--logLevel', 'error']);
 }
 
-function sourcesOf(commit: string): Buffer {
+/** Writes the commit's files to the folder: those below `paths`, or else all. */
+export function unpack(commit: string, folder: string, ...paths: string[]): void {
+  execFileSync('tar', ['-x', '-C', folder], { input: archiveOf(commit, paths) });
+}
+
+function archiveOf(commit: string, paths: readonly string[]): Buffer {
   try {
-    return execFileSync('git', ['archive', '--format=tar', commit], {
+    return execFileSync('git', ['archive', '--format=tar', commit, ...paths], {
       cwd: root,
       maxBuffer: 256 << 20,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
   } catch (cause) {
     throw new Error(
-      `The release ${commit} is built from the repository's history, which is not all here: run "git fetch --unshallow".`,
+      `The release ${commit} is taken from the repository's history, which is not all here: run "git fetch --unshallow".`,
       {
         cause,
       },

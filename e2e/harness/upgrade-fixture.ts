@@ -1,14 +1,14 @@
-// A fixture: the site of a past release, to be upgraded to this checkout in the middle of a test.
+// A fixture: the site of the last release, to be upgraded to this checkout in the middle of a test.
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test as base, expect, type Page } from '@playwright/test';
 import { archiveSite } from '../../web/terminal/previous-sites.mjs';
 import { openProfile, type PeerOptions } from './cluster.ts';
-import { builtRelease, releases, type BuiltRelease, type ReleaseName } from './past-releases.ts';
+import { builtRelease, lastRelease } from './past-releases.ts';
 import type { Profile } from './profile.ts';
 import { startServer } from './server.ts';
 
-export interface Release extends BuiltRelease {
+interface Release {
   readonly url: string;
   profile(options?: PeerOptions): Promise<Profile>;
   upgrade(): Promise<void>;
@@ -16,15 +16,14 @@ export interface Release extends BuiltRelease {
   expectUpgraded(page: Page): Promise<void>;
 }
 
-export const test = base.extend<{ version: ReleaseName; release: Release }>({
-  version: ['0.1.0', { option: true }],
+export const test = base.extend<{ release: Release }>({
   release: [
-    async ({ version }, use, { outputDir }) => {
-      const built = await builtRelease(releases[version]);
+    // oxlint-disable-next-line no-empty-pattern -- Playwright reads the pattern to learn what a fixture needs
+    async ({}, use, { outputDir }) => {
+      const built = await builtRelease(lastRelease);
       let server = await startServer({}, 0, built.server);
       const profiles: Profile[] = [];
       await use({
-        ...built,
         url: server.url,
         async profile(options) {
           const profile = await openProfile(options);

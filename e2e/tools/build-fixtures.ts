@@ -2,7 +2,7 @@
 // the test beside them.
 import { preparedProgram } from '../harness/compiled-programs.ts';
 import { cachedDeno } from '../harness/deno.ts';
-import { builtRelease, releasesInCi } from '../harness/past-releases.ts';
+import { builtRelease, lastRelease } from '../harness/past-releases.ts';
 import { wheelsFolder } from '../harness/python-wheels.ts';
 
 async function preparePrograms(): Promise<void> {
@@ -10,9 +10,5 @@ async function preparePrograms(): Promise<void> {
   await preparedProgram('sqlite3');
 }
 
-async function buildReleases(): Promise<void> {
-  for (const commit of Object.values(releasesInCi)) await builtRelease(commit);
-}
-
 // Each takes about one core.
-await Promise.all([preparePrograms(), buildReleases(), wheelsFolder(), cachedDeno()]);
+await Promise.all([preparePrograms(), builtRelease(lastRelease), wheelsFolder(), cachedDeno()]);

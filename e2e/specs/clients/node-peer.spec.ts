@@ -50,8 +50,7 @@ test('an audited job starts a local donor for its audit, or waits and says why',
     expect([code, stdout.match(/"checked":"audited"/g)?.length]).toEqual([0, 3]);
 });
 
-// In CI, upgrade-clients.spec.ts runs the current gateway and donors in a private network.
-test('a private network is joined by its invite link', { tag: '@soak-only' }, async ({ shell }) => {
+test('a private network is joined by its invite link', async ({ shell }) => {
   const invite = ['--url', `${cluster.server.url}/#join=${'ab'.repeat(32)}&name=Lab`];
   await shell.start(lull('donors', '1', ...invite)).prints('All are donating');
   expect(await shell.run(lull(...squares, ...invite), withoutBrowser)).toMatchObject({

@@ -14,9 +14,7 @@ import { donate, waitForMembers } from '../../harness/profile.ts';
 import { hostListApp } from '../../harness/test-apps.ts';
 import { test } from '../../harness/upgrade-fixture.ts';
 
-test.use({ version: '0.2.0' });
-
-test('an open tab of 0.2.0 is asked to reload, and comes through with its job, file and app', async ({
+test('an open tab of the last release is asked to reload, and comes through with its job, file and app', async ({
   release,
 }) => {
   const old = await (await release.profile({ cachesSite: true })).tab(release.url);

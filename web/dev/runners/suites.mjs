@@ -15,7 +15,6 @@ export const vitest = [...npx, 'vitest'];
 const unitTests = [...vitest, 'run', '--maxWorkers', String(availableParallelism())];
 export const playwright = [...npx, 'playwright', 'test', '--config', 'e2e/playwright.config.ts'];
 const simulator = ['node', 'web/dev/runners/run.mjs', '--plain', 'web/sim/main.ts'];
-const compatibility = ['node', 'web/dev/runners/run.mjs', 'e2e/compatibility/main.ts'];
 
 /** `npm test`: needs only Node and Chromium. @type {readonly Step[]} */
 export const quick = [
@@ -54,7 +53,6 @@ export const full = [
   },
   { name: 'built', command: [...unitTests, '--project', 'built'] },
   { name: 'python', command: ['npm', 'run', 'test:python'] },
-  { name: 'compatibility', command: [...compatibility, '--changed'] },
   { name: 'browser', command: [...playwright, '--project', 'together', '--workers', '2'] },
   {
     name: 'browser-alone',
@@ -83,7 +81,10 @@ export const soak = [
   },
   { name: 'browser', command: [...playwright, '--workers', '1', '--grep', '@soak'], env },
   { name: 'field', command: ['node', 'web/dev/runners/run.mjs', 'e2e/field/main.ts'], env },
-  { name: 'compatibility', command: compatibility },
+  {
+    name: 'compatibility',
+    command: ['node', 'web/dev/runners/run.mjs', 'e2e/compatibility/main.ts'],
+  },
   { name: 'windows', command: ['node', 'web/dev/runners/run.mjs', 'e2e/windows/main.ts'] },
   { name: 'share', command: ['node', 'web/dev/runners/run.mjs', 'e2e/share/main.ts'] },
   {

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import pathlib
 import re
 import subprocess
@@ -10,7 +11,8 @@ from typing import NamedTuple
 
 import pytest
 
-ROOT = pathlib.Path(__file__).parents[3]
+# e2e/compatibility sets MANUAL to a folder with the pages of the last release.
+ROOT = pathlib.Path(os.environ.get("MANUAL") or pathlib.Path(__file__).parents[3])
 PAGES = [ROOT / "README.md", *ROOT.glob("docs/start/*.md"), *ROOT.glob("docs/guides/*.md")]
 BLOCK = re.compile(r"^```python\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?", re.M | re.S)
 REPLACED_POOL = re.compile(r"lull\.Pool\(.*\)( as pool:)  # was multiprocessing\.Pool\(\)")
