@@ -123,9 +123,8 @@ def test_sends_nothing_to_another_site_or_network(lull, gateway, monkeypatch, si
 
 
 @pytest.mark.parametrize("info", [{}, {"version": "9.0.0 (protocol 99.9)"}])
-def test_sends_nothing_to_a_gateway_of_another_version(lull, gateway, monkeypatch, info):
+def test_sends_nothing_to_a_gateway_of_another_version(lull, gateway, info):
     gateway.info = {"site": SITE, "network": None, **info}
-    monkeypatch.setenv("LULL_GATEWAY", gateway.url)
     with pytest.raises(lull.LullError) as raised:
         lull.submit(abs, [1])
     theirs = info.get("version", "0.6.0 or earlier")

@@ -59,13 +59,15 @@ def version_of(command: LullCommand) -> str:
 
 def check_version(subject: str, version: str, site: str = "https://lull.example") -> None:
     """Raises unless `subject`, a gateway or a command line, has this client's version."""
-    if version != VERSION:
-        raise LullError(
-            f"{subject} is Lull {version}, but this client is Lull {VERSION}. Install your site's "
-            "version, which has both, and restart any running gateway:\n"
-            f'  pip install --force-reinstall "lull[deno] @ {site}/{_WHEEL_NAME}"',
-            "refused",
-        )
+    if version == VERSION:
+        return
+    copy = f"\nAlso replace this lull.py with {site}/lull.py." if __name__ == PACKAGE else ""
+    raise LullError(
+        f"{subject} is Lull {version}, but this client is Lull {VERSION}. Install your site's "
+        "version, which has both, and restart any running gateway:\n"
+        f'  pip install --force-reinstall "lull[deno] @ {site}/{_WHEEL_NAME}"{copy}',
+        "refused",
+    )
 
 
 def _installed_command() -> LullCommand | None:

@@ -156,7 +156,9 @@ class Gateway:
     def _connect(self, instead_of: str | None = None, needs_site: bool = False) -> str:
         with self._lock:
             if self._address is None or self._address == instead_of:
-                self._address, self._info = self._find(needs_site)
+                address, info = self._find(needs_site)
+                check_version("The gateway", info.get("version", "0.6.0 or earlier"), info["site"])
+                self._address, self._info = address, info
                 if self._info.get("embedded"):
                     notify(_EMBEDDED_NOTICE)
             return self._address
@@ -236,7 +238,7 @@ def _serves(info: dict[str, Any], site: str, network: str | None, exactly: bool)
     """Whether a running gateway, described by `info`, is connected to this site and network."""
     # Unless `exactly` is set, a site that was named without an invite link also matches a gateway
     # that the user started with one.
-    is_same_network = info["network"] == network or not (network or exactly)
+    is_same_network = info.get("network") == network or not (network or exactly)
     return is_same_network and _origin(info["site"]) == _origin(site)
 
 
@@ -255,11 +257,9 @@ def _probe(address: str) -> dict[str, Any]:
     try:
         with _send(address, "GET", "/", timeout=_PROBE_TIMEOUT_SECONDS) as response:
             info: dict[str, Any] = json.loads(response.read())
-        site = info["site"]
+            return {**info, "site": info["site"]}
     except (OSError, http.client.HTTPException, ValueError, KeyError) as error:
         raise LullError(f"The gateway does not respond: {error}", "unreachable") from None
-    check_version("The gateway", info.get("version", "0.6.0 or earlier"), site)
-    return info
 
 
 def _connection_to(address: str, timeout: float | None) -> http.client.HTTPConnection:
