@@ -20,7 +20,6 @@ import {
   trackerQueryString,
   trackerRequestSchema,
 } from '../../web/kernel/protocol/signaling/tracker.ts';
-import { relayWireVersionMin } from '../../web/kernel/protocol/signaling/relay.ts';
 import { evictOldest } from '../../web/kernel/lib/collections/evict-oldest.ts';
 import { privateSiteMessage } from '../../web/kernel/lib/identity/invite-link.ts';
 import {
@@ -177,7 +176,7 @@ export class GroupDirectory implements SocketHandler {
         endVisit = this.door.onVisit?.({ identity: join.identity, headers: request.headers });
         if (join.v < wireVersion) this.#reportOutdated(request);
         clearTimeout(joinTimeout);
-        if (join.v >= relayWireVersionMin) this.relay.connect(member, socket, address);
+        this.relay.connect(member, socket, address);
         if (!usesTracker) return;
         this.tracker.connect(joined, address);
         this.others?.broadcast({ kind: 'announced', peer: member, change: {}, reset: true });

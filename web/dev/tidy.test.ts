@@ -569,7 +569,7 @@ const recorded = {
     frame: 'f35b2af241253d8d',
     gossip: 'dd4b92dc110ff29b',
     groups: 'f69d18166cece6db',
-    hello: '6a5894b741da523d',
+    hello: '06301d5ea7812ef9',
     ledger: '2448b6522e8ad32a',
     shards: '6917953a6fad7212',
     membership: 'af26c51dea39993c',

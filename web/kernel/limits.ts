@@ -3,7 +3,6 @@
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
 export const wireVersion = 23;
-export const wireVersionMin = 23;
 export const manifestVersion = 5;
 /** Of the rules for default integers, in a Python job's manifest. */
 export const integersVersion = 3;

@@ -21,7 +21,7 @@ interface Tab {
   readonly self: Self;
 }
 
-const newer = `${wireVersion + 1} to ${wireVersion + 2}`;
+const newer = wireVersion + 1;
 const plain: HandshakeOptions = { bindings: ['msgpack'], store: null, admits: () => undefined };
 
 /** Two tabs and a fresh link between them: the first dialled. */
@@ -73,7 +73,6 @@ async function hello(
 ) {
   const bytes = encodeWire({
     v: wireVersion,
-    vMin: wireVersion - 1,
     network: self.network,
     peer: self.peer,
     identity: self.identity,
@@ -90,7 +89,7 @@ async function hello(
   });
 }
 
-test('both sides authenticate each other, and agree on version and binding', async () => {
+test('both sides authenticate each other, and agree on a binding', async () => {
   const { clock, ada, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
   const [a, b] = await both(
@@ -98,7 +97,6 @@ test('both sides authenticate each other, and agree on version and binding', asy
     shake(near, ada, { bindings: ['soap', 'msgpack'] }),
     shake(far, bob, {
       bindings: ['msgpack', 'soap'],
-      versions: { v: wireVersion + 1, vMin: wireVersion },
     }),
   );
   expect(a).toMatchObject({
@@ -107,7 +105,6 @@ test('both sides authenticate each other, and agree on version and binding', asy
       peer: bob.self.peer,
       identity: bob.self.identity,
       binding: 'soap',
-      version: wireVersion,
     },
   });
   expect(b).toMatchObject({
@@ -116,7 +113,6 @@ test('both sides authenticate each other, and agree on version and binding', asy
       peer: ada.self.peer,
       identity: ada.self.identity,
       binding: 'soap',
-      version: wireVersion,
     },
   });
 });
@@ -149,14 +145,10 @@ test('another network is refused on both sides', async () => {
   );
 });
 
-test('without a common version, both sides report a readable reason', async () => {
+test('with different versions, both sides report a readable reason', async () => {
   const { clock, ada, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
-  const [a, b] = await both(
-    clock,
-    shake(near, ada),
-    shake(far, bob, { versions: { v: wireVersion + 2, vMin: wireVersion + 1 } }),
-  );
+  const [a, b] = await both(clock, shake(near, ada), shake(far, bob, { version: newer }));
   expect(faultOf(a!)).toBe(
     `refused: The other tab speaks another protocol version (${newer}; this one speaks ${wireVersion}). Reload this page to get the newer version.`,
   );
@@ -245,7 +237,7 @@ test.each<[string, Uint8Array]>([
     'a hello with fields of its own',
     sent({
       t: 'hello',
-      hello: encodeWire({ v: wireVersion, vMin: wireVersion, admin: true }),
+      hello: encodeWire({ v: wireVersion, admin: true }),
       proof: new Uint8Array(64),
     }),
   ],

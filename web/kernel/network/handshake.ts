@@ -19,13 +19,12 @@ import {
   preHandshakeBytesMax,
   preHandshakeMessagesMax,
   wireVersion,
-  wireVersionMin,
 } from '../limits.ts';
 import type { Link, Platform } from '../platform.ts';
 import {
   byeSchema,
   helloSchema,
-  helloVersionsSchema,
+  helloVersionSchema,
   macBytes,
   proofBytes,
   signedHelloSchema,
@@ -43,7 +42,6 @@ export interface AuthenticatedLink {
   readonly store: StoreId | null;
   /** The name of the negotiated binding. */
   readonly binding: string;
-  readonly version: number;
   /** Attaches listeners to both planes. Buffered messages are delivered first. */
   listen(control: (message: Uint8Array) => void, data: (message: Uint8Array) => void): void;
 }
@@ -57,7 +55,7 @@ export interface HandshakeOptions {
   /** Returns the reason for refusing the identity, or undefined to admit it. */
   admits(identity: IdentityId): string | undefined;
   /** For tests with different versions. */
-  readonly versions?: { readonly v: number; readonly vMin: number };
+  readonly version?: number;
 }
 
 type Refusal = {
@@ -221,8 +219,7 @@ async function signHello(
   options: HandshakeOptions,
 ): Promise<Uint8Array> {
   const hello = encodeWire({
-    v: options.versions?.v ?? wireVersion,
-    vMin: options.versions?.vMin ?? wireVersionMin,
+    v: options.version ?? wireVersion,
     network: self.network,
     peer: self.peer,
     identity: self.identity,
@@ -273,20 +270,18 @@ async function verifyHello(
 
   const inside = decodeWire(signed.output.hello);
   const parsed = parse(helloSchema, inside);
-  // Another version's hello may have a different shape, but it always lists its versions.
-  const range = parsed.success ? parsed : parse(helloVersionsSchema, inside);
-  if (!range.success) return protocolViolation('its hello has no version');
-  const { v: newest, vMin: oldest } = { v: wireVersion, vMin: wireVersionMin, ...options.versions };
-  const version = Math.min(newest, range.output.v);
-  if (version < Math.max(oldest, range.output.vMin)) {
-    const older =
-      range.output.v < newest
+  // Another version's hello may have a different shape, but it always has its version.
+  const theirs = parse(helloVersionSchema, inside);
+  if (!theirs.success) return protocolViolation('its hello has no version');
+  const { version = wireVersion } = options;
+  if (theirs.output.v !== version) {
+    const remedy =
+      theirs.output.v < version
         ? 'The other tab is older: it should be reloaded.'
         : 'Reload this page to get the newer version.';
-    const ours = `this one speaks ${formatVersions(oldest, newest)}`;
     return refused(
       'version',
-      `The other tab speaks another protocol version (${formatVersions(range.output.vMin, range.output.v)}; ${ours}). ${older}`,
+      `The other tab speaks another protocol version (${theirs.output.v}; this one speaks ${version}). ${remedy}`,
     );
   }
   if (!parsed.success) return protocolViolation(`its hello is invalid (${parsed.message})`);
@@ -322,12 +317,9 @@ async function verifyHello(
     return refused('version', 'The other tab and this one have no message encoding in common.');
   return {
     ok: true,
-    proven: { peer: hello.peer, identity: hello.identity, store: hello.store, binding, version },
+    proven: { peer: hello.peer, identity: hello.identity, store: hello.store, binding },
   };
 }
-
-const formatVersions = (oldest: number, newest: number) =>
-  oldest === newest ? `${newest}` : `${oldest} to ${newest}`;
 
 const asSingleFragment = (bytes: Uint8Array) => {
   const fragment = new Uint8Array(1 + bytes.length);

@@ -26,8 +26,6 @@ export interface RelayFrame {
   readonly payload?: Uint8Array;
 }
 
-/** Tabs of earlier versions reconnect when they receive a binary message. */
-export const relayWireVersionMin = 8;
 export const relayLinkIdBytes = 8;
 const headerBytes = 33;
 export const relayMessageBytesMax = 128 * 1024;

@@ -1,5 +1,5 @@
 // The handshake message that each side of a new link sends on its control channel, without waiting
-// for the other's: its identity, its protocol versions, and the proof. It is always MessagePack,
+// for the other's: its identity, its wire version, and the proof. It is always MessagePack,
 // because it negotiates the binding.
 import * as v from 'valibot';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
@@ -14,13 +14,12 @@ import {
   text,
 } from '../schemas.ts';
 
-/** Readable in every version, so that two peers without a common version can report that. */
-export const helloVersionsSchema = v.object({ v: positive, vMin: positive });
+/** Readable in every version, so that two peers of different versions can report that. */
+export const helloVersionSchema = v.object({ v: positive });
 
 export const helloSchema = v.strictObject({
-  /** The newest and the oldest wire version that it speaks. */
+  /** The wire version. */
   v: positive,
-  vMin: positive,
   network: text(128),
   peer: peerIdSchema,
   identity: identityIdSchema,
