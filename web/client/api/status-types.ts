@@ -22,7 +22,7 @@ export interface MemberStatus {
   }[];
   /** A message that says why the member does not work on the job; '' if it does. */
   readonly reason: string;
-  /** The same as a code, such as 'in-use'. Absent on older sites. */
+  /** The same as a code, such as 'in-use'. */
   readonly reasonCode?: string;
 }
 

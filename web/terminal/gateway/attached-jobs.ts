@@ -21,7 +21,7 @@ interface Attachment {
   readonly sent: RangeSet;
 }
 
-/** It fails for another identity's job, and on an older site. The results still arrive. */
+/** It fails for another identity's job. The results still arrive. */
 const startHeartbeats = (job: Job): void => void job.attach().catch(() => undefined);
 
 export class AttachedJobs {

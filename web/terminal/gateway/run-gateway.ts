@@ -89,8 +89,7 @@ export async function runGateway(
   } finally {
     // Another gateway may have written it since.
     if ((await readFile(file, 'utf8').catch(() => '')) === line) await rm(file, { force: true });
-    // Older copies of lull.py share an attached gateway, so other scripts may still be reading
-    // their results.
+    // A script's last requests, such as acknowledgements, may still be in progress.
     const drained = new Promise((resolve) => server.close(resolve)).then(() =>
       Promise.all(unfinished),
     );

@@ -21,7 +21,11 @@ import { packageName } from '../../client/sdk/runtimes/read-wheel.ts';
 import { SitePackages } from '../../client/sdk/runtimes/site-packages.ts';
 import { hostOf } from '../../client/sdk/testing/lull-of.ts';
 import type { Inputs, Job, JobSpec } from '../../client/api/types.ts';
-import { lockFileName, type LockFile } from '../../data/values/python/pyodide-lock-file.ts';
+import {
+  lockFileName,
+  metadataSuffix,
+  type LockFile,
+} from '../../data/values/python/pyodide-lock-file.ts';
 import { gatewayServer } from '../gateway/server.ts';
 import { DelegatingSandbox, type ItemOutcome, type SpanRequest } from './delegating-sandbox.ts';
 
@@ -219,7 +223,8 @@ export class TestGateway {
 
   #siteFile(name: string): Response {
     if (name === lockFileName) return Response.json(this.#lockFile);
-    return new Response('', { status: this.#sitePackages.includes(name) ? 200 : 404 });
+    const wheel = name.replace(metadataSuffix, '');
+    return new Response('', { status: this.#sitePackages.includes(wheel) ? 200 : 404 });
   }
 
   #withLog(job: Job, { name, code, limits, inputs, redundancy }: JobSpec): Job {

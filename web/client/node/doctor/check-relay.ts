@@ -30,7 +30,7 @@ export const checkWithoutRelay = ({ site }: SiteFacts): Finding =>
     ? passed('The site relays only through its TURN server.')
     : warning(
         'The site has no relay, so about one pair of tabs in ten cannot connect.',
-        'Set RELAY_GIB_PER_DAY above 0. An older site needs an upgrade or a TURN server.',
+        'Set RELAY_GIB_PER_DAY above 0.',
       );
 
 export async function checkRelay({ address, site, health }: SiteFacts): Promise<Finding> {

@@ -15,7 +15,6 @@ const pageBytes = 16 * 1024 * 1024;
 
 export interface InputSource {
   inputs(from: number, max: number): Promise<unknown[]>;
-  /** The SDK of an older site lacks it. */
   cells?(from: number, max: number): Promise<(readonly TableCell[] | null)[]>;
 }
 
@@ -48,12 +47,6 @@ export async function pairedRows(
 async function inputsWithCells(job: InputSource, from: number, max: number): Promise<unknown[]> {
   const inputs = await job.inputs(from, max);
   if (!inputs.some((item) => isRow(item) && cellsOf(item) === undefined)) return inputs;
-  const cells = await job.cells?.(from, max).catch(unlessUnsupported);
+  const cells = await job.cells?.(from, max);
   return inputs.map((item, i) => (cells?.[i] ? rowOf(cells[i]) : item));
-}
-
-/** An older site does not support `cells`. */
-function unlessUnsupported(error: unknown): undefined {
-  if ((error as { code?: string }).code !== 'not-built') throw error;
-  return undefined;
 }
