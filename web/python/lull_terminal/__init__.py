@@ -15,6 +15,7 @@ from typing import Any, Callable
 
 from lull._base.errors import LullError, LullWarning
 from lull._checking.cross_check import mismatches, run_of_module
+from lull._checking.sampling import sample
 from lull._files.file_session import FileSession
 from lull._files.job_outputs import JobOutputs
 from lull._options.file_rules import FileRules
@@ -93,6 +94,7 @@ def _serve() -> None:
     outputs = _Outputs()
     commands: dict[str, Callable[..., Any]] = {
         "pack": _pack,
+        "sample": lambda _, size, count: sorted(sample(size, count)),
         "cross-check": _cross_check,
         "platform": _describe_platform,
         "open-outputs": outputs.open,

@@ -8,7 +8,7 @@ in_oldest_python=(
   tests/test_functions.py::test_same_answer_as_a_loop
   tests/test_drop_in.py::test_process_pool
   tests/test_call_files.py::test_files_are_read_by_their_usual_paths_and_outputs_come_back
-  tests/test_sample_check.py::test_a_difference_is_reported_and_the_results_arrive
+  tests/test_sample_check.py::test_a_difference_fails_its_item_and_the_other_results_arrive
   tests/test_reconnection.py::test_a_pool_continues_its_job_after_a_cut
 )
 # On the core that the static checks leave idle, and with the gateway on its other runtime.

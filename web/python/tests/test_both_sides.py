@@ -197,12 +197,12 @@ def test_more_answers_get_more_checks_before_any_is_used(
     assert "Donors give other results" in notices and "already" not in notices
 
 
-def test_a_difference_among_the_last_answers_is_found(open_gateway, script, capsys, monkeypatch):
+def test_a_difference_among_the_last_answers_fails_the_map(open_gateway, script, monkeypatch):
     ask_eagerly(monkeypatch.setattr, 24)
     work = script("import sys\ndef work(n): return n > 9 and sys.platform == 'emscripten'").work
-    with pool(local=True, processes=1) as map:
-        assert not any(map(work, range(24))[-3:])
-    assert "16 of theirs were already used" in capsys.readouterr().err
+    used = pytest.raises(lull.LullError, match=r"\d+ of theirs were already used")
+    with pool(local=True, processes=1) as map, used:
+        map(work, range(24))
 
 
 def test_a_log_handler_that_cannot_travel_gets_every_line(open_gateway, script, monkeypatch):

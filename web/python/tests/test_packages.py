@@ -18,7 +18,7 @@ import pytest
 from compare import assert_like_loop
 
 import lull
-from lull._checking.cross_check import mismatches, spread
+from lull._checking.cross_check import mismatches
 from lull._shipping import local_packages
 
 
@@ -307,7 +307,7 @@ class Fit:
         (b"a", b"b", "result is b'a'"),
         ([0] * 20_001, [0] * 20_000 + [1], "result[20000]"),
         (pd.DataFrame({"a": [1]}, dtype="i4"), pd.DataFrame({"a": [1]}), None),
-        (pd.Series([1], ["x"]), pd.Series([1], ["y"]), "result['index'][0] is 'x'"),
+        (pd.Series([1], ["x"]), pd.Series([1], ["y"]), "result['index']['values'][0] is 'x'"),
     ],
 )
 def test_cross_check_compares_values_not_types(remote, local, found):
@@ -315,16 +315,13 @@ def test_cross_check_compares_values_not_types(remote, local, found):
     assert [found in sentence for sentence in sentences] == ([] if found is None else [True])
 
 
-def test_cross_check_passes_over_what_varies_and_reports_local_errors():
+def test_cross_check_passes_over_what_varies_and_reports_local_errors(capsys):
     clock = itertools.count(1e9, 0.001)
 
     def noisy(item, task):
         return {"at": next(clock), "n": 1 // item}
 
-    with pytest.warns(lull.LullWarning, match=r"Item 0: result\['at'\] changes from run to run"):
-        found = mismatches(
-            noisy, None, {n: (x, {"at": 0, "n": 1}) for n, x in enumerate([1, 2, 0])}
-        )
+    found = mismatches(noisy, None, {n: (x, {"at": 0, "n": 1}) for n, x in enumerate([1, 2, 0])})
+    assert "result['at'] of item 0: it changes from run to run" in capsys.readouterr().err
     assert found[0] == "Item 1: result['n'] is 1 on donors, but 0 here."
     assert found[1].startswith("Item 2 has a result on donors, but here it raises ZeroDivision")
-    assert [spread(10, 3), spread(10, 1), spread(2, 5)] == [[0, 5, 9], [9], [0, 1]]

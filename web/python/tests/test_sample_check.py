@@ -11,10 +11,11 @@ import pytest
 
 import lull
 from lull._checking import sample_check
-from lull._checking.comparison import LENIENT, THOROUGH, Comparison
+from lull._checking.comparison import Comparison
+from lull._checking.plain_forms import plain_copy
 from lull._checking.recomputation import CheckRequest
 from lull._checking.sample_check import CrossCheck, function_key
-from lull._checking.snapshots import TOO_LARGE, snapshot
+from lull._checking.sampling import sample
 from lull._shipping.bundle import Bundle
 from lull._values.decoder import ENCODED_VALUE
 
@@ -31,12 +32,12 @@ MISMATCH = "result['sum'] is 704982704 on donors, but 4999950000 here."
 
 @pytest.fixture
 def notices(monkeypatch):
-    """Returns the lines so far, without the advice, and then starts afresh."""
+    """Returns the lines so far, and then starts afresh."""
     lines = []
     monkeypatch.setattr(sample_check, "notify", lines.append)
 
     def take():
-        taken = [one.removeprefix("WARNING: ") for one in lines if "may differ too" not in one]
+        taken = [*lines]
         lines.clear()
         sample_check._check_histories.clear()
         return taken
@@ -44,15 +45,16 @@ def notices(monkeypatch):
     return take
 
 
-def test_a_difference_is_reported_and_the_results_arrive(network, script, notices, monkeypatch):
+def test_a_difference_fails_its_item_and_the_other_results_arrive(network, script, monkeypatch):
     monkeypatch.setattr(os, "posix_spawn", mock.Mock(wraps=os.posix_spawn))
-    results = lull.map(script(OVERFLOW).total, [10, 100_000, 20], cross_check=True)
+    with pytest.raises(lull.ItemError) as raised:
+        lull.map(script(OVERFLOW).total, [10, 100_000, 20], cross_check=True)
     assert "serve_check" in str(os.posix_spawn.call_args_list)
-    assert [one["sum"] for one in results] == [45, 704982704, 190]
-    assert notices() == [f"item 1 (100000): {MISMATCH}"]
+    assert [one["sum"] for one in raised.value.results[::2]] == [45, 190]
+    assert str(raised.value).endswith(f"item 1 (100000): {MISMATCH}")
 
 
-def test_each_kind_of_pool_is_checked(open_gateway, script, notices):
+def test_each_kind_of_pool_is_checked(open_gateway, script):
     # The oldest Python has neither.
     import dask
     import joblib
@@ -73,8 +75,9 @@ def test_each_kind_of_pool_is_checked(open_gateway, script, notices):
         return dask.compute(dask.delayed(fn)(100_000), scheduler="lull", cross_check=True)
 
     for run in (with_pool, with_executor, with_joblib, with_dask):
-        run(script(OVERFLOW).total)
-        assert notices() == [f"total(100000): {MISMATCH}"], run.__name__
+        with pytest.raises(lull.LullError) as raised:
+            run(script(OVERFLOW).total)
+        assert str(raised.value) == f"total(100000): {MISMATCH}", run.__name__
 
 
 def test_a_generator_rules_out_only_the_functions_that_use_it(open_gateway, script, capsys):
@@ -84,7 +87,7 @@ def test_a_generator_rules_out_only_the_functions_that_use_it(open_gateway, scri
     def draw(_): return rng.random() > 1 or wrap(2**31)
     def draw_from_copy(_): return copy.deepcopy(rng).random()
     """)
-    with lull.Executor(strict=True) as pool:
+    with lull.Executor(strict=True, streams=True) as pool:
         assert pool.submit(main.draw, 0).result() == -(2**31)
         assert 0 <= pool.submit(main.draw_from_copy, 0).result() < 1
         capsys.readouterr()
@@ -92,11 +95,11 @@ def test_a_generator_rules_out_only_the_functions_that_use_it(open_gateway, scri
     assert "random generator" not in capsys.readouterr().err
 
 
-def test_a_table_and_a_modules_text_are_checked(open_gateway, script, notices):
+def test_a_table_and_a_modules_text_are_checked(open_gateway, script):
     script("", {"rows.csv": "n\n3\n100000\n"})
     text = f"if True:\n{OVERFLOW}\ndef run(row, task): return total(row['n'] * task.args)"
-    lull.map(text, table="rows.csv", args=1, cross_check=True)
-    assert notices() == [f"item 1 ({{'n': 100000}}): {MISMATCH}"]
+    _, wrong = lull.map(text, table="rows.csv", args=1, cross_check=True, return_exceptions=True)
+    assert str(wrong).endswith(f"item 1 ({{'n': 100000}}): {MISMATCH}")
 
 
 def test_strict_fails_only_the_item_that_differs(open_gateway, script):
@@ -130,7 +133,7 @@ def recomputed(function, item=0):
     """What the check makes of one call, or None if it says that it has passed over it."""
     bundle = Bundle(function, [item])
     request = CheckRequest(bundle.contents, [(0, {ENCODED_VALUE: bundle.items[0]})])
-    checks = CrossCheck(True, None).sample(function_key(function), 1, lambda _: request)
+    checks = CrossCheck(None).sample(function_key(function), 1, lambda _: request)
     with mock.patch.object(sample_check, "notify") as notify:
         mismatch = checks[0]("wrong")
     assert mismatch or "did not compare" in notify.call_args[0][0]
@@ -196,13 +199,12 @@ def test_a_file_that_has_changed_since_the_call_is_not_used(script, tmp_path):
         ("np.random.rand() > 1", False),
         ("np.random.default_rng().random() > 1", False),
         ("np.random.RandomState().rand() > 1", False),
-        ("copy.deepcopy(rng).random() > 1", False),
-        ("uuid.uuid4() is None", False),
+        ("copy.deepcopy(rng).random()", False),
+        ("uuid.uuid4()", False),
         ("timer() < 0", False),
-        ("datetime.datetime.now().year < 0", False),
-        ("os.getpid() < 0", False),
-        ("platform.machine() == ''", False),
-        ("hash('a') == 0", False),
+        ("datetime.datetime.now()", False),
+        ("os.getpid()", False),
+        ("hash('a')", False),
         ("hash((1, 2.5)) == 0", True),
         ("random.seed(1) or random.random() > 1", True),
         ("np.random.seed(1) or np.random.rand() > 1", True),
@@ -213,7 +215,7 @@ def test_a_file_that_has_changed_since_the_call_is_not_used(script, tmp_path):
 )
 def test_only_repeatable_calls_are_compared(script, expression, is_checked):
     fn = script(f"""
-        import copy, datetime, joblib, os, platform, random, uuid
+        import copy, datetime, joblib, os, random, uuid
         from timeit import default_timer as timer
         import numpy as np
         rng = random.Random(1)
@@ -225,6 +227,10 @@ def test_only_repeatable_calls_are_compared(script, expression, is_checked):
 def test_what_depends_on_earlier_calls_is_not_compared(script):
     source = "seen = set()\ndef fn(x):\n    was = x in seen; _ = seen.add(x)\n    return was"
     assert recomputed(script(source).fn) is None
+
+
+def workdays(*holidays, weekmask="Mon Tue"):
+    return pd.bdate_range("2024-01-01", periods=1, freq="C", holidays=holidays, weekmask=weekmask)
 
 
 @pytest.mark.parametrize(
@@ -240,43 +246,58 @@ def test_what_depends_on_earlier_calls_is_not_compared(script):
         ([1, 2, 3, 4, 6], [1, 2, 3, 4, 5, 6], "len()"),
         (2**60, 2**60 + 1, ""),
         ({np.int32(1): 1.0}, {np.int64(1): 1.01}, "[1]"),
-        (["b", ("a", 1)], [("a", 1), "b"], None),
-        ([1] * 50_000, [2] * 50_000, "[0]"),
+        (["b", ("a", 1)], [("a", 1), "b"], "[0]"),
+        ([1] * 50_000, [1] * 49_999 + [2], "[49999]"),
         ("mean 0.30000000000000004 at 0x10", "mean 0.3 at 0x7f10", None),
         ("sum -5", "sum 5", ""),
-        (b"one PNG", b"another", None),
+        (b"one", b"another", ""),
+        ("0x10", "0x11", ""),
+        (1e-8, 1e-20, ""),
+        ({"b", np.int32(1)}, {1, "b"}, None),
+        (pd.date_range("2024", periods=2, unit="s"), pd.date_range("2024", periods=2), None),
+        (pd.DatetimeIndex(["2024"]), pd.date_range("2024", periods=1), "['freq']"),
+        (workdays("2024-12-25"), workdays("2024-12-25"), None),
+        (workdays(), workdays("2024-12-25"), "len(['freq']['holidays'])"),
+        (
+            pd.Series([0], workdays()),
+            pd.Series([0], workdays(weekmask="Mon")),
+            "['index']['freq']['weekmask']",
+        ),
+        (pd.Categorical(["a"]), pd.Categorical(["a"], ordered=True), "['ordered']"),
+        ([pd.NA, pd.NaT, pd.Timestamp(0)], [pd.NA, pd.NaT, pd.Timestamp(1)], "[2]"),
+        (np.ma.array([1], mask=[0]), np.ma.array([1], mask=[1]), "['values'][0]"),
         (pd.DataFrame({"a": [1]}, dtype="i4"), pd.DataFrame({"a": [1]}), None),
         (pd.DataFrame({"a": [1], "b": ["x"]}), pd.DataFrame({"a": [1], "b": ["y"]}), "['b'][0]"),
-        (pd.Series([1], ["x"]), pd.Series([1], ["y"]), "['index'][0]"),
+        (pd.Series([1], ["x"]), pd.Series([1], ["y"]), "['index']['values'][0]"),
     ],
 )
-def test_only_differences_beyond_rounding_and_order_count(remote, local, path):
+def test_only_differences_beyond_rounding_count(remote, local, path):
     # The local value may have been copied in another process.
-    for value in (local, snapshot(local)):
+    for value in (local, plain_copy(local)):
         difference = Comparison(remote, value).difference
-        assert (difference and difference.partition(" is ")[0].replace("result", "")) == path
+        assert (
+            difference.partition(" is ")[0].replace("result", "") if difference else None
+        ) == path
 
 
-@pytest.mark.parametrize("tolerance", [LENIENT, THOROUGH])
-def test_values_may_contain_themselves(tolerance):
+def test_values_may_contain_themselves():
     remote, local = {}, {}
     remote.update(self=remote, n=1)
     local.update(self=local, n=2)
-    assert "['n'] is 1" in Comparison(remote, local, tolerance=tolerance).difference
+    assert "['n'] is 1" in Comparison(remote, plain_copy(local)).difference
 
 
 def test_it_names_the_parts_that_it_did_not_compare_once(network, script, notices):
-    fn = script(f"{OVERFLOW}\n    def fn(n): return b'', sorted([1, n], key=wrap), 'a' * 2000").fn
-    lull.map(fn, [2**31] * 2, strict=True)
+    fn = script("import os, random\ndef fn(n): return random.Random(n), os.getpid()").fn
+    lull.map(fn, [1] * 2, strict=True)
     assert [line.removeprefix("the cross-check did not compare ") for line in notices()] == [
-        "result[0] of fn(): it has the type bytes.",
-        "result[1] of fn(): it has another order on donors.",
-        "result[2] of fn(): it is a long text.",
+        "result[0] of fn(): it has the type Random.",
+        "result[1] of fn(): it changes from run to run.",
     ]
 
 
 def test_an_obstacle_is_reported_once(notices):
-    check = CrossCheck(True, "the job has packages=")
+    check = CrossCheck("the job has packages=")
     assert check.sample("f", 1, None) == check.sample("g", 1, None) == {}
     assert notices() == ["the cross-check compares nothing: the job has packages=."]
 
@@ -285,19 +306,30 @@ def test_of_a_solvers_record_only_the_solution_counts():
     from scipy.optimize import OptimizeResult
 
     first, slower, other = (OptimizeResult(x=x, nfev=n) for x, n in [(1, 7), (1, 9), (2, 7)])
-    assert Comparison(first, slower).difference is None
+    assert Comparison(first, slower).difference == ""
     assert Comparison(first, other).difference.startswith("result['x'] is 1")
 
 
 def test_a_value_that_only_looks_large_is_not_expanded():
     values = [np.empty((10**12, 0), object), pd.RangeIndex(10**12), np.empty((10**12, 0))]
-    assert snapshot([*values, pd.DataFrame(index=values[1])]) == [TOO_LARGE] * 4
+    for value in (*values, pd.DataFrame(index=values[1]), range(10**30)):
+        for local in ([1], np.zeros((1, 0)), pd.RangeIndex(1), pd.DataFrame(), "text"):
+            assert Comparison(value, local).difference
+
+
+def test_a_sample_begins_with_the_ends():
+    assert [sample(10, 3), sample(10, 1), sample(2, 5), sample(0, 3)] == [
+        [9, 0, 5],
+        [9],
+        [1, 0],
+        [],
+    ]
 
 
 def test_a_function_is_checked_ever_more_rarely(notices, monkeypatch):
     monkeypatch.setattr(sample_check, "CHECK_SECONDS_MAX", 0)
     request = CheckRequest(None, [None] * 16)
-    samples = {n: CrossCheck(True, None).sample("f", 101, lambda _: request) for n in range(1, 40)}
+    samples = {n: CrossCheck(None).sample("f", 101, lambda _: request) for n in range(1, 40)}
     assert [n for n in samples if samples[n]] == [1, 2, 3, 4, 8, 16, 32]
-    assert list(samples[1])[:3] == [100, 50, 0] and len(samples[1]) == 16
+    assert list(samples[1])[:3] == [100, 0, 54] and len(samples[1]) == 16
     assert [line.partition(": ")[2][:13] for line in notices()] == ["after batch 4"]

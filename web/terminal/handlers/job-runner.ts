@@ -321,7 +321,7 @@ class JobRunner {
     { python, program }: PreparedSubmission,
   ) {
     if (crossCheck === undefined || this.context.signal.aborted) return true;
-    const cases = await crossCheckSample(job, crossCheck);
+    const cases = await crossCheckSample(job, await python!.sample(job.progress.items, crossCheck));
     const errors = await python!
       .crossCheck(file, program.code, argsJson, cases)
       .catch((error: unknown) => {

@@ -135,6 +135,11 @@ export class LocalPython {
     return this.#request({ command: 'platform', folder: await this.files.folder(), mirrors });
   }
 
+  /** The indexes of the items that a cross-check recomputes, in ascending order. */
+  sample(size: number, count: number) {
+    return this.#request<number[]>({ command: 'sample', size, count });
+  }
+
   /** Recomputes each case. Returns a message for each result that differs. */
   crossCheck(
     file: string,

@@ -56,20 +56,12 @@ export async function localWheels(
   }
 }
 
-/**
- * Up to `count` successful items, evenly spaced from the last to the first: overflow is likeliest
- * at the ends.
- */
+/** The items and results at `indexes`, which ascend. */
 export async function crossCheckSample(
   job: Job,
-  count: number,
+  indexes: readonly number[],
 ): Promise<[index: number, item: unknown, value: unknown][]> {
-  const last = job.progress.items - 1;
-  const size = Math.min(count, last + 1);
-  const pending = Array.from(
-    { length: size },
-    (_, step) => last - Math.floor((last * step) / Math.max(size - 1, 1)),
-  );
+  const pending = indexes.toReversed();
   const cases: [number, unknown, unknown][] = [];
   for await (const result of job.stream({ encoded: true, warn: false })) {
     // The next item replaces one that failed.

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from lull._base.errors import printable
-from lull._checking.comparison import ORDERED, Comparison
+from lull._checking.comparison import Comparison
 from lull._checking.file_comparison import content_difference
 from lull._protocol.effects import Effects
 from lull._traces.file_watch import WrittenFile
@@ -36,7 +36,7 @@ def compare_call(
     It compares their results and output files or, if there are neither, their printed text.
     """
     try:
-        result = Comparison(donated_value, value, tolerance=ORDERED)
+        result = Comparison(donated_value, value)
         # `effects` holds what the donor wrote and printed, and `watch` what the local run did.
         donated_files = _donated_files(effects, outputs)
         difference = result.difference or _files_difference(donated_files, watch.written)

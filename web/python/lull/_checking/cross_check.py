@@ -1,4 +1,4 @@
-"""Computes a few items with this Python, and compares them with the results of donors.
+"""Computes finished items again in this process, and compares them with the results of donors.
 
 All donors run the same 32-bit Python, so they agree even where it differs from the user's.
 """
@@ -14,8 +14,8 @@ import types
 from collections.abc import Iterator, Mapping
 from typing import Any, Callable
 
-from lull._base.errors import warn
-from lull._checking.comparison import THOROUGH, Comparison
+from lull._base.errors import notify, printable
+from lull._checking.comparison import Comparison
 from lull._random.entropy import task_random
 
 
@@ -69,16 +69,6 @@ def run_of_module(source: str, file: str = "job.py") -> LocalRun:
     return run
 
 
-def spread(size: int, count: int) -> list[int]:
-    """Returns up to `count` evenly spaced indices below `size`, in ascending order.
-
-    They include the last index and, if `count` allows, the first, because integer overflow is most
-    likely at the ends of the input.
-    """
-    steps = max(min(count, size) - 1, 1)
-    return sorted({size - 1 - (size - 1) * step // steps for step in range(min(count, size))})
-
-
 def mismatches(run: LocalRun, args: Any, cases: Mapping[int, tuple[Any, Any]]) -> list[str]:
     """Recomputes items here, and returns a message for each result that differs from a donor's.
 
@@ -88,23 +78,23 @@ def mismatches(run: LocalRun, args: Any, cases: Mapping[int, tuple[Any, Any]]) -
     for index, (item, remote) in cases.items():
         try:
             local = _compute_locally(run, index, item, args)
-            if not Comparison(remote, local, tolerance=THOROUGH).difference:
-                continue
-            again = _compute_locally(run, index, item, args)
+            if (comparison := Comparison(remote, local)).difference:
+                comparison = Comparison(remote, local, _compute_locally(run, index, item, args))
         except Exception as error:
             found.append(f"Item {index} has a result on donors, but here it raises {error!r:.200}.")
             continue
-        comparison = Comparison(remote, local, again, THOROUGH)
         if comparison.difference:
-            found.append(f"Item {index}: {comparison.difference}")
-            continue
-        for path in comparison.omissions.values():
-            warn(f"Item {index}: {path} changes from run to run, so it cannot be compared.")
+            found.append(printable(f"Item {index}: {comparison.difference}"))
+        for reason, path in comparison.omissions.items():
+            notify(printable(f"the cross-check did not compare {path} of item {index}: {reason}."))
     return found
 
 
 def _compute_locally(run: LocalRun, index: int, item: Any, args: Any) -> Any:
-    value = run(copy.deepcopy(item), LocalTask(index, args))
+    return awaited(run(copy.deepcopy(item), LocalTask(index, args)))
+
+
+def awaited(value: Any) -> Any:
     if not inspect.iscoroutine(value):
         return value
     import asyncio

@@ -9,7 +9,7 @@ import sys
 import zipfile
 import zlib
 
-from lull._checking.comparison import ORDERED, Comparison
+from lull._checking.comparison import Comparison
 
 _NUMERIC_NPY_HEADER = re.compile(rb"(?s)\x93NUMPY\x01\x00..\{'descr': '([<>][fc]\d+)'[^\n]*\n")
 _ELEMENTS_PER_COMPARISON = 2**20
@@ -45,7 +45,7 @@ def _text_difference(name: str, remote: bytes, local: bytes) -> str:
     pairs = itertools.zip_longest(remote.splitlines(), local.splitlines(), fillvalue=b"")
     for number, (there, here) in enumerate(pairs, 1):
         if there != here:
-            found = Comparison(there.decode(), here.decode(), tolerance=ORDERED).difference
+            found = Comparison(there.decode(), here.decode()).difference
             if found:
                 return found.replace("result", f"line {number} of {name}", 1)
     return ""
@@ -64,7 +64,7 @@ def _arrays_agree(remote: bytes, local: bytes) -> bool:
     )
     step = _ELEMENTS_PER_COMPARISON
     return not any(
-        Comparison(there[at : at + step], here[at : at + step], tolerance=ORDERED).difference
+        Comparison(there[at : at + step], here[at : at + step]).difference
         for at in range(0, len(here), step)
     )
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import atexit
 import contextlib
 import faulthandler
-import inspect
 import io
 import itertools
 import math
@@ -21,10 +20,10 @@ from typing import Any, Callable, NamedTuple, NoReturn
 
 from lull._base.function_names import function_name
 from lull._base.interpreters import start_python
-from lull._checking.cross_check import LocalTask, run_of_module
+from lull._checking.cross_check import LocalTask, awaited, run_of_module
 from lull._checking.isolation import Isolation
+from lull._checking.plain_forms import Omitted, plain_copy
 from lull._checking.repeatability import Repeatability
-from lull._checking.snapshots import Omitted, snapshot
 from lull._protocol.call_context import CallContext, lacks_task
 from lull._protocol.increments import split_code
 from lull._protocol.job_args import JobArgs
@@ -36,9 +35,10 @@ from lull._values.decoder import Decoder
 from lull._values.msgpack import unpack
 
 CHECK_SECONDS_MAX = 60
-# Beyond this many calls, the sample grows only while they are quick.
+# Beyond this many calls, the sample grows only while they are quick and their results are small.
 _SAMPLE_SIZE_MIN = 3
 _QUICK_SECONDS = 5
+_REPORTED_BYTES_MAX = 64 * 2**20
 _OUT_OF_TIME = "the time ran out"
 # This limit is more memory than a call can use on a donor.
 _MEMORY_BYTES_MAX = 8 * 2**30
@@ -59,8 +59,8 @@ class CheckRequest(NamedTuple):
 
 class LocalOutcome(NamedTuple):
     label: str
-    snapshots: list[Any]
-    """Simplified copies of the call's result from two local runs, to compare with a donor's."""
+    values: list[Any]
+    """Plain copies of the call's result from two local runs, to compare with a donor's."""
     error: str | None = None
 
 
@@ -155,14 +155,11 @@ class _LocalJob:
 def _attempt(function: Any, args: Any, kwargs: Any) -> tuple[Any, str | None]:
     """Runs a call locally, and returns its result, simplified, and any arithmetic error."""
     try:
-        if inspect.iscoroutine(value := function(*args, **kwargs)):
-            import asyncio
-
-            value = asyncio.run(value)
+        value = awaited(function(*args, **kwargs))
     # Other exceptions propagate, because they may be caused by this machine's setup.
     except ArithmeticError as error:
         return Omitted("it fails in one of two runs"), f"{error!r:.200}"
-    return snapshot(value), None
+    return plain_copy(value), None
 
 
 def _local_outcomes(request: CheckRequest, called_at: float) -> Iterator[LocalOutcome | str]:
@@ -172,24 +169,19 @@ def _local_outcomes(request: CheckRequest, called_at: float) -> Iterator[LocalOu
     if "ctypes" in contents.modules:
         yield from itertools.repeat("it uses ctypes, whose effects cannot be withheld")
     isolation = Isolation(called_at)
+    watcher = Repeatability({"job.py", "<string>", *contents.file_names})
     try:
         job = _LocalJob(request)
     except Exception as failure:
         yield from itertools.repeat(f"loading it here raises {failure!r:.200}")
     if isolation.doubt and request.initializer is not None:
         yield from itertools.repeat(isolation.doubt)
-    watcher = Repeatability({"job.py", "<string>", *contents.file_names}, contents.has_generators)
-    isolation.doubt, quick_until = None, time.monotonic() + _QUICK_SECONDS
-    for count, (number, item) in enumerate(request.items):
-        if count >= _SAMPLE_SIZE_MIN and time.monotonic() > quick_until:
-            yield from itertools.repeat(_OUT_OF_TIME)
+    watcher.on_load()
+    isolation.doubt = None
+    for number, item in request.items:
         try:
-            runs = []
-            for is_repeat in (False, True):
-                label, call = job.prepare(number, item)
-                isolation.begin_call()
-                runs.append(watcher.run(call, is_repeat))
-            values, errors = zip(*runs)
+            (label, first), (_, second) = job.prepare(number, item), job.prepare(number, item)
+            values, errors = zip(*watcher.run(first, second, before=isolation.begin_call))
             error = errors[0] if all(errors) else None
             outcome: LocalOutcome | str = LocalOutcome(label, [*values], error)
         except Exception as failure:
@@ -212,9 +204,14 @@ def serve_check() -> NoReturn:
             # What the code prints is discarded, like standard error.
             os.dup2(2, 1)
             _limit_resources(seconds)
-            for _, outcome in zip(request.items, _local_outcomes(request, called_at)):
-                pickle.dump(outcome, reports)
+            quick_until, size = time.monotonic() + _QUICK_SECONDS, 0
+            for count, outcome in enumerate(_local_outcomes(request, called_at), 1):
+                size += reports.write(pickle.dumps(outcome))
                 reports.flush()
+                is_cheap = time.monotonic() < quick_until and size < _REPORTED_BYTES_MAX
+                if count == len(request.items) or not (is_cheap or count < _SAMPLE_SIZE_MIN):
+                    break
+            reports.write(pickle.dumps(_OUT_OF_TIME) * (len(request.items) - count))
     finally:
         os._exit(0)
 

@@ -14,15 +14,11 @@ from lull._base.errors import LullError, notify, printable
 from lull._base.function_names import function_name
 from lull._base.interruptible import wait_interruptibly
 from lull._checking.comparison import Comparison
-from lull._checking.cross_check import spread
 from lull._checking.recomputation import CHECK_SECONDS_MAX, CheckRequest, LocalOutcome, recompute
+from lull._checking.sampling import sample
 
 SAMPLE_SIZE_MAX = 16
 _FIRST_BATCHES = 4
-_MISMATCH_ADVICE = (
-    "other results may differ too. Donors have a 32-bit Python, the site's libraries, and only the "
-    "shared files. With strict=True a difference is an error, unless cross_check=False."
-)
 
 
 class _FunctionKey(NamedTuple):
@@ -64,8 +60,8 @@ class CrossCheck:
     `obstacle` is the reason why nothing can be compared, or None.
     """
 
-    def __init__(self, fails_on_mismatch: bool, obstacle: str | None) -> None:
-        self._fails_on_mismatch, self._obstacle = fails_on_mismatch, obstacle
+    def __init__(self, obstacle: str | None) -> None:
+        self._obstacle = obstacle
         self._one_process = threading.Lock()
 
     def sample(
@@ -73,8 +69,8 @@ class CrossCheck:
     ) -> dict[int, Callable[[Any], LullError | None]]:
         """Starts to recompute some of `size` calls, and returns a check for each, by position.
 
-        A check is a function that takes the donor's result, waits for the local one, and reports
-        any difference. It returns an error if the difference must fail the call.
+        A check is a function that takes the donor's result, waits for the local one, and returns an
+        error if they differ.
         """
         if self._obstacle is not None:
             _report_finding(None, f"the cross-check compares nothing: {self._obstacle}.")
@@ -84,51 +80,52 @@ class CrossCheck:
         if history.batches > _FIRST_BATCHES and history.batches & (history.batches - 1):
             _report_omission(function, "calls", "after batch 4, it samples 8, 16 and so on")
             return {}
-        # The most revealing positions come first, because there may not be time for all.
-        ranked = dict.fromkeys([*spread(size, 3)[::-1], *spread(size, SAMPLE_SIZE_MAX)[::-1]])
-        positions = list(ranked)[:SAMPLE_SIZE_MAX]
-        outcomes: dict[int, LocalOutcome | str] = {}
-        called_at, finished = time.time(), threading.Event()
+        positions, called_at = sample(size, SAMPLE_SIZE_MAX), time.time()
+        rounds: list[dict[int, LocalOutcome | str]] = []
+        finished = threading.Event()
 
-        def run(calls: CheckRequest) -> None:
+        def run() -> None:
             with self._one_process:
                 began, seconds = time.monotonic(), CHECK_SECONDS_MAX - history.seconds
-                outcomes.update(zip(positions, recompute(calls, called_at, seconds)))
+                rounds.append(dict(zip(positions, recompute(calls, called_at, seconds))))
                 history.seconds += time.monotonic() - began
             finished.set()
 
         def check(position: int, value: Any) -> LullError | None:
             wait_interruptibly(finished.wait)
-            return self._judge(function, value, outcomes[position])
+            difference = _judge(function, value, *(one[position] for one in rounds))
+            if difference and len(rounds) == 1:
+                # Only a second process shows what varies by process, such as the order of a set.
+                run()
+                return check(position, value)
+            return LullError(printable(difference), "mismatch") if difference else None
 
         try:
             calls = request(positions)
-            threading.Thread(target=run, args=[calls], name="lull-check", daemon=True).start()
+            threading.Thread(target=run, name="lull-check", daemon=True).start()
         except Exception as error:
             _report_omission(function, "calls", f"it could not start ({error!r:.200})")
             return {}
         return {at: functools.partial(check, at) for at in positions[: len(calls.items)]}
 
-    def _judge(self, function: Hashable, value: Any, local: LocalOutcome | str) -> LullError | None:
-        if isinstance(local, str):
-            _report_omission(function, "calls", local)
-            return None
-        if local.error is not None:
-            message = f"{local.label} has a result on donors, but here it raises {local.error}."
-        else:
-            try:
-                comparison = Comparison(value, *local.snapshots)
-            except Exception as error:
-                _report_omission(function, "calls", f"comparing raised {type(error).__name__}")
-                return None
-            for reason, path in comparison.omissions.items():
-                _report_omission(function, path, reason)
-            if comparison.difference is None:
-                return None
-            message = f"{local.label}: {comparison.difference}"
-        _report_finding(function, f"WARNING: {message}")
-        _report_finding(None, _MISMATCH_ADVICE)
-        return LullError(printable(message), "mismatch") if self._fails_on_mismatch else None
+
+def _judge(
+    function: Hashable, value: Any, local: LocalOutcome | str, *others: LocalOutcome | str
+) -> str:
+    """Returns a sentence about how a donor's result differs from the local ones, or ""."""
+    if isinstance(local, str):
+        _report_omission(function, "calls", local)
+        return ""
+    if local.error is not None:
+        return f"{local.label} has a result on donors, but here it raises {local.error}."
+    repeats = [one for other in others if not isinstance(other, str) for one in other.values]
+    try:
+        comparison = Comparison(value, *local.values, *repeats)
+    except Exception as error:
+        return f"{local.label}: comparing its results raised {error!r:.200}."
+    for reason, path in comparison.omissions.items():
+        _report_omission(function, path, reason)
+    return comparison.difference and f"{local.label}: {comparison.difference}"
 
 
 def _report_omission(function: Hashable, what: str, reason: str) -> None:

@@ -7,7 +7,8 @@ from collections.abc import Iterable
 from typing import Any
 
 from lull._base.errors import ItemError, LullError, UnsentValueItemError
-from lull._checking.cross_check import LocalRun, mismatches, run_of_module, spread
+from lull._checking.cross_check import LocalRun, mismatches, run_of_module
+from lull._checking.sampling import sample
 from lull._shipping.bundle import needs_task
 
 
@@ -42,7 +43,7 @@ class Results(list[Any]):
         if self.job.outputs is not None:
             raise LullError("A job with outputs=, strict= or mirror= has no cross_check().")
         items = self.job.inputs()
-        indices = [finished[at] for at in spread(len(finished), count)]
+        indices = [finished[at] for at in sorted(sample(len(finished), count))]
         cases = {index: (items[index], self._original[index]) for index in indices}
         if found := mismatches(_local_run(bundle.local_function), bundle.local_args, cases):
             error = LullError("\n".join(found), "mismatch")

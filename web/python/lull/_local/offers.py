@@ -138,7 +138,7 @@ class Offers:
             span.is_used = True
             self.log.note_outcome(span.task, span.start, "used a donor's result")
             workload.used_rows += rows
-            workload.used_since_check += 1
+            workload.judged += 1
             tracker.reporter.donated += rows
             spared = seconds - receiving_cost(seconds) - judging_seconds
             tracker.reporter.saved_seconds += spared / tracker.processes

@@ -139,9 +139,7 @@ class AnswerJudge:
             ):
                 values = run()
         except Exception as error:
-            self._script.report_check(
-                self._task, f"a call returns there, but raises {error!r:.200} here."
-            )
+            self._report(f"a call returns there, but raises {error!r:.200} here.")
             raise
         reader.forget()
         part = self._calls.part(answer.end - len(values), answer.end)
@@ -153,8 +151,18 @@ class AnswerJudge:
             return values
         local = values if part.is_chunk else values[0]
         verdict = compare_call(donated.value, donated.effects, local, watch, answer.outputs)
-        self._script.report_check(self._task, *verdict)
+        self._report(*verdict)
         return values
+
+    def _report(self, difference: str, *details: Any) -> None:
+        """Reports a check to the script, and raises if the difference comes too late."""
+        if (used := self._script.report_check(self._task, difference, *details)) and difference:
+            raise LullError(
+                f"Donors give other results: {difference} {used:,} of theirs were already used, "
+                "and may be wrong too. Run the program without donors, or pass cross_check=False "
+                "if the difference is harmless.",
+                "mismatch",
+            )
 
     def _print(self, outcome: Outcome) -> None:
         """Prints the output of a donor's calls, as if this worker had printed it."""

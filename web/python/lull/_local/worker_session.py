@@ -147,25 +147,24 @@ class WorkerSession:
 
     def report_check(
         self, id: int, difference: str, has_compared: bool = True, omissions: Iterable[str] = ()
-    ) -> None:
+    ) -> int:
         """Records the outcome of rerunning a donor's calls locally to compare the results.
 
-        `difference` describes the mismatch, and is "" if there was none.
+        `difference` describes the mismatch, and is "" if there was none. Returns how many of the
+        donors' results the script has already used.
         """
         workload = self._task(id).workload
         for reason in omissions:
             self.say(f"a part of {workload.name}()'s result is not compared: {reason}.")
         if difference:
             workload.has_differed = True
-            used = f" {workload.used_rows:,} of theirs were already used." * bool(
-                workload.used_rows
-            )
-            self.keep_local(id, f"Donors give other results: {difference}{used}")
+            self.keep_local(id, f"Donors give other results: {difference}")
         elif has_compared:
             workload.note_check()
         else:
             reason = "Its calls return, write and print nothing by which donors could be checked."
             self._offers.note_failure(self._tracker, workload, reason)
+        return workload.used_rows
 
     def keep_local(self, id: int, reason: str) -> None:
         """Stops sending the function of task `id` to donors for a while, and tells the user why.

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+from lull._checking.sampling import sample
+
 # Each new report multiplies the weight of older ones by this, so slow first calls are soon
 # forgotten.
 _PACE_DECAY = 0.7
 _FIRST_CHECKS_MAX = 3
 # Each check wastes a donor's work, which matters if there are few calls.
-_ANSWERS_PER_CHECK_MIN = 16
-# A difference may begin anywhere among the answers, so further checks are spread over them.
-_SPREAD_CHECKS = 8
+_ANSWERS_PER_CHECK = 16
 _FAILURES_TOLERATED = 8
 _PAUSE_SECONDS_MIN = 10
 _PAUSE_SECONDS_MAX = 3600
@@ -30,7 +30,8 @@ class Workload:
         Each is measured on the latest calls sent to or returned by donors, and is 0 until then.
         """
         self.answers = self.checks = self.used_rows = 0
-        self.used_since_check = 0
+        self.judged = 0
+        """How many of the donors' results have been used or checked."""
         self.has_differed = self.was_offered = False
         self._recent_rows = self._recent_seconds = self._paused_until = 0.0
         self._credit = _FAILURES_TOLERATED
@@ -47,14 +48,14 @@ class Workload:
     @property
     def needs_check(self) -> bool:
         """Whether a donor's next result must be checked by also running its calls locally."""
-        # The first one to three results are checked, depending on how many have arrived so far.
-        # After that, checks are spread evenly over the results.
-        first = min(1 + self.answers // _ANSWERS_PER_CHECK_MIN, _FIRST_CHECKS_MAX)
-        gap = max(self.answers // _SPREAD_CHECKS, _ANSWERS_PER_CHECK_MIN)
-        return self.checks < first or self.used_since_check >= gap
+        # One to three are checked before any is used. The sample of the others grows ever more
+        # slowly with the number that have arrived.
+        count = min(self.answers // _ANSWERS_PER_CHECK, self.answers.bit_length())
+        due = sum(position <= self.judged for position in sample(self.answers, count))
+        return self.checks < min(1 + count, _FIRST_CHECKS_MAX) + due
 
     def note_check(self) -> None:
-        self.checks, self.used_since_check = self.checks + 1, 0
+        self.checks, self.judged = self.checks + 1, self.judged + 1
 
     def record(self, rows: int, seconds: float) -> None:
         self.seconds += seconds

@@ -60,8 +60,7 @@ class Options:
         self.shows_links = self.has_bar or raw.get("progress") is None
         # Unlike outputs=, this is not strict by default: the check runs the function on this
         # machine, so the user must ask for it.
-        self.fails_on_mismatch = bool(raw.get("strict"))
-        self.cross_checks: bool = raw.get("cross_check", self.fails_on_mismatch)
+        self.cross_checks: bool = raw.get("cross_check", bool(raw.get("strict")))
         self.verifies_donors: bool = raw.get("cross_check", True)
         """Whether a pool with `local=True` compares a sample of donors' results with its own.
 

@@ -67,11 +67,7 @@ class Receiver:
             resume_suggestion.begin()
         is_collectable = options.files.needs_layout and not options.front_end.is_pool
         self.outputs = JobOutputs(session.files) if is_collectable else None
-        self.check = (
-            CrossCheck(options.fails_on_mismatch, _obstacle(options))
-            if options.cross_checks
-            else None
-        )
+        self.check = CrossCheck(_obstacle(options)) if options.cross_checks else None
 
     def look_up(self, calls: Sequence[Expected], workspace: Workspace) -> None:
         """Finds out which calls have a result that `resume=` has saved.

@@ -44,8 +44,6 @@ class JobContents(NamedTuple):
     first_lines: list[int]
     file_names: list[str]
     modules: list[str]
-    has_generators: bool
-    """Whether the job captures random generators. Donors derive each item's stream from them."""
 
 
 # Journals that `resume=` has already written have keys which include this text.
@@ -185,7 +183,7 @@ class Bundle:
         text = function if isinstance(function, str) else ""
         modules = [*job.requirements.modules | imported_modules(text)]
         sources_and_places = [*job.sources], [*job.first_lines], [*job.file_aliases.values()]
-        self.contents = JobContents(data, *sources_and_places, modules, bool(job.generators))
+        self.contents = JobContents(data, *sources_and_places, modules)
         if len(data) > _INLINE_BYTES_MAX:
             self.files[PICKLE_FILE] = data
             state = f'file="{PICKLE_FILE}"'
