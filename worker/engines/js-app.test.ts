@@ -96,7 +96,7 @@ test('overlapping typed arrays, objects without a prototype, holes and propertie
   expect(state['holes']).toStrictEqual(Object.assign([], { 2: 'x', length: 4 }));
 });
 
-test('a plain state is saved as older releases read it', async () => {
+test('a plain state is saved as a tree', async () => {
   const app = await started();
   await app.call((state) => (state['rows'] = [{ a: 1 }]));
   expect(await app.save()).toEqual(encodeValue({ rows: [{ a: 1 }] }));

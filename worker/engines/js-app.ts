@@ -1,6 +1,7 @@
 // Runs a JavaScript app: a module with `onCall(call, state, task)`, whose state persists between
 // calls.
 import { decodeValue } from '../../web/data/values/decode-value.ts';
+import type { Inspection } from '../../web/kernel/lib/encoding/inspect-value.ts';
 import {
   unsaveableStateError,
   variableNameCharsMax,
@@ -11,7 +12,7 @@ import {
 import { LoadError } from '../item/describe-error.ts';
 import { itemRandom } from '../item/random.ts';
 import { seedGlobals } from '../item/seeded-globals.ts';
-import { decodeState, flattened, inspectState, type Inspection } from './app-state-codec.ts';
+import { decodeState, encodeState, inspectState } from './app-state-codec.ts';
 import type { Program } from './engine.ts';
 import { hideInstrumentation } from './instrument-scopes.ts';
 import { ModuleVariables } from './module-variable-watcher.ts';
@@ -75,13 +76,13 @@ export async function appOf(
     if (before !== undefined && before.count > inspectedValuesMax) return call();
     inspection = undefined;
     const reply = (async () => call())();
-    if (before === undefined || before.error !== undefined) return reply;
+    if (before === undefined || before.refusal !== undefined) return reply;
     await reply.catch(() => undefined);
     inspection = inspect();
-    if (inspection.error === undefined) return reply;
+    if (inspection.refusal === undefined) return reply;
     throw Object.assign(
       new Error(
-        `The call was undone, because it left a state that cannot be saved. ${advice(inspection.error)}`,
+        `The call was undone, because it left a state that cannot be saved. ${advice(inspection.refusal)}`,
       ),
       {
         name: unsaveableStateError,
@@ -93,12 +94,17 @@ export async function appOf(
    * `revives`: at an upgrade, classes and whatever else cannot be saved are for the next version to
    * restore.
    */
-  const snapshot = (revives: boolean) => {
-    if (save !== undefined) return save(state);
+  const snapshot = async (revives: boolean) => {
+    if (save !== undefined) {
+      const saved: unknown = await save(state);
+      const found = inspectState(saved, true);
+      if (found.refusal === undefined) return encodeState(saved, found);
+      throw new TypeError(`The value that save returned contains ${found.refusal}.`);
+    }
     inspection = inspect(revives);
-    if (inspection.error !== undefined && revives) return flattened(state, inspection, true);
-    if (inspection.error !== undefined) throw new TypeError(advice(inspection.error));
-    return inspection.isTree ? state : flattened(state, inspection);
+    if (inspection.refusal !== undefined && !revives)
+      throw new TypeError(advice(inspection.refusal));
+    return encodeState(state, inspection);
   };
 
   return {

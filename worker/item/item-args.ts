@@ -1,6 +1,10 @@
 // Gives each item its own copy of the job's `args`, so that its answer does not depend on the items
 // that ran before it in the same Worker.
+import { isObject } from '../../web/kernel/lib/encoding/containers.ts';
 import { fileBytes, isFile, makeFile } from '../../web/kernel/lib/encoding/file-values.ts';
+import { inspectValue } from '../../web/kernel/lib/encoding/inspect-value.ts';
+import { copyOfBytes, isBytes } from '../../web/kernel/lib/encoding/overlapping-views.ts';
+import { flatten, unflatten } from '../../web/kernel/lib/encoding/value-graph.ts';
 
 type Copier = () => unknown;
 
@@ -22,13 +26,18 @@ export class JobArgs {
       defineProperty(task, 'args', { value, writable: true });
       return value;
     };
-    const get = () => (own ? own.value : set((this.#copy ??= copierOf(this.args))()));
+    const get = () => (own ? own.value : set((this.#copy ??= rootCopierOf(this.args))()));
     defineProperty(task, 'args', { get, set, enumerable: true, configurable: true });
     return task as Task & { readonly args: unknown };
   }
 }
 
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+function rootCopierOf(args: unknown): Copier {
+  const inspection = inspectValue(args);
+  if (inspection.isTree) return copierOf(args);
+  const nodes = flatten(args, inspection);
+  return () => unflatten(nodes, {}, (leaf) => copierOf(leaf)());
+}
 
 /**
  * Finds once which parts have parts of their own, so that each copy is a series of the engine's
@@ -37,7 +46,7 @@ const isObject = (value: unknown): value is object => typeof value === 'object' 
 function copierOf(value: unknown): Copier {
   if (!isObject(value)) return () => value;
   if (Array.isArray(value)) return listCopierOf(value);
-  if (ArrayBuffer.isView(value)) return () => (value as Uint8Array).slice();
+  if (isBytes(value)) return () => copyOfBytes(value);
   if (value instanceof Set) {
     const copy = listCopierOf([...value]);
     return () => new Set(copy());

@@ -42,6 +42,7 @@ export function encodeResult(
   value: unknown,
   bytesMax: number,
   what: 'result' | 'state' = 'result',
+  encode = encodeValue,
 ): Uint8Array<ArrayBuffer> {
   // Checked before encoding, because copying a huge value would crash the Worker.
   const size =
@@ -53,7 +54,7 @@ export function encodeResult(
   if (size > bytesMax) throw tooLarge(what, size, bytesMax);
   let bytes: Uint8Array<ArrayBuffer>;
   try {
-    bytes = encodeValue(value);
+    bytes = encode(value);
   } catch (thrown) {
     throw new ResultError(`The ${what} cannot be sent: ${describeThrown(thrown, 0, '').message}.`);
   }

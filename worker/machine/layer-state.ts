@@ -1,5 +1,5 @@
 // The state of the system call layers, which is saved with the machine's.
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodePlain } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 
 export interface FileUsage {
@@ -34,4 +34,4 @@ export const emptyLayerState = (replayed?: Uint8Array): LayerState => ({
 });
 
 export const encodeRecording = (recording: Recording): Uint8Array<ArrayBuffer> =>
-  encodeValue(recording);
+  encodePlain(recording);

@@ -1,6 +1,6 @@
 // Encodes a `task.checkpoint`: the code's own state, plus the item's clock and random generators,
 // so that a resumed item gives the same result.
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodePlain } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import type { RandomState } from '../item/random.ts';
 
@@ -22,7 +22,7 @@ export const encodeItemCheckpoint = ({
   state,
   globals,
 }: ItemCheckpoint): Uint8Array<ArrayBuffer> =>
-  encodeValue([ticks, chance, state, ...(globals ? [globals] : [])]);
+  encodePlain([ticks, chance, state, ...(globals ? [globals] : [])]);
 
 /** @throws if the bytes are not a checkpoint */
 export function decodeItemCheckpoint(

@@ -3,9 +3,9 @@
 // shares this realm and may break whatever it reaches here. That only breaks its own results,
 // because the relay (frame-relay.ts) refuses invalid messages.
 import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
-import { noticeAlterations } from './altered-results.ts';
 import { pinLocaleAndTimeZone } from '../../web/data/values/pin-locale.ts';
 import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
+import { encodePlain, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import { stateBytesMax, wasmMiBDefault } from '../../web/kernel/limits.ts';
 import {
@@ -131,6 +131,8 @@ let task:
   | undefined;
 
 let isJavaScript = false;
+/** Encodes results and checkpoints. Other engines build theirs as records of Lull's own. */
+let encodeOutput = encodePlain;
 /** Only for a bundle. */
 let exitOnUncaught: ExitOnUncaught | undefined;
 /** These outlast a rewind. */
@@ -357,6 +359,7 @@ async function open({
     gate.open();
     codeUrl = url;
     isJavaScript = engine === undefined;
+    encodeOutput = isJavaScript && job.formerValues !== true ? encodeValue : encodePlain;
     const memoryMiB = job.memoryMiB ?? wasmMiBDefault;
     const read: EngineContext['read'] = (file, from, end) => pageRequests.read(file, from, end);
     const shared = job.shared ?? [];
@@ -566,8 +569,7 @@ async function runSpan(span: SentSpan): Promise<void> {
         isKnownPausable = true;
         result = await unlessExited(result);
       }
-      value = encodeResult(result, job.resultItemBytesMax);
-      if (isJavaScript && !job.app) noticeAlterations(result, taskLog);
+      value = encodeResult(result, job.resultItemBytesMax, 'result', encodeOutput);
       if (exitOnUncaught) await unlessExited(rejectionsReported(gate));
     } catch (thrown) {
       value = nothing;
@@ -673,6 +675,7 @@ function itemContext(index: number, job: SandboxJob, saved: Uint8Array | undefin
         value,
         checkpointBytesMaxOf(job) - checkpointOverheadBytes,
         'state',
+        encodeOutput,
       );
       return job.checkpoints === true
         ? pageRequests.storeCheckpoint(

@@ -133,7 +133,7 @@ test.describe('a job on two donors', () => {
       other: ['made.txt', 'a/b', 'ant!'],
       bad: ['The result cannot be sent: an iterator (make it a list, as in [...it]) at .rows[0].'],
       refused: [
-        'Item 1 cannot be sent: something nested more than 100 levels deep, or that contains itself.',
+        'Item 1 cannot be sent: something nested more than 100 levels deep.',
         'Item 1 cannot be sent: an iterator (make it a list, as in [...it]) at .days.',
       ],
     });

@@ -1,8 +1,10 @@
 // Client for the Workers that prepare large inputs and compute the erasure code.
 import type { Codec } from '../../../worker/codec/codec-worker.ts';
 import type { CodingMethod } from '../../../worker/codec/erasure-coder.ts';
-import type { PackedPage } from '../../../worker/codec/pack-item-pages.ts';
+import { packPage, type PackedPage } from '../../../worker/codec/pack-item-pages.ts';
 import type { Tables } from '../../../worker/codec/tables-worker.ts';
+import { inspectValue } from '../../kernel/lib/encoding/inspect-value.ts';
+import { isBuffer } from '../../kernel/lib/encoding/node-buffers.ts';
 import type { LineCount, LineScanState } from '../../kernel/lib/encoding/line-count.ts';
 import type { Clock, Coder } from '../../kernel/platform.ts';
 import { workerCalls } from './worker-calls.ts';
@@ -25,6 +27,13 @@ const callMsMax = 30_000;
 const tableMsMax = 600_000;
 const timeoutMessage = 'Preparing the input timed out. Try again with a smaller input.';
 
+/** On its way to the Worker, an instance of a class or a Buffer would lose its class unnoticed. */
+function survivesCloning(value: unknown): boolean {
+  if (typeof value !== 'object') return true;
+  const { refusal, binary } = inspectValue(value);
+  return refusal === undefined && !binary.some(isBuffer);
+}
+
 export function codecClient(clock: Clock): CodecClient {
   const { call } = workerCalls<Codec>(
     clock,
@@ -44,11 +53,13 @@ export function codecClient(clock: Clock): CodecClient {
     countLines: (bytes, before) =>
       call(async (codec) => codec.countLines(bytes, before), callMsMax, timeoutMessage),
     packPage: (values, bytesMax, itemBytesMax) =>
-      call(
-        async (codec) => codec.packPage([...values], bytesMax, itemBytesMax),
-        callMsMax,
-        timeoutMessage,
-      ),
+      values.every(survivesCloning)
+        ? call(
+            async (codec) => codec.packPage([...values], bytesMax, itemBytesMax),
+            callMsMax,
+            timeoutMessage,
+          )
+        : packPage(values, bytesMax, itemBytesMax),
     packTable: (...args) =>
       tables.call(async (worker) => worker.packTable(...args), tableMsMax, timeoutMessage),
     summarizeTable: (...args) =>

@@ -1,6 +1,6 @@
 // Tests the host with the SDK's client over an in-memory port, on real kernels.
 import { getEventListeners } from 'node:events';
-import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { failure, unwrap } from '../../kernel/lib/outcome.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
@@ -155,19 +155,23 @@ describe('an embedding page', () => {
     expect([net.jobs(), net.job(job.id), await job.done]).toEqual([[], undefined, 'cancelled']);
   });
 
-  it('is warned of arguments, appended items and calls that would arrive altered', async () => {
-    const warn = vi.spyOn(console, 'warn').mockReturnValue();
-    onTestFinished(() => warn.mockRestore());
-    const { group, net } = await served('embed warnings', 1);
-    const job = net.map((n) => n, [1], { open: true, args: [undefined] });
-    await group.clock.finish(job.append([Buffer.from('hi')]));
-    const times = net.wrap((n: number, by: number = 10) => n * by, {
-      expiresAt: new Date(group.clock.wall() + 3_600_000),
-    });
-    await group.clock.finish(times(2, 3));
-    expect(warn.mock.calls.join()).toMatch(/as null.*A Buffer.*\(buffer\)\.$/);
-    await group.clock.finish(times(2));
-    expect(warn).toHaveBeenLastCalledWith(expect.stringContaining('`by` receives the task'));
+  it('refuses an instance that the port would strip of its class, wherever it is passed', async () => {
+    const { group, net } = await served('embed instances', 2);
+    const box = new (class Box {
+      side = 3;
+      get area() {
+        return this.side ** 2;
+      }
+    })();
+    const open = net.map((n: unknown) => n, [], { open: true });
+    for (const send of [
+      () => net.map((n: unknown) => n, [{ box }]).ready,
+      () => net.map((n: number) => n, [1], { args: { box } }).ready,
+      () => open.append([{ box }]),
+      () => net.wrap((n: unknown) => n)({ box }),
+      () => net.app('ab'.repeat(32)).call({ box }),
+    ])
+      await expect(group.clock.finish<unknown>(send())).rejects.toThrow(/class Box .*\.box\.$/);
   });
 
   it('can append many times before the job is ready', async () => {

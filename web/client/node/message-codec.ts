@@ -2,7 +2,12 @@
 // threads). A message is a text frame, preceded by the bytes of its files.
 import { parse, stringify } from 'devalue';
 import { isFile, isPicture } from '../../kernel/lib/encoding/file-values.ts';
+import { inspectValue } from '../../kernel/lib/encoding/inspect-value.ts';
+import { asBuffer, isBuffer } from '../../kernel/lib/encoding/node-buffers.ts';
+import { flatten, unflatten, type GraphNode } from '../../kernel/lib/encoding/value-graph.ts';
 
+/** The ends trust each other, and the values in a message are checked where they are encoded. */
+const rules = { isState: true, dropsClasses: true };
 const chunkBytes = 1024 * 1024;
 
 type FileEntry = [
@@ -35,7 +40,11 @@ export function messageWriter(
   return (message: unknown): void => {
     const files: Blob[] = [];
     let bytes = 0;
-    const text = stringify(message, {
+    // The library drops an array's named properties, and overflows the stack on a long cycle.
+    const inspection = inspectValue(message, rules);
+    const form = inspection.isTree ? { message } : { graph: flatten(message, inspection, rules) };
+    const text = stringify(form, {
+      Buffer: (value: unknown) => isBuffer(value) && new Uint8Array(value),
       File: (value: unknown): FileEntry | false => {
         if (!isFile(value)) return false;
         files.push(value as Blob);
@@ -64,16 +73,16 @@ export function messageReader(
     if (typeof frame !== 'string') return void chunks.push(new Blob([frame]));
     const content = new Blob(chunks);
     chunks = [];
-    onMessage(
-      parse(frame, {
-        File: ([from, end, type, name, lastModified = 0]: FileEntry) =>
-          name === undefined
-            ? content.slice(from, end, type)
-            : new File([content.slice(from, end)], name, { type, lastModified }),
-        Picture: ([data, width, height, colorSpace]: PictureEntry) =>
-          new ImageData(data, width, height, { colorSpace }),
-        Instance: (fields: object) => fields,
-      }),
-    );
+    const { message, graph } = parse(frame, {
+      Buffer: asBuffer,
+      File: ([from, end, type, name, lastModified = 0]: FileEntry) =>
+        name === undefined
+          ? content.slice(from, end, type)
+          : new File([content.slice(from, end)], name, { type, lastModified }),
+      Picture: ([data, width, height, colorSpace]: PictureEntry) =>
+        new ImageData(data, width, height, { colorSpace }),
+      Instance: (fields: object) => fields,
+    }) as { readonly message?: unknown; readonly graph?: GraphNode[] };
+    onMessage(graph === undefined ? message : unflatten(graph, rules));
   };
 }

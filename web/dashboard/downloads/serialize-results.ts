@@ -19,9 +19,14 @@ interface TypeRecord {
 
 export const typeRecordOf = (results: readonly Result[], runtime?: string): TypeRecord => ({
   runtime,
-  types: Object.fromEntries(
-    results.flatMap((result) => ('value' in result ? [[result.index, typesOf(result.value)]] : [])),
-  ),
+  // It is read after the results have been written, which refuses those that have no end.
+  get types() {
+    return Object.fromEntries(
+      results.flatMap((result) =>
+        'value' in result ? [[result.index, typesOf(result.value)]] : [],
+      ),
+    );
+  },
 });
 
 /** Yields `{ job, results, reduced?, ...typeRecord }` as JSON. */

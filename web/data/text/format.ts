@@ -154,21 +154,22 @@ export function formatItemRange(range: readonly [number, number]): string {
 /** A value on one line of at most `max` characters. Binary data is shown as its size. */
 export function formatInline(value: unknown, max = 90): string {
   const fields = cellsOf(value)?.map((cell) => `${cell.column}: ${asWritten(cell)}`);
-  const text = fields ? `{ ${fields.join(', ')} }` : inline(value, 0);
+  const text = fields ? `{ ${fields.join(', ')} }` : inline(value, 0, { values: max });
   return text.length > max ? `${text.slice(0, max - 1)}…` : text;
 }
 
 /** A value as indented JSON, truncated at `max` characters. Binary data is shown as its size. */
 export function formatMultiline(value: unknown, max = 8_000): string {
   if (typeof value === 'string') return value.slice(0, max);
-  if (typeof value !== 'object') return inline(value, 0);
+  if (typeof value !== 'object') return inline(value, 0, { values: 1 });
   const replace = (each: unknown): unknown => {
     if (typeof each === 'bigint') return `${each}n`;
     const data = isNumericArray(each) ? undefined : bytesIn(each);
     const description = describeBinary(each) ?? (data && `${bytes(data.length)} of data`);
     return description === undefined ? each : `(${description})`;
   };
-  const style = { replace, isIndented: true, placeholder: (reason: string) => `(${reason})` };
+  const placeholder = (reason: string) => `(${reason})`;
+  const style = { replace, isIndented: true, placeholder, repeatedCharsMax: max };
   const fields = cellsOf(value)?.map(
     (cell) => `  ${JSON.stringify(cell.column)}: ${asWritten(cell)}`,
   );
@@ -186,7 +187,9 @@ function describeBinary(value: unknown): string | undefined {
   return isPicture(value) ? `a picture of ${value.width} × ${value.height}` : undefined;
 }
 
-function inline(value: unknown, depth: number): string {
+/** `room` counts down, because a small value can hold the same objects a vast number of times. */
+function inline(value: unknown, depth: number, room: { values: number }): string {
+  if (room.values-- <= 0) return '…';
   if (value === undefined) return 'nothing';
   if (typeof value === 'string')
     return depth === 0 ? value.slice(0, 400) : JSON.stringify(value.slice(0, 200));
@@ -205,7 +208,7 @@ function inline(value: unknown, depth: number): string {
   if (isList) {
     const shown: string[] = [];
     for (const each of value as Iterable<unknown>) {
-      if (shown.push(shown.length < 20 ? inline(each, depth + 1) : '…') > 20) break;
+      if (shown.push(shown.length < 20 ? inline(each, depth + 1, room) : '…') > 20) break;
     }
     return `[${shown.join(', ')}]`;
   }
@@ -213,6 +216,9 @@ function inline(value: unknown, depth: number): string {
   if (entries.length === 0) return '{}';
   const shown = entries
     .slice(0, 20)
-    .map(([key, each]) => `${String(key)}: ${inline(each, depth + 1)}`);
+    .map(
+      ([key, each]) =>
+        `${typeof key === 'string' ? key : inline(key, depth + 1, room)}: ${inline(each, depth + 1, room)}`,
+    );
   return `{ ${shown.join(', ')}${entries.length > 20 ? ', …' : ''} }`;
 }

@@ -8,12 +8,13 @@ function decodeWithin(bytes: Uint8Array, budget?: ConversionBudget): unknown {
   const convertPython = (data: Uint8Array) =>
     toJavaScript(decodeNested(data), budget ?? conversionBudget(data.length), decodeNested);
   // Calls nest, so each needs its own decoder.
-  return createValueDecoder({ decodeNested, convertPython, isBounded: false })(bytes);
+  const options = { decodeNested, convertPython, isBounded: false, acceptsGraphs: false };
+  return createValueDecoder(options)(bytes);
 }
 
 /**
- * Without limits on the length of lists, maps and arrays: for bytes that the same sandbox's code
- * has produced.
+ * Decodes a tree without limits on the length of lists, maps and arrays: for bytes that the same
+ * sandbox's code has produced.
  */
 export const decodeUnbounded = (bytes: Uint8Array): unknown => decodeWithin(bytes);
 
@@ -26,6 +27,7 @@ function boundedDecoder(convertsPython: boolean): (bytes: Uint8Array) => unknown
     decodeNested,
     ...(convertsPython && { convertPython }),
     isBounded: true,
+    acceptsGraphs: true,
   });
   return (bytes) => {
     budget = conversionBudget(bytes.length);

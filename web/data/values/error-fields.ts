@@ -3,7 +3,7 @@
 // trust the donor to have applied it.
 import { isFile, isPicture } from '../../kernel/lib/encoding/file-values.ts';
 import { unsendableKindOf } from '../../kernel/lib/encoding/unsendable-values.ts';
-import { decodeUnconverted, encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { decodePlain, encodePlain } from '../../kernel/lib/encoding/value-codec.ts';
 import { errorFieldsBytesMax } from '../../kernel/limits.ts';
 
 export interface ErrorTexts {
@@ -24,7 +24,7 @@ export function encodeErrorFields(
   try {
     const fields = new FieldSelector(errorFieldsBytesMax, textsOf).select(thrown);
     if (Object.keys(fields).length === 0) return undefined;
-    const bytes = encodeValue(fields);
+    const bytes = encodePlain(fields);
     return bytes.length <= errorFieldsBytesMax ? bytes : undefined;
   } catch {
     // The code has broken a built-in. Its error still has a name, a message and a stack.
@@ -39,7 +39,7 @@ export function encodeErrorFields(
 export function decodeErrorFields(bytes: Uint8Array | undefined): Fields {
   if (bytes === undefined || bytes.length > errorFieldsBytesMax) return {};
   try {
-    return new FieldSelector(Infinity).select(decodeUnconverted(bytes));
+    return new FieldSelector(Infinity).select(decodePlain(bytes));
   } catch {
     return {};
   }
@@ -159,7 +159,7 @@ class FieldSelector {
       const keys = keysOfError(value).filter((key) => !(key in texts));
       return { ...texts, ...this.#fields(value, keys, end) };
     }
-    if (unsendableKindOf(value) !== undefined || isFile(value) || isPicture(value))
+    if (unsendableKindOf(value, true) !== undefined || isFile(value) || isPicture(value))
       throw new TypeError('not plain data');
     if (Array.isArray(value)) return Array.from(value, copy);
     if (value instanceof Set) return new Set(Array.from(value, copy));

@@ -35,6 +35,13 @@ test('a cycle and an explosion of shared objects are refused', () => {
   expect(() => toJson(doubled)).toThrow('too many times');
 });
 
+test('holes and overlapping views count as repeats', () => {
+  const { buffer } = new Uint8Array(100);
+  const views = Array.from({ length: 100 }, () => new Uint8Array(buffer));
+  for (const value of [Array(1_000), views])
+    expect(() => toJson(value, { repeatedCharsMax: 1_000 })).toThrow('too many');
+});
+
 test('a program gets the same JSON', () => {
   const item = { high: Infinity, values: Float32Array.of(1) };
   const { stdin } = expandCommand(parseCommandLine('tool'), item, 0);

@@ -12,20 +12,28 @@ export interface JsonStyle {
   readonly isIndented?: boolean;
   /** Returns the text for a part that cannot be written. Without it, such a part throws. */
   readonly placeholder?: (reason: string) => string;
+  readonly repeatedCharsMax?: number;
 }
 
-/** How much text one value may gain from objects that it holds more than once. */
-const repeatedCharsMax = 2 ** 27;
+/** How much text one value may gain from holes, and from what it holds more than once. */
+const repeatedCharsDefault = 2 ** 27;
 
 /**
  * Converts what JSON lacks as docs/reference/cli.md says. Files must have been read beforehand.
  * @throws TypeError if the value contains itself, or repeats too much
  */
 export function toJson(root: unknown, style: JsonStyle = {}): string {
-  const { replace, isIndented = false, placeholder } = style;
+  const {
+    replace,
+    isIndented = false,
+    placeholder,
+    repeatedCharsMax = repeatedCharsDefault,
+  } = style;
   /** The text of each object so far, which is null until the object is complete. */
   const written = new Map<object, string | null>();
   let repeatedChars = 0;
+  /** How many bytes of each buffer have not been written yet. */
+  const unwritten = new Map<ArrayBufferLike, number>();
 
   const refuse = (reason: string): string => {
     if (placeholder) return JSON.stringify(placeholder(reason));
@@ -35,10 +43,10 @@ export function toJson(root: unknown, style: JsonStyle = {}): string {
     if (typeof value !== 'object' || value === null) return writeOnce(value);
     const known = written.get(value);
     if (known === null) return refuse('contains itself');
-    if (known !== undefined)
-      return (repeatedChars += known.length) > repeatedCharsMax
-        ? refuse('holds the same objects too many times')
-        : known;
+    const growth = known?.length ?? growthOf(value, unwritten);
+    if (growth > 0 && (repeatedChars += growth) > repeatedCharsMax)
+      return refuse('holds the same objects too many times, or has too many holes');
+    if (known !== undefined) return known;
     written.set(value, null);
     const text = writeOnce(value) ?? 'null';
     written.set(value, text);
@@ -61,6 +69,18 @@ export function toJson(root: unknown, style: JsonStyle = {}): string {
     return isList ? `[${text}]` : `{${text}}`;
   };
   return write(root) ?? 'null';
+}
+
+/** Estimates the text for an array's holes, or for bytes that other views have covered already. */
+function growthOf(value: object, unwritten: Map<ArrayBufferLike, number>): number {
+  if (Array.isArray(value))
+    return value.includes(undefined)
+      ? 'null,'.length * (value.length - Object.values(value).length)
+      : 0;
+  if (!ArrayBuffer.isView(value)) return 0;
+  const left = unwritten.get(value.buffer) ?? value.buffer.byteLength;
+  unwritten.set(value.buffer, Math.max(0, left - value.byteLength));
+  return 4 * Math.max(0, value.byteLength - left);
 }
 
 /** A value as a CSV cell or as a program's argument: text as it is, and a container as JSON. */

@@ -44,6 +44,9 @@ export const votesByItem = (manifest: JobManifest): boolean => manifest.v >= 4 &
 export const hasLanes = (manifest: JobManifest): boolean =>
   votesByItem(manifest) && hasCheckpoints(manifest);
 
+/** Before version 5, a JavaScript result lost `undefined`, references and classes, as JSON does. */
+export const hasFormerValues = ({ v, runtime }: JobManifest): boolean => v < 5 && runtime === 'js';
+
 /** The default life of a job before `autoRelease`. */
 const formerLifeMs = 14 * 86_400_000;
 

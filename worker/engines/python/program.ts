@@ -3,7 +3,7 @@ import type { PyodideAPI } from 'pyodide';
 import type { PyProxy } from 'pyodide/ffi';
 import { encodedPythonValue } from '../../../web/kernel/lib/encoding/encoded-python-value.ts';
 import { decodeItemForPython } from '../../../web/data/values/python/decode-item.ts';
-import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { encodePlain } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import {
   pythonCrash,
   spentInterpreter,
@@ -232,7 +232,7 @@ async function programIn(
     },
     fileJournal: () => new FileJournal(python),
     windowsPaths: (drive: string) => new WindowsPaths(python, drive),
-    encode: encodeValue,
+    encode: encodePlain,
     now: () => task?.now() ?? 0,
     random: () => task?.random() ?? 0,
     date: (ms: number) => new Date(ms),

@@ -157,37 +157,3 @@ it('rejects an app only for its onCall', async () => {
   await linkedAppCode(preflight, { onCall: good, restore: bad });
   expect(warnings).toEqual([expect.stringContaining('`offset`')]);
 });
-
-describe('values', () => {
-  class Point {
-    x = 1;
-  }
-  class Counter extends Map {}
-
-  it.each([
-    [{ a: [new Map([[1, new Set([Buffer.from('hi')])]])] }, 'A Buffer'],
-    [{ at: new Point() }, 'instance of Point'],
-    [new Counter(), 'instance of Counter'],
-    [{ list: [1, undefined] }, 'arrives as null'],
-  ])('warns once of %o', (value, message) => {
-    const preflight = new Preflight();
-    preflight.checkValues([value, value]);
-    preflight.checkValues(value);
-    expect(warnings).toEqual([expect.stringContaining(message)]);
-  });
-
-  it('warns again for the next job', () => {
-    const preflight = new Preflight();
-    for (const name of ['first', 'second'])
-      preflight.checkJob({ name, code: '', inputs: { items: [Buffer.of(1)] } });
-    expect(warnings).toHaveLength(2);
-  });
-
-  it('accepts plain data of any realm, and leaves cycles to the codec', () => {
-    const cycle: unknown[] = [];
-    cycle.push(cycle, cycle);
-    const foreign: unknown = runInNewContext('[{}, new Date(0), new Uint8Array(1)]');
-    new Preflight().checkValues([foreign, new File([], 'a'), Object.create(null), cycle]);
-    expect(warnings).toEqual([]);
-  });
-});

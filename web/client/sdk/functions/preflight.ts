@@ -1,13 +1,10 @@
-// Checks functions and values before they are sent. It runs on the caller's side, where values
-// still have their classes and the user sees the console.
+// Checks functions before they are sent. It runs on the caller's side, where the user sees the
+// console.
 import { codeBytesMax } from '../../../kernel/limits.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { JobSpec } from '../../api/types.ts';
-import { alterationsOf } from '../../../data/values/altered-values.ts';
-import { repeatsAnObject } from '../../../data/values/repeated-objects.ts';
 import type { Analysis, AnalysisRequest } from './analysis-types.ts';
 import type { ModuleBundle, ModuleBundler, ModuleFile } from './module-file.ts';
-import { listOf } from '../inputs/input-forms.ts';
 import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 
 export type OuterNames = (fn: object) => readonly string[];
@@ -84,24 +81,9 @@ export class Preflight {
       this.#warn(message);
   }
 
-  checkValues(value: unknown): void {
-    for (const message of alterationsOf(value)) this.#warn(message);
-  }
-
-  checkJob({ inputs, args, transient }: JobSpec): void {
-    // Each job gets its own warnings. Those of a wrapped function were given with its calls.
+  /** Each job gets its own warnings. Those of a wrapped function were given with its calls. */
+  beginJob({ transient }: JobSpec): void {
     if (!transient) this.#warned.clear();
-    this.checkItems(listOf(inputs));
-    if (args !== undefined) this.checkItems([args]);
-  }
-
-  /** Checks values that are each sent on their own, so that they may share objects. */
-  checkItems(items: readonly unknown[] = []): void {
-    this.checkValues(items);
-    if (items.some(repeatsAnObject))
-      this.#warn(
-        'An object that occurs twice in one value arrives as two. If the code changes it or compares its identity, refer to it by an index instead.',
-      );
   }
 
   async #analyze(request: AnalysisRequest): Promise<Analysis | undefined> {

@@ -1,7 +1,7 @@
 // Feeds an open job from a generator, which it reads only a little ahead of the donors, and of the
 // loops that take the results.
 import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
-import { unsendable } from '../../../kernel/lib/encoding/unsendable-values.ts';
+import { unsendable } from '../../../kernel/lib/encoding/inspect-value.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { appendsPerJobMax } from '../../../kernel/limits.ts';
 import type { Clock } from '../../../kernel/platform.ts';

@@ -1,5 +1,15 @@
-// Finds the item that could not be cloned, and explains why.
-import { unsendable } from '../../../kernel/lib/encoding/unsendable-values.ts';
+// Names the item or argument that cannot be sent, and explains why.
+import { unsendable } from '../../../kernel/lib/encoding/inspect-value.ts';
+import { badInput } from '../errors.ts';
+
+/**
+ * Checks a value before it passes a port, where an instance would lose its class unnoticed.
+ * @throws LullError 'bad-input'
+ */
+export function refuseUnsendable(value: unknown, subject: string): void {
+  const reason = typeof value === 'object' ? unsendable(value) : undefined;
+  if (reason !== undefined) throw badInput(`${subject} cannot be sent: ${reason}.`);
+}
 
 /** Returns the error message. `first` is the index of the first value. */
 export function unsendableItem(values: readonly unknown[], first: number, error: Error): string {

@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { alterationsOf } from '../../../data/values/altered-values.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
-import { unsendable } from '../../../kernel/lib/encoding/unsendable-values.ts';
+import { unsendable } from '../../../kernel/lib/encoding/inspect-value.ts';
 import { snapshot } from './snapshot.ts';
 
 /** Changes every container in the value. */
@@ -58,7 +57,7 @@ test('a view is copied without the rest of its buffer', () => {
   expect([[...copy], copy.buffer.byteLength]).toEqual([[1.5, 1.5], 8]);
 });
 
-test('instances and Buffers are copied, and still cause their warnings', () => {
+test('instances without methods and Buffers are copied', () => {
   class Point {
     x = 1;
   }
@@ -66,13 +65,18 @@ test('instances and Buffers are copied, and still cause their warnings', () => {
   const copy = snapshot(value);
   [value[0].x, value[1][0]] = [2, 0];
   expect([copy[0].x, String(copy[1])]).toEqual([1, 'a']);
-  expect(alterationsOf(copy).size).toBe(2);
 });
 
 test('files, and what cannot be sent, are left as they are', () => {
   const parts = [new File(['a'], 'a.txt'), () => 1, new WeakMap()];
   for (const [at, part] of snapshot(parts).entries()) expect(part).toBe(parts[at]);
-  const cyclic: unknown[] = [];
-  cyclic.push(cyclic, cyclic);
-  expect(snapshot(cyclic)).toBe(cyclic);
+});
+
+test('two equal objects stay two, although an earlier call had one in both places', () => {
+  const row = Array.from({ length: 200 }, () => 0);
+  const rows = [row, row];
+  const first = snapshot(rows);
+  rows[1] = [...row];
+  const second = snapshot(rows);
+  expect([first[0] === first[1], second[0] === second[1]]).toEqual([true, false]);
 });

@@ -1,15 +1,31 @@
 // Copies what a caller passes, so that changing it after the call does not change what is sent.
 // structuredClone cannot do this: Node's refuses files on disk, it copies the whole buffer behind a
 // view, and a thousand calls with one large argument would hold a thousand copies of it.
-import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { equalBytes } from '../../../kernel/lib/bytes/bytes.ts';
+import {
+  childrenOf,
+  emptyContainer,
+  fillContainer,
+  isObject,
+  kindOf,
+  tagOf,
+} from '../../../kernel/lib/encoding/containers.ts';
+import { pythonBytesOf } from '../../../kernel/lib/encoding/encoded-python-value.ts';
 import { isFile, isPicture } from '../../../kernel/lib/encoding/file-values.ts';
+import { inspectValue, tooDeep } from '../../../kernel/lib/encoding/inspect-value.ts';
+import {
+  bytesOf,
+  copyOfBytes,
+  isBytes,
+  overlapping,
+  typeOfBytes,
+  type Bytes,
+} from '../../../kernel/lib/encoding/overlapping-views.ts';
 import { unsendableKindOf } from '../../../kernel/lib/encoding/unsendable-values.ts';
+import { flatten, unflatten } from '../../../kernel/lib/encoding/value-graph.ts';
 
-/** The codec refuses values with more levels than this, such as a value that contains itself. */
+/** A value with more levels than this contains itself, or cannot be sent. */
 const levelsMax = 110;
-/** The codec refuses lists that are longer than this. */
-const listLengthMax = 2 ** 24;
 /**
  * Only copies of at least this size are remembered, because smaller ones are cheaper to make again.
  */
@@ -20,17 +36,14 @@ const latestCopies = new WeakMap<object, WeakRef<object>>();
 
 /**
  * Returns a deep copy, which must not be changed: snapshots share the parts in which they are
- * equal. Copies keep their prototypes and repeated objects, so that Lull can still warn of losing
- * them. What cannot be sent is returned as it is, for the codec to refuse with its path.
+ * equal. What cannot be sent is returned as it is, for the codec to refuse with its path.
  */
-export const snapshot = <T>(value: T): T => copyOf(value, 0);
-
-/** Like `snapshot`, for a list whose items are sent separately, and so need not share objects. */
-export const snapshotEach = <T>(items: readonly T[]): readonly T[] => copyOf(items, 1);
-
-function copyOf<T>(value: T, itemLevel: number): T {
+export function snapshot<T>(value: T): T {
+  if (!isObject(value)) return value;
   try {
-    return new Copier(itemLevel).copy(value, undefined, 0) as T;
+    const copier = new Copier();
+    const copy = copier.copy(value, undefined, 0);
+    return (copier.isExact ? copy : copyOfGraph(value)) as T;
   } catch (error) {
     // A failed allocation is the one error that the codec would not meet again.
     if (error instanceof RangeError) throw error;
@@ -38,111 +51,90 @@ function copyOf<T>(value: T, itemLevel: number): T {
   }
 }
 
+/** Like `snapshot`, for a list whose items are sent separately, and so need not share objects. */
+export const snapshotEach = <T>(items: readonly T[]): readonly T[] =>
+  Array.from(items, (item) => snapshot(item));
+
+/** Copies a value with cycles or shared memory, of which only the leaves can be reused. */
+function copyOfGraph(value: object): unknown {
+  const inspection = inspectValue(value);
+  // Getters can make a value endless.
+  if (inspection.refusal === tooDeep) return value;
+  const copier = new Copier();
+  return unflatten(flatten(value, inspection), {}, (leaf) => copier.copy(leaf, undefined, 0));
+}
+
 class Copier {
-  /** The large values that this snapshot has met, which it may well meet again. */
   readonly #copies = new Map<object, object>();
-  /** The small values of the current item. */
-  readonly #itemCopies = new Map<object, object>();
+  /** The parts of earlier snapshots that this one uses. Each can stand for only one object. */
+  #reused: Set<object> | undefined;
+  readonly #binary: Bytes[] = [];
+  #isTooDeep = false;
   /** An estimate of how much has been visited so far. */
   #bytes = 0;
 
-  constructor(private readonly itemLevel: number) {}
+  /** False if the value had cycles or shared memory, which the copy lacks. */
+  get isExact(): boolean {
+    return !this.#isTooDeep && overlapping(this.#binary).length === 0;
+  }
 
   /** Returns a copy of `value`, which is `earlier` if that is still equal to it. */
   copy(value: unknown, earlier: unknown, level: number): unknown {
     this.#bytes += 8;
     if (!isObject(value)) return value;
-    if (level === this.itemLevel && this.#itemCopies.size > 0) this.#itemCopies.clear();
-    const known = this.#copies.get(value) ?? this.#itemCopies.get(value);
+    const known = this.#copies.get(value);
     if (known !== undefined) return known;
-    if (level > levelsMax || (Array.isArray(value) && value.length > listLengthMax))
-      throw new TypeError('The value cannot be sent.');
-    if (isFile(value) || unsendableKindOf(value) !== undefined) return value;
+    this.#isTooDeep ||= level > levelsMax;
+    if (this.#isTooDeep || unsendableKindOf(value) !== undefined) return value;
     const before = this.#bytes;
-    const prototype = Object.getPrototypeOf(value) as object | null;
     const candidate = latestCopies.get(value)?.deref() ?? earlier;
-    const isAlike = isObject(candidate) && Object.getPrototypeOf(candidate) === prototype;
+    const isAlike =
+      isObject(candidate) &&
+      !this.#reused?.has(candidate) &&
+      tagOf(candidate) === tagOf(value) &&
+      unsendableKindOf(candidate) === undefined;
     const copy = this.#copyContents(value, isAlike ? candidate : undefined, level);
-    if (Object.getPrototypeOf(copy) !== prototype) Object.setPrototypeOf(copy, prototype);
-    if (this.#bytes - before >= sharedBytesMin) {
-      this.#copies.set(value, copy);
+    if (copy === candidate) (this.#reused ??= new Set()).add(copy);
+    this.#copies.set(value, copy);
+    if (this.#bytes - before >= sharedBytesMin && !this.#isTooDeep)
       latestCopies.set(value, new WeakRef(copy));
-    } else if (level > this.itemLevel) this.#itemCopies.set(value, copy);
     return copy;
   }
 
-  /** Copies an object's contents. `earlier` must have the same prototype as `value`. */
+  /** `earlier` must have the same built-in class as `value`. */
   #copyContents(value: object, earlier: object | undefined, level: number): object {
-    const kind = Object.prototype.toString.call(value).slice(8, -1);
-    if (kind === 'Date') {
-      const time = Number(value);
-      return earlier !== undefined && Number(earlier) === time ? earlier : new Date(time);
-    }
-    if (kind === 'ArrayBuffer' || ArrayBuffer.isView(value)) {
-      const bytes = bytesOf(value);
-      this.#bytes += bytes.length;
-      if (earlier !== undefined && equalBytes(bytes, bytesOf(earlier))) return earlier;
-      const { buffer } = bytes.slice();
-      return kind === 'ArrayBuffer' ? buffer : new (typedArrayClassOf(value))(buffer);
-    }
-    if (isPicture(value)) {
-      const { data, width, height } = value;
-      const pixels = this.copy(data, undefined, level + 1) as ImageDataArray;
-      return new ImageData(pixels, width, height, value as ImageDataSettings);
-    }
-    const container = containers[kind] ?? record;
-    const parts = container.partsOf(value);
-    const earlierParts = earlier && container.partsOf(earlier);
+    const found = kindOf(value);
+    if (found === 'leaf' && !pythonBytesOf(value)) return this.#copyLeaf(value, earlier);
+    const kind = found === 'leaf' ? 'object' : found;
+    const earlierParts =
+      earlier && kindOf(earlier) === found ? childrenOf(earlier, kind) : undefined;
+    const parts = childrenOf(value, kind);
+    const copies = [];
     let isEqual = earlierParts?.length === parts.length;
     for (let at = 0; at < parts.length; at++) {
-      parts[at] = this.copy(parts[at], earlierParts?.[at], level + 1);
-      isEqual &&= Object.is(parts[at], earlierParts![at]);
+      copies.push(this.copy(parts[at], earlierParts?.[at], level + 1));
+      isEqual &&= Object.is(copies[at], earlierParts![at]);
     }
-    return isEqual ? earlier! : container.assemble(parts);
+    if (isEqual) return earlier!;
+    return kind === 'array' ? copies : fillContainer(emptyContainer(kind), kind, copies);
+  }
+
+  #copyLeaf(value: object, earlier: object | undefined): object {
+    if (isBytes(value)) {
+      this.#binary.push(value);
+      this.#bytes += value.byteLength;
+      const isEqual =
+        earlier !== undefined &&
+        typeOfBytes(earlier as Bytes) === typeOfBytes(value) &&
+        equalBytes(bytesOf(value), bytesOf(earlier as Bytes));
+      return isEqual ? earlier : copyOfBytes(value);
+    }
+    if (isFile(value)) return value;
+    if (isPicture(value)) {
+      const pixels = new Copier().copy(value.data, undefined, 0) as ImageDataArray;
+      return new ImageData(pixels, value.width, value.height, value as ImageDataSettings);
+    }
+    const time = Number(value);
+    return earlier !== undefined && Number(earlier) === time ? earlier : new Date(time);
   }
 }
-
-/** Takes one kind of container apart into a new list, and builds one from such a list. */
-interface Container {
-  partsOf(value: object): unknown[];
-  assemble(parts: unknown[]): object;
-}
-
-const containers: Readonly<Record<string, Container>> = {
-  Array: { partsOf: (list) => [...(list as unknown[])], assemble: (parts) => parts },
-  Set: { partsOf: (set) => [...(set as Set<unknown>)], assemble: (parts) => new Set(parts) },
-  Map: {
-    partsOf: (map) => [...(map as Map<unknown, unknown>)].flat(),
-    assemble(parts) {
-      const map = new Map<unknown, unknown>();
-      for (let at = 0; at < parts.length; at += 2) map.set(parts[at], parts[at + 1]);
-      return map;
-    },
-  },
-};
-
-const record: Container = {
-  partsOf(value) {
-    const parts: unknown[] = [];
-    for (const key of Object.keys(value)) parts.push(key, Reflect.get(value, key));
-    return parts;
-  },
-  assemble(parts) {
-    const copy: Record<string, unknown> = {};
-    for (let at = 0; at < parts.length; at += 2) copy[parts[at] as string] = parts[at + 1];
-    return copy;
-  },
-};
-
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
-
-/**
- * Returns the bytes of a view or buffer, even a buffer of another realm, which `bytesIn` misses.
- */
-const bytesOf = (value: object) => bytesIn(value) ?? new Uint8Array(value as ArrayBuffer);
-
-/** Finds the built-in class, because a subclass may have a constructor of its own. */
-const typedArrayClassOf = (view: object) =>
-  Reflect.get(globalThis, Reflect.get(Uint8Array.prototype, Symbol.toStringTag, view)) as new (
-    buffer: ArrayBuffer,
-  ) => object;

@@ -7,6 +7,7 @@ import { pipelineCalls } from '../apps/pipeline-calls.ts';
 import type { App, AppInfo, Apps, AppSource, HostOptions } from '../../api/app-types.ts';
 import { badInput } from '../errors.ts';
 import { checkOptions } from '../argument-checks.ts';
+import { refuseUnsendable } from '../inputs/unsendable-item.ts';
 import { snapshot } from '../lib/snapshot.ts';
 import type { PortCalls } from './port-calls.ts';
 import type { Preflight } from '../functions/preflight.ts';
@@ -29,12 +30,12 @@ export function remoteApps(
     checkOptions(options);
     noticeUnknown(options, optionNames.app);
     const target = { id, credential: options?.credential };
-    const request = (
+    const request = async (
       method: AppMethod,
       args: readonly unknown[],
       onStatus?: HostOptions['onStatus'],
     ) => {
-      if (method === 'call') preflight.checkValues(args[0]);
+      if (method === 'call') refuseUnsendable(args[0], 'The call');
       return calls.call('app', [target, method, snapshot(args)], { onStatus });
     };
     const forwarded = Object.fromEntries(
@@ -90,6 +91,7 @@ async function sendable(
 ): Promise<unknown[]> {
   checkOptions(raw);
   const { onStatus: _, ...options } = raw ?? {};
+  refuseUnsendable(options.args, 'The arguments');
   const captured = snapshot(options);
   return [await linkedAppCode(preflight, code), captured];
 }

@@ -26,7 +26,6 @@ import { snapshot as snapshotOf } from '../lib/snapshot.ts';
 import { JobPromises } from '../jobs/job-promises.ts';
 import type { Waiter } from '../inputs/earlier-job.ts';
 import { captureInputs, hasJobHandle, withJobId } from '../inputs/capture-inputs.ts';
-import { listOf } from '../inputs/input-forms.ts';
 import { snapshotFields } from '../jobs/job-snapshot.ts';
 
 /**
@@ -93,8 +92,6 @@ export class RemoteJob extends JobResults implements Job {
   /** Whether the program has ever waited for the job's results or its end. */
   wasAwaited = false;
   wasRead = false;
-  /** Sees appended items before they are sent. */
-  checkItems: ((items: readonly unknown[] | undefined) => void) | undefined;
   /** Maps the stack traces of a bundled module to its source files. */
   mapStack: ((stack: string) => string) | undefined;
   readonly #listeners = new Listeners();
@@ -210,7 +207,6 @@ export class RemoteJob extends JobResults implements Job {
 
   async append(inputs: Inputs | readonly unknown[]): Promise<number> {
     let raw = captureInputs(inputs);
-    this.checkItems?.(listOf(raw));
     if (hasJobHandle(raw)) raw = await withJobId(raw);
     // Waiting lists would otherwise take every slot, and leave none for the job's own input.
     if (!this.#isAnnounced) await this.ready;

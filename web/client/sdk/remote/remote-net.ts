@@ -1,7 +1,7 @@
 // The public API over a port. Synchronous members read state that the site's frame sends; the rest
 // are calls to it.
 import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { unsendable } from '../../../kernel/lib/encoding/unsendable-values.ts';
+import { unsendable } from '../../../kernel/lib/encoding/inspect-value.ts';
 import { deferred } from '../lib/deferred.ts';
 import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 import { badInput, LullError, throwIfAborted, unlessAborted } from '../errors.ts';
@@ -12,7 +12,7 @@ import { JobQuota } from '../submit/job-quota.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { filesAsItems } from '../inputs/files-input.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
-import { unsendableItem } from '../inputs/unsendable-item.ts';
+import { refuseUnsendable, unsendableItem } from '../inputs/unsendable-item.ts';
 import type { Inputs, Job, JobSpec, Lull } from '../../api/types.ts';
 import { wrap } from '../submit/wrap.ts';
 import type { Net } from '../../api/connection-types.ts';
@@ -161,6 +161,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     do {
       const last = at + valuesPerMessageMax >= items.length;
       const run = items.slice(at, at + valuesPerMessageMax);
+      for (const [i, item] of run.entries()) refuseUnsendable(item, `Item ${at + i}`);
       await calls.call('values', [list, run, last]).catch((error: unknown) => {
         throw error instanceof LullError && error.cause instanceof Error
           ? badInput(unsendableItem(run, at, error.cause))
@@ -199,10 +200,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     const start = async () => {
       checkOptions(spec);
       const signal = callerSignal && job.untilEnded(callerSignal);
-      if ((spec.runtime ?? 'js') === 'js') {
-        preflight.checkJob(spec);
-        job.checkItems = (items) => preflight.checkItems(items);
-      }
+      preflight.beginJob(spec);
+      refuseUnsendable(spec.args, 'The arguments');
       const file = moduleFileOf(spec.code, spec);
       Reflect.deleteProperty(plain, 'export');
       if (file !== undefined) {

@@ -18,8 +18,7 @@ export async function encodeUserValue(value: unknown, subject: string): Promise<
 /** Decodes a value, which errors call `subject`. @throws LullError 'malformed' */
 export function decodeUserValue(bytes: Uint8Array, subject: string): unknown {
   try {
-    // Decoded arrays are views, and the bytes may be those that this tab stores.
-    return decodeUnconverted(new Uint8Array(bytes));
+    return decodeUnconverted(bytes);
   } catch (error) {
     throw new LullError('malformed', `${subject} cannot be decoded: ${messageOf(error)}`);
   }

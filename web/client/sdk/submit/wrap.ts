@@ -32,15 +32,10 @@ export function wrap(
   if (typeof fn !== 'function' && !(fn instanceof URL))
     throw badInput('wrap() takes a function. For module source, use map().');
   const code = moduleFileOf(fn, options, true) ?? (fn as (...args: never[]) => unknown);
-  const link =
+  const codeFor =
     code instanceof ModuleFile
       ? bundlerOf(code, preflight, options.shared)
       : linkerOf(code, preflight);
-  const codeFor: CodeFor = async (items) => {
-    preflight.checkItems(items);
-    return link(items);
-  };
-  if (options.args !== undefined) preflight.checkItems([options.args]);
   const calls = new CallBatcher(map, clock, codeFor, rethrow ? thrownErrorOf : itemErrorOf, {
     name: code.name || 'wrap',
     transient: true,

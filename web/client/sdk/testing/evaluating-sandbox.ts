@@ -14,6 +14,7 @@ import { runCheck } from '../../../../worker/sandbox/run-check.ts';
 import { SharedFiles } from '../../../../worker/sandbox/shared-file-reader.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
 import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
+import { encodePlain, encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { success, unwrap } from '../../../kernel/lib/outcome.ts';
 import type { Sandbox } from '../../../kernel/platform.ts';
 import type {
@@ -63,6 +64,7 @@ export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
       job.runtime === 'wasi'
         ? await commandOf(job, { code, read, log })
         : { run: defaultExportOf(code, clock) };
+    const encode = job.runtime === 'wasi' ? encodePlain : encodeValue;
     const args = new JobArgs(decodeValue(job.args));
     const taskOf = (index: number) =>
       args.addTo({
@@ -86,7 +88,12 @@ export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
           const value = await (span.check
             ? runCheck(span.check, program, input, task, [])
             : program.run(input, task));
-          batch.add(index, encodeResult(value, resultItemBytesMax), itemMs, undefined);
+          batch.add(
+            index,
+            encodeResult(value, resultItemBytesMax, 'result', encode),
+            itemMs,
+            undefined,
+          );
         } catch (thrown) {
           const describe = (error: unknown) => describeThrown(error, index, filename);
           const error = describe(thrown);

@@ -6,6 +6,7 @@ import {
   pythonBytesOf,
 } from '../../../kernel/lib/encoding/encoded-python-value.ts';
 import { parseJson } from '../../../kernel/lib/encoding/exact-json.ts';
+import { inspectValue } from '../../../kernel/lib/encoding/inspect-value.ts';
 import { decodeUnconverted, encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { formatInline } from '../format.ts';
 import { jsonMembers } from './json-members.ts';
@@ -56,8 +57,12 @@ export function toEditable(value: unknown): { json: string; stored: StoredValues
       : placeholder(part);
   };
   const tree = pythonBytesOf(value);
-  if (tree === undefined) return { json: fromJavaScript(value), stored };
   // Parts that refer to each other cannot be edited separately.
+  if (tree === undefined)
+    return {
+      json: inspectValue(value).isTree ? fromJavaScript(value) : placeholder(value),
+      stored,
+    };
   const hasAliases = hexOf(tree).includes(hexOf(encodeValue('alias')));
   return { json: hasAliases ? placeholder(value) : fromPython(tree), stored };
 }

@@ -6,7 +6,7 @@ import {
   encodedPythonValue,
   pythonBytesOf,
 } from '../../../kernel/lib/encoding/encoded-python-value.ts';
-import { decodeUnconverted } from '../../../kernel/lib/encoding/value-codec.ts';
+import { decodePlain } from '../../../kernel/lib/encoding/value-codec.ts';
 
 /**
  * The key that marks effects is within this many bytes of the start, so other results need not be
@@ -21,6 +21,6 @@ export function withoutEffects(result: unknown): unknown {
     return result;
   // The tree is that of the dict { key: (value, effects) }, and each node starts with its tag.
   const [, key, pair] = partsOf(tree) ?? [];
-  const value = key && pair && decodeUnconverted(key) === effectsKey && partsOf(pair)?.[1];
+  const value = key && pair && decodePlain(key) === effectsKey && partsOf(pair)?.[1];
   return value ? encodedPythonValue(value) : result;
 }

@@ -1,7 +1,7 @@
 // Reads the code that a pool's call brings to its job (lull/_protocol/increments.py).
 import * as v from 'valibot';
 import { pythonBytesOf } from '../../../kernel/lib/encoding/encoded-python-value.ts';
-import { decodeUnconverted } from '../../../kernel/lib/encoding/value-codec.ts';
+import { decodePlain } from '../../../kernel/lib/encoding/value-codec.ts';
 import { equalBytes } from '../../../kernel/lib/bytes/bytes.ts';
 
 /** The start of `["with-code", bytes, call]`, up to the 32-bit length of those bytes. */
@@ -11,14 +11,14 @@ const incrementsSchema = v.array(v.nullable(v.looseTuple([v.string(), v.array(v.
 
 /** Returns the Python texts in an encoded item, in the order in which they load. @throws Error */
 export function codeOfCall(item: Uint8Array): string[] {
-  const value = pythonBytesOf(decodeUnconverted(item));
+  const value = pythonBytesOf(decodePlain(item));
   if (value === undefined || !equalBytes(value.subarray(0, prefix.length), prefix)) return [];
   // The call itself may be large, so it is not decoded.
   const start = prefix.length + 4;
   const length = new DataView(value.buffer, value.byteOffset).getUint32(prefix.length);
-  const context = decodeUnconverted(value.subarray(start, start + length)) as unknown[];
+  const context = decodePlain(value.subarray(start, start + length)) as unknown[];
   // Before revision 10, the context held nothing but the increments.
-  const increments = context[0] instanceof Uint8Array ? decodeUnconverted(context[0]) : context;
+  const increments = context[0] instanceof Uint8Array ? decodePlain(context[0]) : context;
   return v
     .parse(incrementsSchema, increments)
     .flatMap((increment) => (increment === null ? [] : [increment[0], ...increment[1]]))

@@ -67,13 +67,16 @@ export async function readFiles(files: Iterable<FileLike>): Promise<void> {
     if (!bytesOf.has(file)) cacheFileBytes(file, new Uint8Array(await file.arrayBuffer()));
 }
 
-/** Every file inside a value, at any depth. */
-export function filesIn(value: unknown, found: FileLike[] = []): FileLike[] {
-  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return found;
-  if (isFile(value)) found.push(value);
-  else if (value instanceof Map) for (const entry of value) filesIn(entry, found);
-  else if (Array.isArray(value) || value instanceof Set)
-    for (const inside of value as Iterable<unknown>) filesIn(inside, found);
-  else for (const inside of Object.values(value)) filesIn(inside, found);
-  return found;
+/** Every file inside a value, at any depth, in order. One that occurs twice is listed once. */
+export function filesIn(root: unknown): FileLike[] {
+  const seen = new Set<object>();
+  const left = [root];
+  while (left.length > 0) {
+    const value = left.pop();
+    if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) continue;
+    if (seen.size === seen.add(value).size || isFile(value)) continue;
+    const parts = value instanceof Map || value instanceof Set ? [...value] : Object.values(value);
+    for (let at = parts.length - 1; at >= 0; at--) left.push(parts[at]);
+  }
+  return [...seen].filter(isFile);
 }

@@ -8,10 +8,12 @@ const preallocatedMax = 16;
 interface DecoderInternals {
   readonly bytes: Uint8Array;
   readonly pos: number;
+  readonly headByte: number;
   readonly maxArrayLength: number;
   readonly stack: { top(): { size: number } };
   decode(bytes: Uint8Array): unknown;
   decodeMulti(bytes: Uint8Array): Iterable<unknown>;
+  decodeBinary(byteLength: number, headerOffset: number): Uint8Array;
   decodeUtf8String(byteLength: number, headerOffset: number): string;
   pushArrayState(size: number): void;
 }

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Decoder, ExtensionCodec } from '@msgpack/msgpack';
-import { encodeValue, encodeWithFiles } from './value-codec.ts';
+import { encodePlain, encodeValue, encodeWithFiles } from './value-codec.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
 
 const sent = (value: unknown) => decodeValue(encodeValue(value));
@@ -26,11 +25,11 @@ it('keeps half of a surrogate pair, in a text of any length', () => {
   );
 });
 
-it('omits undefined properties, so that defaults apply after decoding', () => {
-  const scaled = ({ x, by = 2 }: { x: number; by?: number | undefined }) => x * by;
-  expect(scaled(sent({ x: 3, by: undefined }) as { x: number })).toBe(6);
-  expect(sent({ a: undefined, b: null })).toEqual({ b: null });
-  expect(sent(new Map([['a', { b: undefined, c: 1 }]]))).toEqual(new Map([['a', { c: 1 }]]));
+it("Lull's own records follow JSON's rules", () => {
+  const row = { a: undefined, b: [undefined] };
+  expect(encodePlain([row, new Map([[1, row]])])).toEqual(
+    encodeValue([{ b: [null] }, new Map([[1, { b: [null] }]])]),
+  );
 });
 
 it('round-trips dates, including invalid ones', () => {
@@ -71,7 +70,7 @@ it('round-trips files once they have been read', async () => {
   );
 });
 
-it('encodes class instances by their own properties', () => {
+it('an instance of a class without methods goes as its properties', () => {
   class Point {
     constructor(readonly x: number) {}
   }
@@ -89,8 +88,11 @@ const deep = (levels: number) => {
   for (let i = 0; i < levels; i++) value = i % 2 === 0 ? [value] : { value };
   return value;
 };
-const circle: unknown[] = [];
-circle.push({ circle });
+class Counter extends Map {
+  override get(key: unknown): unknown {
+    return super.get(key) ?? 0;
+  }
+}
 it.each([
   ['an iterator (make it a list, as in [...it])', 'a1'.matchAll(/\d/g)],
   ['an iterator (make it a list, as in [...it]) at .rows[1]', { rows: [0, [1].values()] }],
@@ -100,25 +102,17 @@ it.each([
   ['an error (send its message)', new TypeError('t')],
   ['a URL (send its text, as in String(it))', new URL('http://localhost/')],
   ['a RegExp at .a', { a: /x/ }],
-  ['a Secret that has no properties of its own at [0]', [new Secret()]],
+  [/class Secret that would lose its methods and getters .* at \[0\]$/, [new Secret()]],
+  ['class Counter', new Counter()],
+  ['an object that would lose', Object.assign(Object.create({ inherited: 1 }), { own: 2 })],
+  ['a Number (make it a plain one', Object(1)],
+  ['a DataView', new DataView(new ArrayBuffer(1))],
+  ['a function at .extra', Object.assign([1], { extra: () => 1 })],
+  ['an array with its own property map', Object.assign([1], { map: 1 })],
+  ['an array of more than 16777216 elements', Array(2 ** 30)],
   ['an object with a key called __proto__', JSON.parse('{ "__proto__": 1 }')],
   ['something nested more than 100 levels deep', deep(101)],
   ['something nested more than 100 levels deep', deep(5_000)],
-  ['or that contains itself', circle],
 ])('refuses %s', (reason, value) => {
   expect(() => encodeValue(value)).toThrow(reason);
-});
-
-it('older tabs decode the types they know, and reject the others item by item', async () => {
-  const before = new ExtensionCodec();
-  const refuse = () => {
-    throw new RangeError('unknown extension');
-  };
-  before.register({ type: 7, encode: () => null, decode: refuse });
-  const read = (bytes: Uint8Array) => new Decoder({ extensionCodec: before }).decode(bytes);
-  expect(Object.is(read(encodeValue(-0)), -0)).toBe(true);
-  expect(read(encodeValue({ a: [1, 'b', null], c: 2.5 }))).toEqual({ a: [1, 'b', null], c: 2.5 });
-  expect(read(encodeValue('\uFEFFa'))).toBe('\uFEFFa');
-  const file = await encodeWithFiles(new Blob(['a']), 100);
-  expect(() => read(file)).toThrow('unknown extension');
 });

@@ -1,12 +1,14 @@
 // Encodes item values, arguments and results as bytes, in MessagePack. It carries the plain data
 // that structured clone carries: besides JSON's types also undefined, Date, Map, Set, bigint, typed
-// arrays, files and pictures. The sandbox's worker and the readers of results use it; the kernel
-// between them only moves the bytes.
+// arrays, files and pictures, and as a graph (value-graph.ts) what is no tree. The sandbox's worker
+// and the readers of results use it; the kernel between them only moves the bytes.
 import {
   decodeTimestampExtension,
-  encodeTimestampExtension,
+  encodeDateToTimeSpec,
+  encodeTimeSpecToTimestamp,
   Encoder,
   EXT_TIMESTAMP,
+  ExtData,
   ExtensionCodec,
 } from '@msgpack/msgpack';
 import { bytesIn } from '../bytes/buffer-views.ts';
@@ -21,27 +23,39 @@ import {
 import { fromFloat16 } from '../bytes/float16.ts';
 import { encodedPythonValue, pythonBytesOf, pythonExtension } from './encoded-python-value.ts';
 import { FrugalDecoder } from './frugal-decoder.ts';
-import { withLoneSurrogates, writeLoneSurrogates } from './lone-surrogates.ts';
-import { unsendableKindOf, unsendable } from './unsendable-values.ts';
+import { ExactDecoder, ExactEncoder, undefinedExtension } from './exact-msgpack.ts';
+import { tagOf } from './containers.ts';
+import { arrayLengthMax, inspectValue } from './inspect-value.ts';
+import { bytesOf, hasFloat16Array, typeOfBytes, viewOn } from './overlapping-views.ts';
+import { flatten, unflatten, type GraphNode } from './value-graph.ts';
 
 const bigintDigitsMax = 10_000;
 
 type Decode = (bytes: Uint8Array) => unknown;
-/** Its context decodes the contents of an extension. */
-const codec = new ExtensionCodec<Decode>();
+interface DecodeContext {
+  /** Decodes the contents of maps, sets and other extensions. */
+  readonly decodeNested: Decode;
+  /** Off for the contents of extensions and for Lull's own records, which are walked as trees. */
+  readonly acceptsGraphs: boolean;
+}
+const codec = new ExtensionCodec<DecodeContext>();
+/** Newer types share this extension. Its content is a list that starts with the type's name. */
+export const namedExtension = 7;
 
+/** By their numbers in the encoding. A Uint8Array is MessagePack's own type for bytes. */
 const typedArrays = [
-  Int8Array,
-  Uint8ClampedArray,
-  Int16Array,
-  Uint16Array,
-  Int32Array,
-  Uint32Array,
-  Float32Array,
-  Float64Array,
-  BigInt64Array,
-  BigUint64Array,
-] as const;
+  'Int8Array',
+  'Uint8ClampedArray',
+  'Int16Array',
+  'Uint16Array',
+  'Int32Array',
+  'Uint32Array',
+  'Float32Array',
+  'Float64Array',
+  'BigInt64Array',
+  'BigUint64Array',
+  'Buffer',
+];
 
 // An invalid date (`new Date('soon')`) would arrive as the first second of 1970. So it is sent as a
 // second beyond the range of dates.
@@ -49,15 +63,19 @@ const invalidDate = new Uint8Array([0, 0, 0, 0, 0x7f, 0, 0, 0, 0, 0, 0, 0]);
 codec.register({
   type: EXT_TIMESTAMP,
   encode: (value) => {
-    const time = encodeTimestampExtension(value);
-    return time !== null && Number.isNaN((value as Date).getTime()) ? invalidDate : time;
+    if (tagOf(value) !== 'Date') return null;
+    const date = value as Date;
+    return Number.isNaN(date.getTime())
+      ? invalidDate
+      : encodeTimeSpecToTimestamp(encodeDateToTimeSpec(date));
   },
   decode: decodeTimestampExtension,
 });
 codec.register({
   type: 1,
-  encode: (value) => (value instanceof Map ? encodeNested([...value].flat(1)) : null),
-  decode: (data, _type, decodeNested) => {
+  encode: (value) =>
+    tagOf(value) === 'Map' ? encodeNested([...(value as Map<unknown, unknown>)].flat(1)) : null,
+  decode: (data, _type, { decodeNested }) => {
     const flat = list(decodeNested(data));
     const map = new Map<unknown, unknown>();
     for (let i = 0; i + 1 < flat.length; i += 2) map.set(flat[i], flat[i + 1]);
@@ -66,56 +84,47 @@ codec.register({
 });
 codec.register({
   type: 2,
-  encode: (value) => (value instanceof Set ? encodeNested([...value]) : null),
-  decode: (data, _type, decodeNested) => new Set(list(decodeNested(data))),
+  encode: (value) => (tagOf(value) === 'Set' ? encodeNested([...(value as Set<unknown>)]) : null),
+  decode: (data, _type, { decodeNested }) => new Set(list(decodeNested(data))),
 });
 codec.register({
   type: 3,
   encode: (value) => (typeof value === 'bigint' ? encodeNested(value.toString()) : null),
-  decode: (data, _type, decodeNested) => {
+  decode: (data, _type, { decodeNested }) => {
     // The time to parse a bigint grows with the square of its digits.
     if (data.length > bigintDigitsMax)
       throw new RangeError('a bigint of over 10 000 digits; send it as a string');
-    return BigInt(String(decodeNested(data)));
+    const digits = decodeNested(data);
+    if (typeof digits !== 'string') throw new TypeError('not a bigint');
+    return BigInt(digits);
   },
 });
 codec.register({
   type: 4,
   encode: (value) => {
-    const kind = typedArrays.findIndex((type) => value instanceof type);
+    if (!ArrayBuffer.isView(value)) return null;
+    const kind = typedArrays.indexOf(typeOfBytes(value));
     if (kind < 0) return null;
-    const view = value as Uint8ClampedArray;
-    const bytes = new Uint8Array(1 + view.byteLength);
+    const bytes = new Uint8Array(1 + value.byteLength);
     bytes[0] = kind;
-    bytes.set(new Uint8Array(view.buffer, view.byteOffset, view.byteLength), 1);
+    bytes.set(bytesOf(value), 1);
     return bytes;
   },
   decode: (data) => {
-    const type = typedArrays[data[0]!];
-    if (type === undefined) throw new RangeError('unknown typed array');
-    return new type(data.slice(1).buffer as ArrayBuffer);
+    const { buffer } = new Uint8Array(data.subarray(1));
+    return viewOn(buffer, typedArrays[data[0]!] ?? '', 0, buffer.byteLength);
   },
 });
-codec.register({
-  type: 5,
-  encode: (value) => (value === undefined ? new Uint8Array(0) : null),
-  decode: () => undefined,
-});
+codec.register({ type: undefinedExtension.type, encode: () => null, decode: () => undefined });
 codec.register({
   type: 6,
-  encode: (value) => {
-    if (!(value instanceof ArrayBuffer)) return null;
-    return new Uint8Array(value.slice(0));
-  },
-  decode: (data) => data.slice().buffer,
+  encode: (value) => (tagOf(value) === 'ArrayBuffer' ? bytesOf(value as ArrayBuffer) : null),
+  decode: (data) => new Uint8Array(data).buffer,
 });
-// Newer types share this extension number.
 codec.register({
-  type: 7,
+  type: namedExtension,
   encode: (value) => {
-    const refusal = unsendableKindOf(value);
-    if (refusal !== undefined) throw new TypeError(refusal);
-    if (value instanceof Float16) return encodeNested(['float16', bytesIn(value)]);
+    if (tagOf(value) === 'Float16Array') return encodeNested(['float16', bytesIn(value)]);
     if (isFile(value))
       return encodeNested([
         'file',
@@ -128,10 +137,11 @@ codec.register({
     const { data, width, height, colorSpace, pixelFormat } = value;
     return encodeNested(['picture', data, width, height, { colorSpace, pixelFormat }]);
   },
-  decode: (bytes, _type, decodeNested) => {
+  decode: (bytes, _type, { decodeNested, acceptsGraphs }) => {
     const [kind, data, ...more] = list(decodeNested(bytes));
-    if (kind === 'float16')
-      return float16ArrayOf((data as Uint8Array).slice().buffer as ArrayBuffer);
+    if (kind === 'graph' && acceptsGraphs) return unflatten(list(data) as GraphNode[]);
+    if (kind === 'float16' && data instanceof Uint8Array)
+      return float16ArrayOf(data.buffer as ArrayBuffer);
     if (kind === 'file' && data instanceof Uint8Array) {
       const [type, name, lastModified] = more as [string, string | null, number | null];
       return makeFile(data, name ?? undefined, {
@@ -148,18 +158,14 @@ codec.register({
   type: pythonExtension,
   encode: (value) => pythonBytesOf(value) ?? null,
   // A copy, since structured clone would copy the whole buffer behind a view.
-  decode: (data) => encodedPythonValue(data.slice()),
+  decode: (data) => encodedPythonValue(new Uint8Array(data)),
 });
 
 // Node and older browsers lack Float16Array. They get the same numbers in a Float32Array.
-const Float16 = (typeof Float16Array === 'undefined' ? class None {} : Float16Array) as new (
-  buffer: ArrayBuffer,
-) => object;
-declare const Float16Array: unknown;
 const float16ArrayOf = (buffer: ArrayBuffer): object =>
-  typeof Float16Array === 'undefined'
-    ? Float32Array.from(new Uint16Array(buffer), fromFloat16)
-    : new Float16(buffer);
+  hasFloat16Array
+    ? viewOn(buffer, 'Float16Array', 0, buffer.byteLength)
+    : Float32Array.from(new Uint16Array(buffer), fromFloat16);
 
 declare const ImageData: new (
   data: Uint8ClampedArray,
@@ -178,58 +184,15 @@ function contentOf(file: FileLike): Uint8Array {
   return bytes ?? new Uint8Array(0);
 }
 
-// The library is not exact: it turns -0 into 0, and in long texts it drops a byte-order mark and
-// replaces lone surrogates. These classes fix that; the methods they override are private in its types.
-interface EncoderInternals {
-  encode(value: unknown): Uint8Array<ArrayBuffer>;
-  encodeSharedRef(value: unknown): Uint8Array<ArrayBuffer>;
-  readonly bytes: Uint8Array;
-  readonly pos: number;
-  encodeString(text: string): void;
-  encodeNumber(value: number): void;
-  encodeNumberAsFloat(value: number): void;
-}
-class ExactEncoder extends (Encoder as unknown as new (options: object) => EncoderInternals) {
-  override encodeNumber(value: number): void {
-    if (Object.is(value, -0)) this.encodeNumberAsFloat(value);
-    else super.encodeNumber(value);
-  }
-
-  override encodeString(text: string): void {
-    super.encodeString(text);
-    writeLoneSurrogates(text, this.bytes, this.pos);
-  }
-}
-class ExactDecoder extends FrugalDecoder {
-  override decodeUtf8String(byteLength: number, headerOffset: number): string {
-    const at = this.pos + headerOffset;
-    const { bytes } = this;
-    let marks = 0;
-    for (
-      let i = at;
-      i + 2 < at + byteLength &&
-      bytes[i] === 0xef &&
-      bytes[i + 1] === 0xbb &&
-      bytes[i + 2] === 0xbf;
-      i += 3
-    )
-      marks++;
-    const lossy = super.decodeUtf8String(byteLength, headerOffset);
-    const text = withLoneSurrogates(lossy, bytes, at, at + byteLength);
-    return marks === 0 ? text : text.replace(/^\uFEFF*/, '\uFEFF'.repeat(marks));
-  }
-}
-
-// MessagePack has only null. An undefined property is left out, so that defaults apply to it on
-// arrival as they do here; in a list, undefined becomes null.
-const options = { extensionCodec: codec, maxDepth: 100, ignoreUndefined: true } as const;
+const options = { extensionCodec: codec, maxDepth: 100 } as const;
+const limits = { maxArrayLength: arrayLengthMax, maxMapLength: 1_048_576 };
 let encoder = new ExactEncoder(options);
 /** An encoder's buffer never shrinks, so the shared one is replaced after a larger value. */
 const retainedBytesMax = 16 * 1024 * 1024;
-const limits = { maxArrayLength: 16_777_216, maxMapLength: 1_048_576 };
 
 // The shared encoder is in use during a nested encode, so that needs its own.
-const encodeNested = (value: unknown) => new ExactEncoder(options).encodeSharedRef(value);
+const encodeNested = (value: unknown) =>
+  new ExactEncoder({ ...options, ignoreUndefined: encoder.ignoreUndefined }).encodeSharedRef(value);
 const list = (value: unknown): unknown[] => {
   if (!Array.isArray(value)) throw new TypeError('not a list');
   return value;
@@ -239,8 +202,32 @@ const list = (value: unknown): unknown[] => {
  * @throws TypeError that says what cannot be sent and where it is, such as "an iterator at
  * .rows[3]", or that a file has not been read yet
  */
-export function encodeValue(value: unknown): Uint8Array<ArrayBuffer> {
-  const bytes = encoded(value);
+export const encodeValue = (value: unknown): Uint8Array<ArrayBuffer> =>
+  value instanceof EncodedValue ? value.bytes : complete(encoded(value));
+
+/** `encodeValue` takes these bytes as they are. */
+export class EncodedValue {
+  constructor(readonly bytes: Uint8Array<ArrayBuffer>) {}
+}
+
+/**
+ * Encodes as a tree, by JSON's rules: an undefined field is omitted, an undefined element becomes
+ * null, an instance loses its class, and a repeated object is written again. It is for Lull's own
+ * records, whose bytes must not depend on how they were built.
+ * @throws TypeError as encodeValue does
+ */
+export function encodePlain(value: unknown): Uint8Array<ArrayBuffer> {
+  const { refusal } = inspectValue(value, { dropsClasses: true });
+  if (refusal !== undefined) throw new TypeError(refusal);
+  // As MessagePack's nil, a bare undefined would arrive as null.
+  return complete(encodeTree(value, value !== undefined));
+}
+
+/** Encodes a tree that its caller has inspected or, with `graphName`, the nodes of a graph. */
+export const encodeInspected = (value: unknown, graphName?: string): Uint8Array<ArrayBuffer> =>
+  complete(graphName === undefined ? encodeTree(value) : encodeGraph(graphName, value));
+
+function complete(bytes: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
   if (unread.length > 0) throw new TypeError('a File or Blob (pass its bytes instead)');
   return bytes;
 }
@@ -270,25 +257,27 @@ export async function encodeWithFiles(
 }
 
 function encoded(value: unknown): Uint8Array<ArrayBuffer> {
-  unread = [];
-  // As MessagePack's nil, a bare undefined would arrive as null.
-  if (value === undefined) return undefinedBytes.slice();
-  try {
-    const bytes = encoder.encode(value);
-    if (bytes.length > retainedBytesMax) encoder = new ExactEncoder(options);
-    return bytes;
-  } catch (error) {
-    throw new TypeError(
-      unsendable(value) ?? (error instanceof Error ? error.message : String(error)),
-      { cause: error },
-    );
-  }
+  if (typeof value === 'number' || typeof value === 'string') return encodeTree(value);
+  const inspection = inspectValue(value);
+  if (inspection.refusal !== undefined) throw new TypeError(inspection.refusal);
+  return inspection.isTree ? encodeTree(value) : encodeGraph('graph', flatten(value, inspection));
 }
-const undefinedBytes = new Uint8Array([0xc7, 0x00, 0x05]);
 
-interface DecoderOptions {
-  /** Decodes the contents of maps, sets and other extensions. */
-  readonly decodeNested: Decode;
+function encodeGraph(name: string, nodes: unknown): Uint8Array<ArrayBuffer> {
+  unread = [];
+  encoder.ignoreUndefined = false;
+  return new Encoder().encode(new ExtData(namedExtension, encodeNested([name, nodes])));
+}
+
+function encodeTree(value: unknown, ignoresUndefined = false): Uint8Array<ArrayBuffer> {
+  unread = [];
+  encoder.ignoreUndefined = ignoresUndefined;
+  const bytes = encoder.encode(value);
+  if (bytes.length > retainedBytesMax) encoder = new ExactEncoder(options);
+  return bytes;
+}
+
+interface DecoderOptions extends DecodeContext {
   /** Without it, Python values stay encoded. */
   readonly convertPython?: Decode;
   /** Whether the length of lists, maps and arrays is limited. */
@@ -296,17 +285,21 @@ interface DecoderOptions {
 }
 
 export function createValueDecoder({
-  decodeNested,
   convertPython,
   isBounded,
+  ...context
 }: DecoderOptions): Decode {
   const decode = (data: Uint8Array, type: number) =>
     type === pythonExtension && convertPython !== undefined
       ? convertPython(data)
-      : codec.decode(data, type, decodeNested);
+      : codec.decode(data, type, context);
   const decoder = new ExactDecoder({ ...(isBounded && limits), extensionCodec: { decode } });
   return (bytes) => decoder.decode(bytes);
 }
+
+/** Decodes what `encodePlain` writes, and refuses a graph. @throws Error for other bytes */
+export const decodePlain: Decode = (bytes) =>
+  createValueDecoder({ decodeNested: decodePlain, isBounded: true, acceptsGraphs: false })(bytes);
 
 /**
  * Leaves Python values encoded. To convert them, use `decodeValue`
@@ -314,7 +307,7 @@ export function createValueDecoder({
  * @throws Error when the bytes are not an encoded value
  */
 export const decodeUnconverted: Decode = (bytes) =>
-  createValueDecoder({ decodeNested: decodeUnconverted, isBounded: true })(bytes);
+  createValueDecoder({ decodeNested: decodePlain, isBounded: true, acceptsGraphs: true })(bytes);
 
 /**
  * Whether `encodeValue` could have written these bytes. A reader may still refuse them, for a limit

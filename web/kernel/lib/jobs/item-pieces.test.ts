@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { encodedPythonValue, pythonBytesOf } from '../encoding/encoded-python-value.ts';
-import { decodeUnconverted, encodeValue } from '../encoding/value-codec.ts';
+import { decodeUnconverted, encodePlain } from '../encoding/value-codec.ts';
 import { carriedBy, joinedBytesOf, joinPieces, type PieceSource } from './item-pieces.ts';
 
 const bytes = (...values: number[]) => Uint8Array.from(values);
 const inPieces = (...pieces: unknown[]) =>
-  encodeValue(encodedPythonValue(encodeValue(['pieces', pieces]).slice()));
+  encodePlain(encodedPythonValue(encodePlain(['pieces', pieces]).slice()));
 const hash = new Uint8Array(32).fill(7);
 const carrier = inPieces(bytes(1), [hash, bytes(2, 3)]);
 const source: PieceSource = {
-  readCarrier: async (index) => carriedBy(index === 0 ? carrier : encodeValue(index)),
+  readCarrier: async (index) => carriedBy(index === 0 ? carrier : encodePlain(index)),
   cached: (_, read) => read(),
 };
 const payloadOf = async (item: Uint8Array, bytesMax = 100) =>
@@ -23,7 +23,7 @@ test('an item is joined from its own pieces and those of a carrier', async () =>
 });
 
 test('any other item stays as it is', () => {
-  for (const item of [bytes(), encodeValue(['pieces', []]), inPieces([hash, -1, 2])])
+  for (const item of [bytes(), encodePlain(['pieces', []]), inPieces([hash, -1, 2])])
     expect(joinPieces(item, 100, source)).toBe(item);
 });
 

@@ -4,7 +4,7 @@
 import * as v from 'valibot';
 import { concatBytes, equalBytes, hexOf } from '../bytes/bytes.ts';
 import { pythonExtension } from '../encoding/encoded-python-value.ts';
-import { decodeUnconverted } from '../encoding/value-codec.ts';
+import { FrugalDecoder } from '../encoding/frugal-decoder.ts';
 import { FaultError } from '../outcome.ts';
 
 const bytes = v.custom<Uint8Array>((value) => value instanceof Uint8Array);
@@ -43,7 +43,8 @@ function piecesOf(item: Uint8Array): readonly Piece[] | undefined {
   const end = start + prefix.length;
   if (!equalBytes(item.subarray(start, end), prefix)) return undefined;
   try {
-    return v.parse(piecesSchema, decodeUnconverted(item.subarray(end)));
+    // This decoder does not copy the pieces.
+    return v.parse(piecesSchema, new FrugalDecoder({}).decode(item.subarray(end)));
   } catch {
     return undefined;
   }

@@ -2,7 +2,7 @@
 // runs outside the sandbox, so that the program need not wait, and therefore trusts no snapshot.
 import * as v from 'valibot';
 import { stateBytesMax } from '../../limits.ts';
-import { decodeUnconverted } from '../../lib/encoding/value-codec.ts';
+import { decodePlain } from '../../lib/encoding/value-codec.ts';
 import {
   changedBytesOf,
   encodeHead,
@@ -78,7 +78,7 @@ function parseSnapshot(snapshot: Uint8Array): { head: SnapshotHead; data: Uint8A
     const { head: encoded, data } = splitSnapshot(snapshot);
     if (encoded.length > headBytesMax) return undefined;
     // The header is encoded again, so nothing in it may be converted.
-    const head = v.parse(headSchema, decodeUnconverted(encoded), { abortEarly: true });
+    const head = v.parse(headSchema, decodePlain(encoded), { abortEarly: true });
     const { spaces } = head;
     const isValid =
       new Set(spaces.map(({ id }) => id)).size === spaces.length &&

@@ -1,7 +1,7 @@
 // The layout of a stoppable program's saved state, be it full or an increment.
 //
 //   snapshot = header length, header (all plain data, and the list of pages), pages
-import { encodeValue } from '../../lib/encoding/value-codec.ts';
+import { encodePlain } from '../../lib/encoding/value-codec.ts';
 
 /** The version covers this format, and everything that determines what a machine does next. */
 export const snapshotVersion = 1;
@@ -37,7 +37,7 @@ export const changedBytesOf = (spaces: readonly SpaceChange[]): number =>
 
 /** Encodes what precedes the pages: the header's length, and the header. */
 export function encodeHead(head: SnapshotHead): Uint8Array<ArrayBuffer> {
-  const encoded = encodeValue(head);
+  const encoded = encodePlain(head);
   const bytes = new Uint8Array(lengthBytes + encoded.length);
   new DataView(bytes.buffer).setUint32(0, encoded.length, true);
   bytes.set(encoded, lengthBytes);

@@ -41,6 +41,8 @@ export interface Semantics {
   readonly runsOnce?: true;
   /** A Python job from before the current rules for default integers (formats/job-rules.ts). */
   readonly formerIntegers?: 'checked' | 'unchecked' | 'narrow-copies';
+  /** A JavaScript job whose results are encoded by JSON's rules (formats/job-rules.ts). */
+  readonly formerValues?: true;
 }
 
 export interface SandboxJob extends Semantics {

@@ -1,7 +1,7 @@
 // Converts a job's manifest and input to what its sandbox receives.
 import type { JobId } from '../../lib/ids.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
-import { formerIntegersOf } from '../../formats/job-rules.ts';
+import { formerIntegersOf, hasFormerValues } from '../../formats/job-rules.ts';
 import { semanticsOf } from '../../protocol/sandbox/clock-and-seed-semantics.ts';
 import {
   hasCheckpoints,
@@ -31,6 +31,7 @@ export function loadableOf(
     args: manifest.args,
     ...semanticsOf(id, manifest),
     ...(formerIntegers && { formerIntegers }),
+    ...(hasFormerValues(manifest) && { formerValues: true as const }),
     itemMs: manifest.itemMs,
     ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
     ...(shared.length > 0 && {

@@ -7,7 +7,7 @@ import { modulePathsOf } from '../../../lib/jobs/syscall-layer-types.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import { addUsed, type ResourceUsage } from '../../../lib/usage/resource-usage.ts';
-import { decodeUnconverted, encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { decodePlain, encodeValue } from '../../../lib/encoding/value-codec.ts';
 import type { Platform } from '../../../platform.ts';
 import {
   appStateBytesMax,
@@ -151,7 +151,7 @@ export class AppInstance {
   async variables(): Promise<Variables> {
     const parsed = parse(
       variablesSchema,
-      decodeUnconverted(await this.#sandbox.runOne({ kind: 'variables' })),
+      decodePlain(await this.#sandbox.runOne({ kind: 'variables' })),
     );
     return parsed.success ? parsed.output : { kind: 'custom' };
   }

@@ -3,7 +3,7 @@ import { concatBytes } from '../../../lib/bytes/bytes.ts';
 import type { Layer } from '../../../lib/jobs/syscall-layer-types.ts';
 import { failure, success } from '../../../lib/outcome.ts';
 import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
-import { encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { encodePlain } from '../../../lib/encoding/value-codec.ts';
 import type { Sandbox, SandboxInstance } from '../../../platform.ts';
 import {
   appResponseBytesMax,
@@ -106,7 +106,7 @@ export class AppSandbox {
     const first = this.#next;
     this.#next += items.length;
     this.#items = items;
-    const encoded = items.map((item) => encodeValue(item));
+    const encoded = items.map((item) => encodePlain(item));
     let end = 0;
     const ends = Uint32Array.from(encoded, ({ length }) => (end += length));
     const inputs = {

@@ -153,6 +153,9 @@ for (const [type, size, set] of [
       return start + size;
     };
 
+// The sandbox gives this class to the Buffers among a job's inputs (encoding/node-buffers.ts).
+Reflect.set(Uint8Array, Symbol.for('lull.Buffer'), Buffer);
+
 export default {
   ...polyfill,
   kStringMaxLength: 2 ** 29 - 24,
