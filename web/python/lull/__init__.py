@@ -82,7 +82,7 @@ def map(
     outputs    folders or files that the function writes, which come back with its results
     mirror     gives donors your working folder's path, so that absolute paths work
     strict     fails an item that would have seen other files here; the default with `outputs`
-    packages   paths of wheels that the site does not have
+    packages   paths of wheels, and major versions of the site's to accept, such as "pandas==3.*"
     resume     a folder that saves results, so that another run computes only the missing ones
     seed       makes the job's random numbers repeatable
     unpickle   accepts any picklable result; only on your own cores or in a private network

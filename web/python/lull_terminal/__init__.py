@@ -21,8 +21,9 @@ from lull._files.job_outputs import JobOutputs
 from lull._options.file_rules import FileRules
 from lull._protocol.caller_platform import platform_files
 from lull._protocol.effects import WITH_EFFECTS, WORKSPACE_FILE, split_effects
+from lull._protocol.library_versions import withheld_files
 from lull._protocol.revision import REVISION_CHECK
-from lull._shipping.package_choice import compiled_uses, local_wheels
+from lull._shipping.package_choice import compiled_uses, local_wheels, version_refusals
 from lull._shipping.site_index import SiteIndex
 from lull._transport.typed_json import load_typed
 from lull._values.decoder import Decoder
@@ -31,17 +32,30 @@ Send = Callable[[dict[str, Any]], None]
 
 
 def _pack(
-    send: Send, modules: list[str], code: str, given: list[str], listing: list[Any], folder: str
-) -> list[str]:
+    send: Send,
+    modules: list[str],
+    code: str,
+    given: list[str],
+    accepted: list[str],
+    listing: list[Any],
+    folder: str,
+) -> dict[str, Any]:
     def requirements_of(name: str) -> Any:
         send({"requirementsOf": name})
         return json.loads(sys.stdin.buffer.readline())
 
-    site = SiteIndex(listing, requirements_of)
-    wheels = local_wheels(modules, given, site, compiled_uses(tuple(modules), code))
-    for name, data in wheels.items():
-        pathlib.Path(folder, name).write_bytes(data)
-    return list(wheels)
+    site, uses = SiteIndex(listing, requirements_of), compiled_uses(tuple(modules), code)
+    shared = withheld_files(version_refusals(modules, given, site, uses, accepted))
+    wheels = local_wheels(modules, given, site, uses)
+    return {"wheels": _saved(wheels, folder), "shared": _saved(shared, folder)}
+
+
+def _saved(files: dict[str, bytes], folder: str) -> dict[str, str]:
+    """Writes files into `folder`, and returns the path of each by its name in the job."""
+    paths = {name: os.path.join(folder, os.path.basename(name)) for name in files}
+    for name, data in files.items():
+        pathlib.Path(paths[name]).write_bytes(data)
+    return paths
 
 
 def _cross_check(_: Send, file: str, source: str, args: str, cases: list[Any]) -> list[str]:
@@ -55,10 +69,7 @@ def _cross_check(_: Send, file: str, source: str, args: str, cases: list[Any]) -
 
 
 def _describe_platform(_: Send, folder: str, mirrors: bool) -> dict[str, Any]:
-    files = {}
-    for name, data in platform_files(mirrors).items():
-        files[name] = os.path.join(folder, os.path.basename(name))
-        pathlib.Path(files[name]).write_bytes(data)
+    files = _saved(platform_files(mirrors), folder)
     return {"files": files, "code": f"\n{REVISION_CHECK}" if files else ""}
 
 

@@ -73,6 +73,7 @@ from lull_worker.preloading import import_for_reuse, renew_authentication_key
 from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.strftime import portable_strftime
 from lull_worker.trace_guard import TraceGuard
+from lull_worker.withheld_libraries import withhold_libraries
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
@@ -318,6 +319,7 @@ class Worker:
         renew_authentication_key()
 
     def begin_job(self) -> None:
+        withhold_libraries()
         self._recorder = _item_recorder(self._files)
         self._recorder.begin()
 

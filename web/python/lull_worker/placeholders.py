@@ -21,6 +21,8 @@ _OTHER_OPERATORS = (
 
 withheld_variables: dict[bytes, str] = {}
 """The environment variables that the job must not read, each with its message."""
+withheld_libraries: dict[str, str] = {}
+"""The libraries that the job's own code must not use, each with its message."""
 _unreported_uses: list[UnsentValueError] = []
 _is_unpickling = False
 
@@ -136,7 +138,7 @@ class DonorLoader(Loader):
         They lack some standard modules, and compiled packages that libraries import.
         """
         try:
-            return super().library(name)
+            return stand_in_for_library(name) or super().library(name)
         except ImportError as error:
             top, missing = name.partition(".")[0], error.name or name
             message = f"Donors cannot import {missing}. Use it outside the function."
@@ -162,11 +164,17 @@ class DonorLoader(Loader):
         return super().library_attribute(module, name)
 
 
-def _module_of_placeholders(name: str, message: str) -> types.ModuleType:
+def stand_in_for_library(name: str) -> types.ModuleType | None:
+    """Returns a module of placeholders if `name` is in a withheld library, and otherwise None."""
+    message = withheld_libraries.get(name.partition(".")[0])
+    return _module_of_placeholders(name, message, is_lazy=True) if message else None
+
+
+def _module_of_placeholders(name: str, message: str, is_lazy: bool = False) -> types.ModuleType:
     def attribute(key: str) -> Any:
         if key.startswith("__"):
             raise AttributeError(key)
-        return _CallablePlaceholder(message) if _is_unpickling else refuse_use(message)
+        return _CallablePlaceholder(message) if is_lazy or _is_unpickling else refuse_use(message)
 
     module = types.ModuleType(name)
     vars(module).update(__getattr__=attribute, __path__=[])

@@ -13,7 +13,7 @@ from compare import assert_like_loop
 
 import lull
 from lull._shipping import local_packages, package_choice, site_index
-from lull._shipping.package_choice import local_wheels
+from lull._shipping.package_choice import local_wheels, version_refusals
 from lull._shipping.site_index import SiteIndex
 from lull._shipping.specifiers import satisfies
 
@@ -252,3 +252,55 @@ def test_the_sites_older_dateutil_gets_the_rules_of_the_users_newer_one(install)
 def test_specifiers(specifier, accepted, refused):
     versions = f"{accepted} {refused}".split()
     assert [one for one in versions if satisfies(one, specifier)] == accepted.split()
+
+
+@pytest.mark.parametrize(
+    ("mine", "theirs", "accepted", "is_refused"),
+    [
+        ("2.2", "3.0", [], True),
+        ("4.0", "3.0", [], True),
+        ("0.24", "1.8", [], True),
+        ("2.2", "3.0", ["fast==3.*"], False),
+        ("2.2", "4.0", ["fast==3.*"], True),
+        ("3.1", "3.0", [], False),
+        ("0.13", "0.14", [], False),
+        ("2024.1", "2026.1", [], False),
+        ("17.0", "22.0", [], False),
+    ],
+)
+def test_another_major_version_is_refused(install, mine, theirs, accepted, is_refused):
+    install("fast", {"fast.so": ""}, version=mine)
+    install("wrapper", {"wrapper.py": ""}, ["fast"])
+    install("plots", {"plots.so": ""}, ["fast"])
+    site = site_with([f"fast {theirs}", "plots 1.0 fast"])
+    refusals = version_refusals(["fast", "plots", "wrapper"], [], site, set(), accepted)
+    assert [*refusals] == ["fast", "wrapper"] * is_refused
+
+
+@pytest.fixture
+def older_numpy(scientific_gateway, monkeypatch):
+    monkeypatch.setattr(local_packages.package_named("numpy"), "version", "1.26.4")
+
+
+def test_only_the_calls_that_use_another_major_version_fail(older_numpy, script):
+    main = script("""
+        import numpy as np
+        def total(values): return int(np.sum(values))
+        def lazy(n):
+            if n:
+                from numpy import sum
+                return int(sum([n]))
+        def rarely(n): return total([n]) if n else None
+    """)
+    remedy = r"numpy 2.* \(you have 1.26.4\).*packages=\['numpy==2.\*'\]"
+    with lull.Pool() as pool:
+        with pytest.raises(lull.LullError, match=remedy):
+            pool.map(len, [main.np.ones(2)])
+        for function in (main.lazy, main.rarely):
+            with pytest.raises(lull.LullError, match=remedy):
+                pool.map(function, [1])
+            assert pool.map(function, [0]) == [None]
+    text = "import numpy as np\ndef run(n): return n and np.pi"
+    unused, used = lull.map(text, [0, 1], return_exceptions=True)
+    assert unused == 0 and "you have 1.26.4" in str(used)
+    assert lull.map(main.total, [[200, 100]], packages=["numpy==2.*"]) == [300]

@@ -64,7 +64,8 @@ export const jobFlags = {
   '--resume':
     'Continue the job of an identical earlier command with --resume, and print all its results.',
   ...sharedFlag,
-  '--package <wheel>': 'Install a Python wheel for the job. Repeatable.',
+  '--package <wheel>':
+    "Install a Python wheel for the job, or accept the site's major version of a package, as in 'pandas==3.*'. Repeatable.",
   '--cross-check <n>':
     'Recompute n items of a Python job with your local Python, and fail if a result differs.',
   ...programFlag,

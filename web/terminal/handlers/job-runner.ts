@@ -20,7 +20,7 @@ import { LocalPythonError } from '../submission/local-python.ts';
 import { PythonOutputs } from '../submission/python-outputs.ts';
 import { OutputError } from '../output/stdout-writer.ts';
 import { ProgressBar } from '../output/progress-bar.ts';
-import { localWheels, crossCheckSample } from '../submission/python-job-dependencies.ts';
+import { localPackages, crossCheckSample } from '../submission/python-job-dependencies.ts';
 import {
   toJsonLine,
   FormattedResultStream,
@@ -158,13 +158,7 @@ class JobRunner {
     const parse = jsonParserFor(program);
     this.#source = submission.source;
     return this.#unlessInterrupted(async () => {
-      const wheels = await localWheels(
-        python,
-        program.libraries ?? [],
-        program.code,
-        program.packages,
-        this.net,
-      );
+      const { wheels, shared } = await localPackages(python, program, this.net);
       const records =
         resumeFolder === undefined
           ? undefined
@@ -186,6 +180,7 @@ class JobRunner {
           {
             ...spec,
             ...(wheels.length > 0 && { packages: [...program.packages, ...wheels] }),
+            ...(Object.keys(shared).length > 0 && { shared: { ...program.shared, ...shared } }),
             ...(command.argsJson !== undefined && { args: parse(command.argsJson) }),
             ...(this.#isFeeding && { open: true }),
           },

@@ -21,18 +21,14 @@ import { bundleModule, type BundledModule } from '../../client/node/bundler/bund
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import { openSharedFiles, type SharingTerminal } from './shared-flag.ts';
-import type { Workspace } from './local-python.ts';
+import type { PythonProgram, Workspace } from './local-python.ts';
 import { pythonImportsOf } from './python-job-dependencies.ts';
 import { throwReadError, pathExists, readTextFile, type InputFiles } from '../input/input-files.ts';
 
-export interface JobProgram {
+export interface JobProgram extends PythonProgram {
   readonly runtime: Runtime;
-  readonly code: string;
   readonly reduce: string | undefined;
   readonly shared: Readonly<Record<string, File>>;
-  readonly packages: readonly File[];
-  /** The top-level modules that Python code needs from packages. */
-  readonly libraries?: readonly string[];
   readonly programs: Readonly<Record<string, File>>;
   readonly places: StackMapper;
   /** About code that runs, but probably not as its author expects. */
@@ -95,7 +91,9 @@ export async function loadProgram(
   for (const [path, file] of Object.entries(assets))
     shared[path] = typeof file === 'string' ? await files.add(file) : file;
   const packages: File[] = [];
-  for (const wheel of command.packages) packages.push(await files.add(wheel));
+  const acceptedVersions = command.packages.filter((entry) => /^[\w.-]+ *[=~>]=/.test(entry));
+  for (const wheel of command.packages)
+    if (!acceptedVersions.includes(wheel)) packages.push(await files.add(wheel));
   const program = { runtime, code, reduce, shared, packages, programs: {}, places, warnings };
   if (runtime !== 'python') return program;
   const { files: modules, libraries } = await pythonImportsOf(
@@ -109,6 +107,7 @@ export async function loadProgram(
     code: code + (workspace?.code ?? ''),
     shared: { ...shared, ...modules },
     libraries,
+    acceptedVersions,
   };
 }
 

@@ -28,6 +28,22 @@ export interface Workspace {
   readonly code: string;
 }
 
+/** What a Python job says about its packages. */
+export interface PythonProgram {
+  readonly code: string;
+  readonly packages: readonly File[];
+  /** The top-level modules that Python code needs from packages. */
+  readonly libraries?: readonly string[];
+  /** The site's versions that --package accepts, such as pandas==3.*. */
+  readonly acceptedVersions?: readonly string[];
+}
+
+export interface LocalPackages {
+  readonly wheels: readonly File[];
+  /** Files that tell donors which libraries have another major version here. */
+  readonly shared: Readonly<Record<string, File>>;
+}
+
 export type PackageIndex = Pick<NodeNet, 'pythonPackages' | 'pythonRequirements'>;
 
 type Message<Answer> =
@@ -105,29 +121,26 @@ export class LocalPython {
     );
   }
 
-  /**
-   * Wheels of this environment's packages that `modules` need on donors. `ownWheels`: the names
-   * of the job's other wheels.
-   */
-  async wheels(
-    modules: readonly string[],
-    code: string,
-    ownWheels: readonly string[],
-    site: PackageIndex,
-  ): Promise<File[]> {
-    const folder = await this.files.folder();
-    const names = await this.#request<string[]>(
+  /** What donors need from this environment to import the program's libraries. */
+  async packages(program: PythonProgram, site: PackageIndex): Promise<LocalPackages> {
+    const { wheels, shared } = await this.#request<
+      Record<keyof LocalPackages, Record<string, string>>
+    >(
       {
         command: 'pack',
-        modules,
-        code,
-        given: ownWheels,
+        modules: program.libraries,
+        code: program.code,
+        given: program.packages.map(({ name }) => name),
+        accepted: program.acceptedVersions ?? [],
         listing: await site.pythonPackages(),
-        folder,
+        folder: await this.files.folder(),
       },
       site,
     );
-    return Promise.all(names.map((name) => this.files.add(join(folder, name))));
+    const files: Record<string, File> = {};
+    for (const [name, path] of Object.entries(shared)) files[name] = await this.files.add(path);
+    const added = Object.values(wheels).map((path) => this.files.add(path));
+    return { wheels: await Promise.all(added), shared: files };
   }
 
   /** What makes donors treat paths and text files as this Python does. */

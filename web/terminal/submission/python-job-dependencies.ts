@@ -4,7 +4,13 @@ import { dirname, join } from 'node:path';
 import { importsOf } from '../../client/sdk/runtimes/scan-python-imports.ts';
 import type { Job } from '../../client/api/types.ts';
 import { pathExists, type InputFiles } from '../input/input-files.ts';
-import { LocalPythonError, type LocalPython, type PackageIndex } from './local-python.ts';
+import {
+  LocalPythonError,
+  type LocalPackages,
+  type LocalPython,
+  type PackageIndex,
+  type PythonProgram,
+} from './local-python.ts';
 
 export interface PythonImports {
   /**
@@ -39,21 +45,17 @@ export async function pythonImportsOf(
  * Ignores failures of the local Python: the job may not need these wheels, and is refused with a
  * clear message if it does.
  */
-export async function localWheels(
+export async function localPackages(
   python: LocalPython | undefined,
-  libraries: readonly string[],
-  code: string,
-  ownWheels: readonly File[],
+  program: PythonProgram,
   site: PackageIndex,
-): Promise<File[]> {
-  if (libraries.length === 0) return [];
-  const names = ownWheels.map(({ name }) => name);
+): Promise<LocalPackages> {
   try {
-    return (await python?.wheels(libraries, code, names, site)) ?? [];
+    if (python && program.libraries?.length) return await python.packages(program, site);
   } catch (error) {
-    if (error instanceof LocalPythonError) return [];
-    throw error;
+    if (!(error instanceof LocalPythonError)) throw error;
   }
+  return { wheels: [], shared: {} };
 }
 
 /** The items and results at `indexes`, which ascend. */

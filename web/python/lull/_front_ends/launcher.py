@@ -16,7 +16,7 @@ from lull._front_ends.local_pool import local_pool_class
 from lull._front_ends.loky_workers import patch_loky_backend
 from lull._local.local_side import launch_reporter
 from lull._options.front_ends import EXECUTOR, JOBLIB, POOL, FrontEnd
-from lull._options.options import Options
+from lull._options.options import Options, is_requirement
 
 _LAUNCH_NOTICE = (
     "this program's process pools may ask donors for help. Donors can then read the functions "
@@ -42,7 +42,7 @@ def launch() -> None:
     for flag, verb in (("--shared", "read"), ("--outputs", "write")):
         text = f"a file or folder that calls {verb}; may be repeated"
         parser.add_argument(flag, action="append", default=[], metavar="PATH", help=text)
-    text = "a wheel for donors, as in packages=; may be repeated"
+    text = "a wheel, or a version of the site's to accept, as in packages=; may be repeated"
     wheels: dict[str, Any] = {"dest": "packages", "action": "append", "default": []}
     parser.add_argument("--package", **wheels, metavar="WHEEL", help=text)
     text = "saves results there, so that another run computes only the missing ones"
@@ -55,12 +55,15 @@ def launch() -> None:
     parser.add_argument("script", nargs=argparse.PARSER, help="followed by its arguments")
     options = vars(parser.parse_args())
     is_module, sys.argv = options.pop("m"), options.pop("script")
+    versions = [*filter(is_requirement, options["packages"])]
+    options["packages"] = [one for one in options["packages"] if one not in versions]
     for path in [*options["shared"], *options["packages"], *([] if is_module else sys.argv[:1])]:
         if not os.path.exists(path):
             parser.error(f"{path} does not exist")
     # The program may change its working folder.
     for name in ("shared", "outputs", "packages"):
         options[name] = [os.path.abspath(path) for path in options[name]]
+    options["packages"] += versions
     pools = _LaunchedPools(options)
     pools.substitute(multiprocessing.pool.Pool, POOL, local_pool_class("multiprocessing"))
     pools.substitute(

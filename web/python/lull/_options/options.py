@@ -6,6 +6,7 @@ import functools
 import inspect
 import operator
 import os
+import re
 from typing import Any
 
 from lull._base.errors import LullError
@@ -50,7 +51,8 @@ class Options:
         self.files = FileRules({**files, "strict": True} if self.is_local else files)
         self.table = {name: raw[name] for name in TABLE_OPTIONS if name in raw}
         self.args: object = raw.get("args")
-        self.packages: object = raw.get("packages", ())
+        self.packages, self.accepted_versions = _split_packages(raw.get("packages", ()))
+        """The wheels in `packages=`, and its requirements, such as "pandas==3.*"."""
         self.resume: str | os.PathLike[str] | None = raw.get("resume")
         self.seed = None if raw.get("seed") is None else str(raw["seed"])
         self.has_streams: bool = raw.get("streams", True)
@@ -98,7 +100,9 @@ class Options:
         """A key that is equal for two pools if donors would run their calls the same way."""
         files = self.files.shared, self.files.outputs, self.files.mirrors
         wheels = list(self.packages) if isinstance(self.packages, dict) else self.packages
-        return ascii([files, self.semantics, self.limits, self.unpickles, wheels])
+        return ascii(
+            [files, self.semantics, self.limits, self.unpickles, wheels, self.accepted_versions]
+        )
 
     def for_worker(self) -> Options:
         """Returns the options that a local worker process needs to prepare calls for donors."""
@@ -142,6 +146,19 @@ class Options:
             raise LullError("local=True is for lull.map and pools.")
         if self.is_local and isinstance(self.files.shared, dict):
             raise LullError("With local=True, shared= takes paths, since calls open them here too.")
+
+
+def _split_packages(packages: Any) -> tuple[object, list[str]]:
+    if isinstance(packages, dict):
+        return packages, []
+    entries = [packages] if isinstance(packages, (str, os.PathLike)) else [*packages]
+    requirements = [*filter(is_requirement, entries)]
+    return [one for one in entries if one not in requirements], requirements
+
+
+def is_requirement(entry: object) -> bool:
+    """Whether an entry of `packages=` accepts a version of the site's, instead of naming a file."""
+    return isinstance(entry, str) and re.match(r"[\w.-]+ *[=~>]=", entry) is not None
 
 
 def _refuse_unknown_names(front_end: FrontEnd, raw: dict[str, Any], owner: type | None) -> None:

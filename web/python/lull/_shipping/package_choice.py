@@ -10,7 +10,7 @@ from __future__ import annotations
 import functools
 import os
 import zoneinfo
-from collections.abc import Iterable, Iterator, Set
+from collections.abc import Collection, Iterable, Iterator, Set
 
 from lull._base.errors import notify, warn
 from lull._base.modules import is_standard_module
@@ -48,8 +48,10 @@ _OLDEST_ON_DONORS = {
     "typing_extensions": "4.14",
     "uncertainties": "3.2",
 }
-# Larger major versions are years, which say nothing about compatibility.
+# Larger major versions count years or releases, and say nothing about compatibility.
 _MAJOR_VERSION_MAX = 19
+# The site's packages suit each other, but pass the values of these on to the user's code.
+_ARRAY_PACKAGES = ("numpy", "pandas")
 
 _announced: set[tuple[str, str]] = set()
 
@@ -202,6 +204,23 @@ class _Selection:
             return False
         return major_of(release.version) < major_of(self.own[name].version) <= _MAJOR_VERSION_MAX
 
+    def other_majors(self, module: str) -> dict[str, str]:
+        """Finds the packages behind `module` of which donors would run another major version.
+
+        Returns the site's version of each. Requirements count if they are compiled.
+        """
+        found = [package.name for package in packages_providing(module)]
+        direct, versions = set(found), {}
+        for name in found:
+            required = self._specifiers_of(name).keys() if name in self._requirements else set()
+            found += (required if name in self.own else required & {*_ARRAY_PACKAGES}) - {*found}
+            local, theirs = package_named(name), self.from_site.get(name)
+            if local and theirs and (name in direct or self._is_compiled(name)):
+                majors = major_of(local.version), major_of(theirs)
+                if min(majors) < max(majors) <= _MAJOR_VERSION_MAX:
+                    versions[name] = theirs
+        return versions
+
     def _is_compiled(self, name: str) -> bool:
         return (release := self._site.release(name)) is not None and release.is_compiled
 
@@ -251,21 +270,64 @@ def _compiled_names(modules: tuple[str, ...]) -> list[str]:
     return [name for package in packages for name in package.compiled_names or ()]
 
 
-def local_wheels(
-    modules: Iterable[str], requested: Iterable[str], site: SiteIndex, uses: Set[str] = frozenset()
-) -> dict[str, bytes]:
-    """Builds wheels from packages installed here, so that donors can import `modules`.
-
-    It returns each wheel's content by its file name. `requested` names the wheels that the user
-    passed in `packages=`.
-    """
-    # `uses` has the names in the code that need compiled modules, such as PyYAML's "CLoader".
+def _select(
+    modules: Iterable[str], requested: Iterable[str], site: SiteIndex, uses: Set[str]
+) -> tuple[_Selection, dict[str, str]]:
     # Donors have their own part of Lull.
     libraries = sorted(one for one in set(modules) - {"lull"} if not is_standard_module(one))
     names, overruled = _packages_in(requested), dict[str, str]()
     while conflict := (chosen := _Selection(libraries, names, site, overruled)).conflict(uses):
         overruled.update([conflict])
+    return chosen, overruled
 
+
+def version_refusals(
+    modules: Collection[str],
+    requested: Iterable[str],
+    site: SiteIndex,
+    uses: Set[str],
+    accepted: Iterable[str],
+) -> dict[str, str]:
+    """Returns an error message for each of `modules` that would behave otherwise on donors.
+
+    `accepted` has the requirements in `packages=`, such as "pandas==3.*".
+    """
+    chosen, _ = _select(modules, requested, site, uses)
+    specifiers = {one.name: one.specifier for one in map(Requirement.parse, accepted)}
+    refused = {
+        module: {
+            name: version
+            for name, version in chosen.other_majors(module).items()
+            if name not in specifiers or not satisfies(version, specifiers[name])
+        }
+        for module in modules
+        if not is_standard_module(module)
+    }
+    # The remedy covers all packages, so that the user need not find them one by one.
+    versions = dict(sorted(pair for found in refused.values() for pair in found.items()))
+    pins = [f"{_display_name(name)}=={major_of(one)}.*" for name, one in versions.items()]
+    yours = {name: package.version for name in versions if (package := package_named(name))}
+    causes = (f"{_display_name(name)} {versions[name]} (you have {yours[name]})" for name in yours)
+    message = (
+        f"Donors run {' and '.join(causes)}, and another major version can give other results. "
+        f"Install the site's version, compute with local=True, or accept it with packages={pins} "
+        f"or {' '.join(f'--package {pin!r}' for pin in pins)}."
+    )
+    return {module: message for module, found in refused.items() if found}
+
+
+def local_wheels(
+    modules: Collection[str],
+    requested: Iterable[str],
+    site: SiteIndex,
+    uses: Set[str] = frozenset(),
+) -> dict[str, bytes]:
+    """Builds wheels from packages installed here, so that donors can import `modules`.
+
+    It returns each wheel's content by its file name. `requested` names the wheels that the user
+    passed in `packages=`, and `uses` is the result of `compiled_uses`.
+    """
+    chosen, overruled = _select(modules, requested, site, uses)
     for name, needed_by in chosen.unsent.items():
         warn(
             f"{needed_by} needs {name}, which is compiled for this machine, and the "
@@ -273,7 +335,7 @@ def local_wheels(
         )
     wheels = [package.wheel(frozenset(chosen.unsent)) for package in chosen.own.values()]
     if chosen.has_zones:
-        wheels.append(chosen.time_zone_wheel(uses_zoneinfo="tzdata" in libraries))
+        wheels.append(chosen.time_zone_wheel(uses_zoneinfo="tzdata" in modules))
     _announce_choice(chosen, overruled)
     return dict(filter(None, wheels))
 

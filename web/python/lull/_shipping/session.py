@@ -11,10 +11,16 @@ from lull._base.errors import LullError, warn
 from lull._files.file_session import FileSession
 from lull._files.shared_files import expand_folders, files_by_name
 from lull._options.options import Options
+from lull._protocol.library_versions import withheld_files
 from lull._protocol.revision import worker_call
 from lull._shipping.bundle import Bundle
 from lull._shipping.local_limits import LocalLimits
-from lull._shipping.package_choice import compiled_uses, is_unavailable, local_wheels
+from lull._shipping.package_choice import (
+    compiled_uses,
+    is_unavailable,
+    local_wheels,
+    version_refusals,
+)
 from lull._shipping.requirements import without_libraries
 from lull._shipping.site_index import SiteIndex
 from lull._transport.gateway import Gateway
@@ -24,6 +30,8 @@ class JobNeeds(NamedTuple):
     """The libraries and the files that a job's code needs so far."""
 
     libraries: tuple[str, ...]
+    certain: frozenset[str]
+    """The libraries that the job's calls are sure to use."""
     uncertain: set[str]
     """The libraries that the job's code imports, but that its calls may never use."""
     files: dict[str, bytes]
@@ -35,7 +43,13 @@ class JobNeeds(NamedTuple):
         found = bundle.job.requirements
         required = {library for library, is_optional in found.imports if not is_optional}
         libraries, uncertain = tuple(bundle.libraries), required - found.certain
-        return JobNeeds(libraries, uncertain, dict(bundle.files), tuple(found.imported))
+        return JobNeeds(
+            libraries,
+            frozenset(found.certain),
+            uncertain,
+            dict(bundle.files),
+            tuple(found.imported),
+        )
 
 
 class Session:
@@ -64,6 +78,7 @@ class Session:
         self._own_paths: set[pathlib.PurePath] = set()
         self._is_unavailable: dict[str, bool] = {}
         self._wheels: dict[object, dict[str, Any]] = {}
+        self._refusals: dict[object, dict[str, str]] = {}
 
     @functools.cached_property
     def files(self) -> FileSession:
@@ -130,8 +145,11 @@ class Session:
 
     def spec(self, name: str, needs: JobNeeds, code: str, shared: dict[str, Any]) -> dict[str, Any]:
         """Returns the description of a job to submit: code, packages and files, but no input."""
-        wheels = self.wheels_for(needs.libraries, " ".join((code, *needs.imported)))
-        uncertain = needs.uncertain
+        names = " ".join((code, *needs.imported))
+        refusals = self._version_refusals(needs.libraries, compiled_uses(needs.libraries, names))
+        if used := refusals.keys() & needs.certain:
+            raise LullError(refusals[min(used)], "refused")
+        wheels, uncertain = self.wheels_for(needs.libraries, names), needs.uncertain
         for library in uncertain - self._is_unavailable.keys():
             self._is_unavailable[library] = is_unavailable(library, wheels, self._site)
             if self._is_unavailable[library]:
@@ -141,7 +159,14 @@ class Session:
         spec["code"] = without_libraries(code, missing)
         if wheels:
             spec["packages"] = wheels
-        return {**spec, "shared": {**needs.files, **shared}}
+        return {**spec, "shared": {**needs.files, **withheld_files(refusals), **shared}}
+
+    def _version_refusals(self, libraries: tuple[str, ...], uses: frozenset[str]) -> dict[str, str]:
+        if libraries and (libraries, uses) not in self._refusals:
+            self._refusals[libraries, uses] = version_refusals(
+                libraries, self.wheel_names, self._site, uses, self.options.accepted_versions
+            )
+        return self._refusals.get((libraries, uses), {})
 
     @functools.cached_property
     def _site(self) -> SiteIndex:
