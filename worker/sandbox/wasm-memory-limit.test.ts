@@ -76,6 +76,9 @@ test('every way to create a memory respects the limit, even with disguised bytes
   };
   expect(grows(new wasm.Memory({ initial: 1 }))).toBe(false);
   expect(grows(new wasm.Memory({ initial: 1, maximum: 100 }))).toBe(false);
+  const sizes = [1, 100];
+  const changing = { valueOf: () => sizes.shift() } as unknown as number;
+  expect(grows(new wasm.Memory({ initial: 1, maximum: changing }))).toBe(false);
   expect(() => new wasm.Memory({ initial: 17 })).toThrow(RangeError);
   const made = new wasm.Module(bytes);
   expect(made).toBeInstanceOf(wasm.Module);

@@ -8,6 +8,7 @@ const pageBytes = 65_536;
 const { apply, construct } = Reflect;
 const U8 = Uint8Array;
 const bigint = BigInt;
+const number = Number;
 const { isView } = ArrayBuffer;
 const RangeFault = RangeError;
 const typedArray = Object.getPrototypeOf(U8.prototype) as Uint8Array;
@@ -169,17 +170,21 @@ interface Descriptor {
   readonly index?: string;
 }
 
-/** Reads each field only once, so that the value checked is the value used. */
+/**
+ * Reads and converts each size only once, so that the value checked is the value used. An object's
+ * `valueOf` could give another answer the second time.
+ */
 function cappedDescriptor(source: unknown, pages: number): unknown {
   if (typeof source !== 'object' || source === null) return source;
   const { initial, minimum, maximum, shared, address, index } = source as Descriptor;
-  const min = initial ?? minimum;
+  const size = initial ?? minimum;
+  const toSize = typeof size === 'bigint' || address === 'i64' || index === 'i64' ? bigint : number;
+  const min = size === undefined ? undefined : toSize(size);
   if (min !== undefined && min > pages) throw limitError(pages);
-  const limit =
-    typeof min === 'bigint' || address === 'i64' || index === 'i64' ? bigint(pages) : pages;
+  const max = toSize(maximum ?? pages);
   return {
     initial: min,
-    maximum: maximum !== undefined && maximum < pages ? maximum : limit,
+    maximum: max < pages ? max : toSize(pages),
     ...(shared !== undefined && { shared }),
     ...(address !== undefined && { address }),
     ...(index !== undefined && { index }),
