@@ -265,6 +265,12 @@ test('a stalled download is an error, where a missing package has an alternative
   await expect(site.requirements('numpy')).rejects.toThrow('could not download numpy: why');
 });
 
+test("a tunnel's rate limit is not taken for a missing package", async () => {
+  const { request } = siteThat(() => new Response('', { status: 429 }));
+  const site = await SitePackages.open(request);
+  await expect(site.has('numpy')).rejects.toThrow('could not download numpy');
+});
+
 test("a compiled package's requirements are known without the site's pure packages", async () => {
   const metadata = 'Requires-Dist: NumPy<2; python_version < "3"\nRequires-Dist: NumPy>=2.3';
   const { request } = siteThat((name) => {
