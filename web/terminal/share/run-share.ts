@@ -26,7 +26,7 @@ import { VisitorLog } from './visitor-log.ts';
 import { outsideServices, shareEnvironment } from './share-settings.ts';
 import { keepTunnel } from './tunnel-keeper.ts';
 import { runTunnelProcess } from './tunnel-process.ts';
-import { chooseTunnel, tailscale } from './tunnel-programs.ts';
+import { chooseTunnel, tailscale, tunnelCommand } from './tunnel-programs.ts';
 
 const nextSteps = [
   'On this machine, "python -m lull script.py" and Lull\'s commands now use your donors.',
@@ -122,7 +122,7 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
     );
     if (program === undefined) printLanLink(server, fragment, context);
     else {
-      const words = program.words.map((word) => word.replaceAll('{port}', String(server.port)));
+      const tunnel = await tunnelCommand(program, server.port, folder, env);
       const choice =
         command.tunnel === undefined && program === tailscale
           ? ' For a link without an account, add --tunnel cloudflared.'
@@ -133,7 +133,7 @@ export async function runShare(command: ShareCommand, context: CommandContext): 
           {
             program,
             fixedOrigin: command.publicUrl,
-            run: (onLine, stop) => runTunnelProcess(words, env, onLine, stop),
+            run: (onLine, stop) => runTunnelProcess(tunnel.words, tunnel.env, onLine, stop),
             probe: (origin) => probeTunnel(origin, invite.key, env),
             hasVisitors: () => visitors.hasVisitors,
             onAddress,

@@ -1,5 +1,5 @@
 // Runs a tunnel's command.
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
 import type { Environment } from '../../client/node/folders.ts';
@@ -29,9 +29,8 @@ export function runTunnelProcess(
     setTimeout(() => child.kill('SIGKILL'), stopMsMax).unref();
   };
   signal.addEventListener('abort', stop);
-  // After a crash or a second Ctrl-C, a surviving tunnel would expose the port's next user.
-  const kill = () => child.kill('SIGKILL');
-  process.once('exit', kill);
+  const watchdog = startWatchdog(child.pid);
+  child.on('exit', () => watchdog?.kill());
   return new Promise<void>((resolve, reject) => {
     child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
       reject(
@@ -42,8 +41,19 @@ export function runTunnelProcess(
     );
     child.on('exit', () => setTimeout(resolve, lastOutputMsMax).unref());
     child.on('close', () => resolve());
-  }).finally(() => {
-    signal.removeEventListener('abort', stop);
-    process.off('exit', kill);
+  }).finally(() => signal.removeEventListener('abort', stop));
+}
+
+/**
+ * Kills the tunnel when this process ends in any way, because it would otherwise expose the port's
+ * next user. The watchdog waits for the end of a pipe that only this process holds open. Windows
+ * ends a process's children by itself.
+ */
+function startWatchdog(pid: number | undefined): ChildProcess | undefined {
+  if (pid === undefined || process.platform === 'win32') return undefined;
+  // In a session of its own, it survives Ctrl-C and a closed terminal.
+  return spawn('/bin/sh', ['-c', `read -r line; kill -9 ${pid}`], {
+    detached: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
   });
 }

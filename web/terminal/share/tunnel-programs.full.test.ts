@@ -1,12 +1,15 @@
 // Tests the two known programs with shell scripts that print their arguments and their documented
 // output.
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { cloudflaredOutput, tailscaleOutput } from '../testing/tunnel-output.ts';
 import { runTunnelProcess } from './tunnel-process.ts';
-import { chooseTunnel, originsIn } from './tunnel-programs.ts';
+import { chooseTunnel, cloudflared, originsIn, tunnelCommand } from './tunnel-programs.ts';
 
 const standIns = {
   tailscale: `printf '%s\\n' '${tailscaleOutput.serving.join("' '")}'`,
@@ -36,6 +39,29 @@ test.each([
   );
   expect(lines).toContainEqual(expect.stringContaining(args));
   expect(lines.flatMap(originsIn).filter((each) => program.origin!.test(each))).toEqual([origin]);
+});
+
+test("cloudflared gets none of the user's settings, which could publish another service", async () => {
+  const { PATH: folder } = await withPrograms();
+  const { words, env } = await tunnelCommand(cloudflared, 80, folder, { TUNNEL_NAME: 'a', B: 'b' });
+  expect(await readFile(words[words.indexOf('--config') + 1]!, 'utf8')).toBe('{}\n');
+  expect([words.at(-1), env]).toEqual(['http://127.0.0.1:80', { B: 'b' }]);
+});
+
+test('the tunnel ends when Lull is killed', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const tunnel = `require('net').connect(${(server.address() as AddressInfo).port}, '127.0.0.1')`;
+  const script = `
+    const { runTunnelProcess } = await import('${new URL('tunnel-process.ts', import.meta.url).href}');
+    const words = ${JSON.stringify([process.execPath, '-e', tunnel])};
+    await runTunnelProcess(words, {}, () => {}, new AbortController().signal);`;
+  const lull = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script]);
+  const [socket] = (await once(server, 'connection')) as [Socket];
+  lull.kill('SIGKILL');
+  await once(socket.resume(), 'close');
+  expect(socket.destroyed).toBe(true);
 });
 
 test('without a program, names the command that installs one, and offers --lan', async () => {

@@ -1,12 +1,13 @@
 // The tunnel programs that `lull share` knows, and the choice between them.
 import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import type { Environment } from '../../client/node/folders.ts';
 import { UsageError } from '../commands/definition.ts';
 
 export interface TunnelProgram {
   readonly name: string;
-  /** The command's words, in which `{port}` stands for the site's port. */
+  /** The command's words, in which `{port}` stands for the site's port, and `{config}` for a file without settings. */
   readonly words: readonly string[];
   /** Tells the user what the tunnel's service sees, and how long its address lasts. */
   readonly disclosure: string;
@@ -29,10 +30,12 @@ export const tailscale: TunnelProgram = {
 
 export const cloudflared: TunnelProgram = {
   name: 'cloudflared',
-  // Many networks block cloudflared's default protocol, QUIC.
-  words: 'cloudflared tunnel --no-autoupdate --protocol http2 --url http://127.0.0.1:{port}'.split(
-    ' ',
-  ),
+  // Many networks block cloudflared's default protocol, QUIC. The ingress rules in the user's own
+  // configuration would override --url, and publish another service.
+  words:
+    'cloudflared tunnel --config {config} --no-autoupdate --protocol http2 --url http://127.0.0.1:{port}'.split(
+      ' ',
+    ),
   disclosure:
     "Cloudflare's quick tunnel sees your donors' IP addresses and could alter the pages that they run. The link is new at every start.",
   origin: /^https:\/\/(?!api\.)[\w-]+\.trycloudflare\.com$/,
@@ -79,6 +82,24 @@ export function chooseTunnel(
       'For people on your own network, "lull share --lan" needs neither.',
     ].join('\n'),
   );
+}
+
+/** Returns the command and the environment with which the program publishes `port` and no more. */
+export async function tunnelCommand(
+  program: TunnelProgram,
+  port: number,
+  folder: string,
+  env: Environment,
+): Promise<{ readonly words: readonly string[]; readonly env: Environment }> {
+  const config = join(folder, 'tunnel.yml');
+  const words = program.words.map((word) =>
+    word === '{config}' ? config : word.replaceAll('{port}', String(port)),
+  );
+  if (!words.includes(config)) return { words, env };
+  await writeFile(config, '{}\n');
+  // cloudflared also reads each of its flags from such a variable.
+  const others = Object.entries(env).filter(([name]) => !name.startsWith('TUNNEL_'));
+  return { words, env: Object.fromEntries(others) };
 }
 
 function programOf(words: readonly string[]): TunnelProgram {
