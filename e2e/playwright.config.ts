@@ -1,7 +1,7 @@
 import { defineConfig } from '@playwright/test';
 import { record } from '../web/dev/runners/step-records.ts';
 
-// Root cannot use Chromium's sandbox, and every command would warn about it.
+// Root cannot use Chromium's sandbox, so its donors would refuse to start.
 // browser-sandbox.spec.ts tests both cases.
 if (process.getuid?.() === 0) process.env['LULL_NO_SANDBOX'] = '1';
 // No test may download from the internet. Those that need packages start a mirror of their own.

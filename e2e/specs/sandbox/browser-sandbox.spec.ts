@@ -48,7 +48,7 @@ for (const { title, uid, confined } of [
     uid: nobody,
     confined: true,
   },
-  { title: 'root’s donors compute without the sandbox, after a warning', uid: 0, confined: false },
+  { title: 'root’s donors compute without the sandbox, if told to', uid: 0, confined: false },
 ])
   test(title, async ({ cluster }) => {
     const env = {
@@ -57,6 +57,7 @@ for (const { title, uid, confined } of [
       HOME: home,
       TMPDIR: home,
       LULL_URL: cluster.server.url,
+      ...(!confined && { LULL_NO_SANDBOX: '1' }),
     };
     const donors = spawn(process.execPath, ['dist/terminal/main.js', 'donors', '1'], {
       cwd: home,
@@ -76,7 +77,6 @@ for (const { title, uid, confined } of [
         await submitRange(page, 'Doubles', busyCode(1), 2),
       );
       expect(results).toMatchObject([{ value: 0 }, { value: 2 }]);
-      expect(output.includes("Chromium's sandbox is off"), output).toBe(!confined);
       expect(new Set(renderersConfined())).toEqual(new Set([confined]));
     } finally {
       donors.kill();

@@ -58,6 +58,7 @@ export class LocalDonors {
         HeadlessDonor.start(
           this.address,
           this.#limits(Math.ceil(availableParallelism() / (this.#donors.length === 0 ? 1 : count))),
+          { runsOthersCode: false },
         ),
       );
     await Promise.all(this.#donors);
@@ -71,8 +72,7 @@ export class LocalDonors {
     return (this.#auditor ??= HeadlessDonor.start(
       this.address,
       this.#limits(availableParallelism()),
-      undefined,
-      this.secret,
+      { runsOthersCode: false, secret: this.secret },
     ));
   }
 

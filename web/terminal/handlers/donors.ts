@@ -51,7 +51,8 @@ export async function runDonors(
   const donors: HeadlessDonor[] = [];
   try {
     while (donors.length < count && !signal.aborted) {
-      donors.push(await HeadlessDonor.start(address, limits, locked?.folders[donors.length]));
+      const folder = locked?.folders[donors.length];
+      donors.push(await HeadlessDonor.start(address, limits, { folder, runsOthersCode: true }));
       console.log(`donor ${donors.length} of ${count}: ${donors.at(-1)!.name}`);
     }
     if (!signal.aborted) console.log('All are donating. Press Ctrl-C to stop.');

@@ -18,6 +18,14 @@ import { chromiumArgsForSite } from './site-args.ts';
 /** A browser that keeps crashing must not keep the machine busy. */
 const relaunchDelayMs = { first: 2_000, max: 60_000 };
 
+interface DonorOptions {
+  readonly runsOthersCode: boolean;
+  /** Without a folder, the donor's identity and data are temporary. */
+  readonly folder?: string | undefined;
+  /** Sets the donor's identity. */
+  readonly secret?: string;
+}
+
 export class HeadlessDonor {
   readonly #followed = new Set<string>();
   readonly #closed = new AbortController();
@@ -32,21 +40,18 @@ export class HeadlessDonor {
     this.#supervising = this.#supervise().catch(() => undefined);
   }
 
-  /**
-   * Without a `folder`, the donor's identity and data are temporary. `secret` sets its identity.
-   * @throws LullError 'unreachable'
-   */
+  /** @throws LullError 'unreachable' */
   static async start(
     address: SiteAddress,
     limits: Partial<Limits>,
-    folder?: string,
-    secret?: string,
+    { folder, secret, runsOthersCode }: DonorOptions,
   ): Promise<HeadlessDonor> {
     let profile: Profile | undefined;
     try {
       const opened = (profile = await Profile.open({
         extraArgs: chromiumArgsForSite(address),
         leavesSignals: true,
+        runsOthersCode,
         folder,
       }));
       if (folder !== undefined) await moveToOrigin(opened.context, folder, address.origin);

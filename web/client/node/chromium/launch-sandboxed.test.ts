@@ -1,30 +1,17 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { sandboxedLauncher } from './launch-sandboxed.ts';
+import { expect, test } from 'vitest';
+import { launchSandboxed } from './launch-sandboxed.ts';
 
-/**
- * `failure` is the error of a launch with the sandbox on. `start` resolves with whether the sandbox
- * is on.
- */
-function setUp({ isRoot = false, optedOut = false, failure = '' }) {
-  const warn = vi.fn<(message: string) => void>();
-  const launcher = sandboxedLauncher({ isRoot, optedOut, warn });
-  return {
-    warn,
-    start: () =>
-      launcher((on) =>
-        on && failure !== '' ? Promise.reject(new Error(failure)) : Promise.resolve(on),
-      ),
-  };
-}
+/** `failure` is the error of a launch with the sandbox on. Resolves with whether the sandbox is on. */
+const start = ({ isRoot = false, optedOut = false, failure = '', runsOthersCode = true }) =>
+  launchSandboxed(
+    (on) => (on && failure !== '' ? Promise.reject(new Error(failure)) : Promise.resolve(on)),
+    runsOthersCode,
+    { isRoot, optedOut },
+  );
 
-test.each([false, true])(
-  'the sandbox is on unless the user opts out (%s), without a warning',
-  async (optedOut) => {
-    const { start, warn } = setUp({ optedOut });
-    expect(await start()).toBe(!optedOut);
-    expect(warn).not.toHaveBeenCalled();
-  },
-);
+test.each([false, true])("the sandbox is on, with others' code: %s", async (runsOthersCode) => {
+  expect(await start({ runsOthersCode })).toBe(true);
+});
 
 test.each([
   [{ isRoot: true }, 'ordinary user'],
@@ -34,34 +21,13 @@ test.each([
     'user namespaces',
   ],
   [{ failure: 'Failed to move to new namespace: PID namespaces supported' }, 'user namespaces'],
-])('with %o browsers start without the sandbox, after one warning', async (host, remedy) => {
-  const { start, warn } = setUp(host);
-  expect([...(await Promise.all([start(), start()])), await start()]).toEqual([
-    false,
-    false,
-    false,
-  ]);
-  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(remedy));
-});
-
-test('LULL_NO_SANDBOX=1 opts out', async () => {
-  vi.stubEnv('LULL_NO_SANDBOX', '1');
-  const warn = vi.spyOn(console, 'error');
-  onTestFinished(() => {
-    vi.unstubAllEnvs();
-    warn.mockRestore();
-  });
-  // The query loads a new copy of the module, which reads the variable.
-  const copy = './launch-sandboxed.ts?opted-out';
-  const { launchSandboxed } = (await import(copy)) as {
-    launchSandboxed: ReturnType<typeof sandboxedLauncher>;
-  };
-  expect(await launchSandboxed(async (on) => on)).toBe(false);
-  expect(warn).not.toHaveBeenCalled();
+])("with %o others' code runs only if the user opts out", async (host, remedy) => {
+  await expect(start(host)).rejects.toThrow(remedy);
+  expect(await start({ ...host, optedOut: true })).toBe(false);
+  expect(await start({ ...host, runsOthersCode: false })).toBe(false);
 });
 
 test('an unrelated launch failure does not turn the sandbox off', async () => {
-  await expect(
-    setUp({ failure: 'Timeout exceeded: --user-data-dir=sandbox' }).start(),
-  ).rejects.toThrow('Timeout');
+  const failure = 'Timeout exceeded: --user-data-dir=sandbox';
+  await expect(start({ failure, runsOthersCode: false })).rejects.toThrow('Timeout');
 });

@@ -10,41 +10,37 @@ const unavailable =
 
 export interface SandboxHost {
   readonly isRoot: boolean;
-  /** The user has turned the sandbox off, and needs no warning. */
+  /** The user has turned the sandbox off. */
   readonly optedOut: boolean;
-  warn(message: string): void;
 }
 
-/**
- * Launches browsers with the sandbox on. Where that is impossible it warns, once, and launches them
- * without.
- */
-export function sandboxedLauncher(host: SandboxHost) {
-  let enabled = !host.optedOut;
-  const disable = (causeAndRemedy: string) => {
-    if (enabled)
-      host.warn(
-        `lull: warning: Chromium's sandbox is off, so a browser bug could expose this machine to other peers. ${causeAndRemedy}, or set LULL_NO_SANDBOX=1 to accept the risk.`,
-      );
-    enabled = false;
-  };
-  return async <T>(launch: (chromiumSandbox: boolean) => Promise<T>): Promise<T> => {
-    if (host.isRoot) disable('It does not work as root: run Lull as an ordinary user');
-    if (!enabled) return launch(false);
-    try {
-      return await launch(true);
-    } catch (error) {
-      if (!unavailable.test(String(error))) throw error;
-      disable(
-        'This system does not permit it: enable unprivileged user namespaces or install the chromium-sandbox package',
-      );
-      return launch(false);
-    }
-  };
-}
-
-export const launchSandboxed = sandboxedLauncher({
+const thisHost: SandboxHost = {
   isRoot: process.platform === 'linux' && process.getuid?.() === 0,
   optedOut: process.env['LULL_NO_SANDBOX'] === '1',
-  warn: console.error,
-});
+};
+
+/**
+ * Launches a browser with the sandbox on. Where that is impossible, a browser that runs only the
+ * user's own code starts without it.
+ * @throws Error if the browser would run others' code without the sandbox
+ */
+export async function launchSandboxed<T>(
+  launch: (chromiumSandbox: boolean) => Promise<T>,
+  runsOthersCode: boolean,
+  { isRoot, optedOut } = thisHost,
+): Promise<T> {
+  const withoutSandbox = (causeAndRemedy: string) => {
+    if (!runsOthersCode) return launch(false);
+    throw new Error(
+      `Without Chromium's sandbox, a browser bug could expose this machine to other people's jobs. ${causeAndRemedy}, or set LULL_NO_SANDBOX=1 to accept the risk.`,
+    );
+  };
+  if (optedOut) return launch(false);
+  if (isRoot) return withoutSandbox('It does not work as root: run Lull as an ordinary user');
+  return launch(true).catch((error: unknown) => {
+    if (!unavailable.test(String(error))) throw error;
+    return withoutSandbox(
+      'This system does not permit it: enable unprivileged user namespaces or install the chromium-sandbox package',
+    );
+  });
+}

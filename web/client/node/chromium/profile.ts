@@ -92,6 +92,8 @@ export interface ProfileOptions {
    * process.
    */
   readonly leavesSignals?: boolean;
+  /** Such a browser does not start without Chromium's sandbox. Only for 'own'. */
+  readonly runsOthersCode?: boolean;
 }
 
 export class Profile {
@@ -219,19 +221,21 @@ async function launch(folder: string, options: ProfileOptions): Promise<BrowserC
     (options.processor === undefined ? undefined : `taskset --cpu-list ${options.processor}`);
   const executablePath =
     into === undefined ? ensureBrowser() : await writeLauncherScript(into, folder);
-  return launchSandboxed((chromiumSandbox) =>
-    chromium.launchPersistentContext(folder, {
-      executablePath,
-      chromiumSandbox,
-      headless: true,
-      args: [...playwrightArgs, ...(options.extraArgs ?? [])],
-      ...contextOptions(options),
-      ...(options.leavesSignals === true && {
-        handleSIGINT: false,
-        handleSIGTERM: false,
-        handleSIGHUP: false,
+  return launchSandboxed(
+    (chromiumSandbox) =>
+      chromium.launchPersistentContext(folder, {
+        executablePath,
+        chromiumSandbox,
+        headless: true,
+        args: [...playwrightArgs, ...(options.extraArgs ?? [])],
+        ...contextOptions(options),
+        ...(options.leavesSignals === true && {
+          handleSIGINT: false,
+          handleSIGTERM: false,
+          handleSIGHUP: false,
+        }),
       }),
-    }),
+    options.runsOthersCode ?? false,
   );
 }
 
@@ -239,13 +243,15 @@ let shared: Promise<Browser> | undefined;
 
 /** Launched on first use. It exits with this process. */
 async function sharedBrowser(executablePath = ensureBrowser()): Promise<Browser> {
-  shared ??= launchSandboxed((chromiumSandbox) =>
-    chromium.launch({
-      executablePath,
-      chromiumSandbox,
-      headless: true,
-      args: playwrightArgs,
-    }),
+  shared ??= launchSandboxed(
+    (chromiumSandbox) =>
+      chromium.launch({
+        executablePath,
+        chromiumSandbox,
+        headless: true,
+        args: playwrightArgs,
+      }),
+    false,
   );
   const browser = await shared;
   if (browser.isConnected()) return browser;
