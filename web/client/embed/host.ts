@@ -399,8 +399,9 @@ export class EmbedHost {
 
   /** A list is used once. */
   #inputsOf(inputs: WireInputs): Inputs {
-    // Its own job would show the page the results of another identity.
+    // Its own job would show the page the results or the input of another identity.
     if ('results' in inputs) this.#jobs.of(inputs.results);
+    if ('job' in inputs) this.#jobs.of(inputs.job);
     if (!('list' in inputs)) return inputs as Inputs;
     const list = this.#lists.get(inputs.list);
     if (list === undefined || !list.whole)

@@ -152,6 +152,9 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     const raw: unknown = inputs;
     if (typeof raw === 'object' && raw !== null && 'files' in inputs)
       return sendInputs({ items: filesAsItems(inputs.files) });
+    // The frame uses only jobs that this client has, or may find.
+    const { job: earlier } = Object(raw) as { job?: unknown };
+    if (typeof earlier === 'string' && !net.job(earlier)) await net.find(earlier);
     const items = listOf(inputs);
     // The frame rejects invalid inputs, with the proper message.
     if (items === undefined) return inputs as SentInputs;
