@@ -132,10 +132,13 @@ export class AppendQueue {
 
   /** Resolves once the job is closed, even if it was closed before. */
   async close(): Promise<void> {
-    this.#wantsClosed = true;
     // Later appends must not join a batch that precedes the close.
     this.#openBatch = undefined;
-    await this.#serialise(() => this.#close());
+    await this.#serialise(() => {
+      // Set any sooner, this would let a repair close the job ahead of the appends in the queue.
+      this.#wantsClosed = true;
+      return this.#close();
+    });
   }
 
   /** Call when the job's batches have changed. Appends this tab's displaced input again. */

@@ -28,6 +28,7 @@ import { rangesToRetry } from './ranges-to-retry.ts';
 import { writeSetting, type Setting } from '../lib/write-setting.ts';
 import { captureInputs, hasJobHandle, withJobId } from '../inputs/capture-inputs.ts';
 import { listOf } from '../inputs/input-forms.ts';
+import { CallOrder } from '../lib/call-order.ts';
 import { snapshot } from '../lib/snapshot.ts';
 import { isResultsInput } from '../../api/data.ts';
 import { waitForEarlierJob } from '../inputs/earlier-job.ts';
@@ -57,6 +58,7 @@ export class JobHandle extends JobView implements Job {
     this.lifecycle.report('upload', sum && { ...sum, isBehind }),
   );
   #appendQueue: AppendQueue | undefined;
+  readonly #inputOrder = new CallOrder();
 
   get #appends(): AppendQueue {
     return (this.#appendQueue ??= new AppendQueue(
@@ -227,13 +229,15 @@ export class JobHandle extends JobView implements Job {
     return moveItem(this.host.bus(), id, index);
   }
 
-  async setLayers(specs: readonly LayerSpec[]): Promise<void> {
-    checkValue('layers', jobOptions.layers, specs);
-    if (this.lifecycle.summary?.layers === undefined)
+  async setLayers(given: readonly LayerSpec[]): Promise<void> {
+    checkValue('layers', jobOptions.layers, given);
+    const specs = snapshot(given);
+    const { manifest, layers: current } = await this.#requireSubmitter();
+    if (current === undefined)
       throw badInput(
         'The job was submitted without layers, so they cannot be changed. Submit it with layers: [].',
       );
-    const layers = await resolveLayersFor(this.host.bus(), this.lifecycle.summary.manifest, specs);
+    const layers = await resolveLayersFor(this.host.bus(), manifest, specs);
     await this.#writeSetting(
       { layers },
       (summary) => JSON.stringify(summary.layers) === JSON.stringify(layers),
@@ -246,24 +250,29 @@ export class JobHandle extends JobView implements Job {
   }
 
   async append(given: Inputs | readonly unknown[]): Promise<number> {
-    let inputs = captureInputs(given);
-    if (hasJobHandle(inputs)) inputs = await withJobId(inputs);
-    const { id } = await this.#requireSubmitter();
-    if (isResultsInput(inputs) && this.open)
-      await waitForEarlierJob(inputs, this.host.find, { id });
-    throwIfStopped(this);
-    if (!this.open) throw new LullError('job-ended', 'The job is closed.');
-    const first = await this.lifecycle.explainDelay(this.#appends.append(inputs));
+    const captured = captureInputs(given);
+    const first = await this.#inputOrder.run(async (placed) => {
+      const inputs = hasJobHandle(captured) ? await withJobId(captured) : captured;
+      const { id } = await this.#requireSubmitter();
+      if (isResultsInput(inputs) && this.open)
+        await waitForEarlierJob(inputs, this.host.find, { id });
+      throwIfStopped(this);
+      if (!this.open) throw new LullError('job-ended', 'The job is closed.');
+      const appending = this.#appends.append(inputs);
+      placed();
+      return this.lifecycle.explainDelay(appending);
+    });
     this.changed();
     return first;
   }
 
   async close(): Promise<void> {
-    await this.#requireSubmitter();
-    await Promise.all([
-      this.lifecycle.explainDelay(this.#appends.close()),
-      this.withdrawals.flush(),
-    ]);
+    await this.#inputOrder.run(async (placed) => {
+      await this.#requireSubmitter();
+      const closing = this.#appends.close();
+      placed();
+      await Promise.all([this.lifecycle.explainDelay(closing), this.withdrawals.flush()]);
+    });
     await this.autoRelease.markClosed();
   }
 

@@ -18,7 +18,8 @@ import type {
   Result,
   StreamOptions,
 } from '../../api/types.ts';
-import type { JobKey, SentJob, ResultOrder, SentList } from './port-protocol.ts';
+import type { JobKey, SentJob, SentList } from './port-protocol.ts';
+import { CallOrder } from '../lib/call-order.ts';
 import { callListener, Listeners } from '../lib/listeners.ts';
 import type { PortCalls } from './port-calls.ts';
 import type { Notifier } from '../lib/notifier.ts';
@@ -95,6 +96,7 @@ export class RemoteJob extends JobResults implements Job {
   /** Maps the stack traces of a bundled module to its source files. */
   mapStack: ((stack: string) => string) | undefined;
   readonly #listeners = new Listeners();
+  readonly #inputOrder = new CallOrder();
   #watched = false;
   #reportedWait = '';
   readonly #promises = new JobPromises();
@@ -201,17 +203,27 @@ export class RemoteJob extends JobResults implements Job {
       throw badInput(
         'A Python reduce step runs only on the site. Open the job there, or use reduce(step, initial).',
       );
-    const values = await allValues(this, options.onProgress, this.readQuietly({}));
+    const values = await allValues(this, this.stream(), options.onProgress);
     return this.host.runReduce(this, reduce, values, reduceSeed);
   }
 
-  async append(inputs: Inputs | readonly unknown[]): Promise<number> {
-    let raw = captureInputs(inputs);
-    if (hasJobHandle(raw)) raw = await withJobId(raw);
-    // Waiting lists would otherwise take every slot, and leave none for the job's own input.
-    if (!this.#isAnnounced) await this.ready;
-    if (isResultsInput(raw)) await this.host.waitForEarlierJob(raw, { id: this.id });
-    return this.host.withInputs(raw, (sent) => this.#call('append', sent) as Promise<number>);
+  async append(given: Inputs | readonly unknown[]): Promise<number> {
+    const captured = captureInputs(given);
+    return this.#inputOrder.run(async (placed) => {
+      const inputs = hasJobHandle(captured) ? await withJobId(captured) : captured;
+      // Waiting lists would otherwise take every slot, and leave none for the job's own input.
+      if (!this.#isAnnounced) await this.ready;
+      if (isResultsInput(inputs)) await this.host.waitForEarlierJob(inputs, { id: this.id });
+      return this.host.withInputs(inputs, (sent) => {
+        const appending = this.#call('append', sent);
+        placed();
+        return appending as Promise<number>;
+      });
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#inputOrder.run(() => this.#call('close'));
   }
 
   subscribe(listener: () => void): () => void {
