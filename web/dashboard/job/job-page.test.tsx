@@ -89,8 +89,9 @@ test('a cancelled job’s results can be downloaded, also after a reload', async
 
   await net.kill([submitter]);
   const reloaded = openPage(net, await net.join(submitter.name, false), `/jobs/${job.id}`);
-  const rows = (await reloaded.download('Download CSV')).trimEnd().split('\r\n').slice(1);
+  const rows = (await reloaded.download('Download CSV (partial)')).trimEnd().split('\r\n').slice(1);
   expect(rows).toHaveLength(job.progress.committed);
+  await reloaded.shows(`The file has only ${rows.length} of`);
 });
 
 test('a job warns of its expiry, and one click extends it', async () => {

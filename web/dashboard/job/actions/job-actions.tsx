@@ -10,7 +10,7 @@ import { useCommand, useJobSummary } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
 import { hasReleasedResults, isJobOfCalls } from '../calls.ts';
-import { downloadResults, type DownloadKind } from '../results/download-results.ts';
+import { downloadResults, isPartial, type DownloadKind } from '../results/download-results.ts';
 import { jobNotifications, type NotifyState } from './notify-when-done.ts';
 import { ResultsAsInput } from './results-as-input.tsx';
 import { ShareJob } from './share-job.tsx';
@@ -80,11 +80,11 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
             className={kind === usual && hasEnded(job) ? 'btn' : 'btn ghost'}
             disabled={busy || nothing}
             title={`All results so far, as ${downloadDescriptions[kind]}`}
-            aria-label={`Download ${kind.toUpperCase()}`}
+            aria-label={`Download ${labelOf(kind, job)}`}
             onClick={() => download(kind)}
           >
             <span className="wide-only">Download </span>
-            {kind.toUpperCase()}
+            {labelOf(kind, job)}
             <span className="phone-only"> ↓</span>
           </button>
         ))}
@@ -107,6 +107,9 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
     </div>
   );
 }
+
+const labelOf = (kind: DownloadKind, job: Job) =>
+  `${kind.toUpperCase()}${isPartial(job) ? ' (partial)' : ''}`;
 
 const downloadDescriptions: Readonly<Record<DownloadKind, string>> = {
   csv: 'a table for spreadsheets, R and pandas',
@@ -193,7 +196,7 @@ function MoreMenu({
             disabled={busy || nothing}
             onClick={() => onDownload(kind)}
           >
-            Download {kind.toUpperCase()}
+            Download {labelOf(kind, job)}
           </button>
         ))}
         {downloads.length === 0 ? null : <hr />}

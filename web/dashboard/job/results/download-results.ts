@@ -19,6 +19,10 @@ import type { Runtime } from '../../../client/api/runtimes.ts';
 import { TransferMeter } from '../../../kernel/lib/jobs/transfer-meter.ts';
 import { describeActivity } from '../../../data/text/describe-activity.ts';
 
+/** Whether a download would now lack some of the job's items. */
+export const isPartial = ({ open, progress }: Pick<Job, 'open' | 'progress'>): boolean =>
+  open || progress.committed + progress.failed < progress.items;
+
 export type DownloadKind = 'json' | 'csv' | 'ndjson' | 'zip';
 
 const progressEveryBytes = 1024 * 1024;
@@ -70,7 +74,9 @@ export async function downloadResults(
     throw new Error(
       `The download lacks ${plural(missing, 'result')} whose holders are offline. Download again when they are back.`,
     );
-  return note ?? '';
+  const { items } = job.progress;
+  if (results.length >= items) return note ?? '';
+  return `The file has only ${results.length} of ${plural(items, 'result')}. ${note ?? ''}`.trim();
 }
 
 async function saveResults(
@@ -81,11 +87,12 @@ async function saveResults(
   columns?: readonly string[],
   runtime?: Runtime,
 ): Promise<string | void> {
+  const name = job.open || results.length < job.progress.items ? `partial ${job.name}` : job.name;
   switch (kind) {
     case 'csv': {
       const { rows, lacksInputs } = await pairedRows(job, results);
       const chunks = resultsCsv(rows, layoutOf(columns));
-      save(new Blob([...chunks], { type: 'text/csv' }), fileNameOf(job.name, 'csv'));
+      save(new Blob([...chunks], { type: 'text/csv' }), fileNameOf(name, 'csv'));
       if (lacksInputs)
         throw new Error('The download has the results, but lacks inputs that no online peer has.');
       return describeCsvLosses(rows, layoutOf(columns));
@@ -93,7 +100,7 @@ async function saveResults(
     case 'ndjson':
       return save(
         new Blob([...ndjsonChunks(results)], { type: 'application/x-ndjson' }),
-        fileNameOf(job.name, 'ndjson'),
+        fileNameOf(name, 'ndjson'),
       );
     case 'zip': {
       const { zipChunks } = await import('../../downloads/zip.ts');
@@ -102,7 +109,7 @@ async function saveResults(
         new Blob(zipChunks([...files, ...checksFile(results), ...logsFile(results)]), {
           type: 'application/zip',
         }),
-        fileNameOf(job.name, 'zip'),
+        fileNameOf(name, 'zip'),
       );
     }
     case 'json':
@@ -117,6 +124,6 @@ async function saveResults(
     new Blob([...jsonChunks(head, results, reduced, typeRecordOf(results, runtime))], {
       type: 'application/json',
     }),
-    fileNameOf(job.name, 'json'),
+    fileNameOf(name, 'json'),
   );
 }
