@@ -27,7 +27,7 @@ async function expectFileAndJobs(lull: Lull, dump: Dump): Promise<void> {
     await expect(lull.find(id)).rejects.toThrow('deleted');
   for (const expiresAt of dump.extendedTo === undefined ? [] : [dump.extendedTo]) {
     expect(unfinished.expiresAt).toBe(expiresAt);
-    expect(await (await lull.find(dump.cancelled.id)).results()).toHaveLength(5);
+    expect(await (await lull.find(dump.cancelled.id)).results({ partial: true })).toHaveLength(5);
   }
   await lull.donate(true, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' });
   expect(await unfinished.values()).toEqual(Array.from({ length: 20 }, (_, n) => 2 * n));

@@ -161,6 +161,22 @@ test('an expiry ends the waits of the terminal and the gateway with that word', 
   expect(text).toContain('expired');
 });
 
+test('the gateway ends in an error where a failed item has no field for one', async () => {
+  const { post, get } = await gatewayOn(await RunningNetwork.open('failure', 1));
+  const failing = 'export default (n) => { if (n === 2) throw Error("bad"); return null; }';
+  const response = await post('?form=json', { code: failing, inputs: '1\n2\n3\n' });
+  let text = '';
+  const read = async () => {
+    for await (const chunk of response.body!) text += Buffer.from(chunk).toString();
+  };
+  await expect(read()).rejects.toThrow('terminated');
+  const lines = 'null\n{"error":"Error: bad"}\nnull\n';
+  expect(text).toBe(`${lines}{"code":"item-failed","message":"Item 1: Error: bad"}\n`);
+  const path = `/jobs/${response.headers.get('Lull-Job')}/results`;
+  expect(await (await get(`${path}?form=json&partial=on`)).text()).toBe(lines);
+  expect(await (await get(`${path}?form=csv`)).text()).toContain('bad');
+});
+
 test('the gateway preserves the cells of a CSV and a workbook', async () => {
   const { post } = await gatewayOn(await RunningNetwork.open('gateway', 1));
   const streamed = await post('?form=csv', { code, table });

@@ -91,7 +91,7 @@ test(
     running.child.stdin.end('4\n\n5');
     expect(await running.exitCode).toBe(1);
     expect(running.out()).toBe(
-      '{"n":1,"times":7}\n{"n":2,"times":14}\nnull\n{"n":4,"times":28}\n{"n":5,"times":35}\n',
+      '{"n":1,"times":7}\n{"n":2,"times":14}\n{"error":"RangeError: three is no good"}\n{"n":4,"times":28}\n{"n":5,"times":35}\n',
     );
     expect(running.complaints()).toContain('Item 2: RangeError: three is no good (three.ts:2:');
     expect(running.complaints()).toContain('1 item failed.');
@@ -247,12 +247,13 @@ test('SIGTERM keeps the finished results and their warnings, and the seed repeat
   expect([await later.exitCode, await logs.exitCode]).toEqual([1, 0]);
   expect(logs.out()).toMatch(/^((\d+)\tdid not converge: \2\n){5,}$/);
   const expected = whole.out().split('\n');
+  const gap = '{"error":"This item has no result."}';
   for (const { out } of [stopped, later]) {
     const lines = out().trim().split('\n');
     expect(lines).toEqual(
-      lines.map((line, index) => (index === 0 || line === 'null' ? 'null' : expected[index])),
+      lines.map((line, index) => (index === 0 || line === gap ? gap : expected[index])),
     );
-    expect(lines.filter((line) => line !== 'null').length).toBeGreaterThanOrEqual(5);
+    expect(lines.filter((line) => line !== gap).length).toBeGreaterThanOrEqual(5);
   }
 });
 

@@ -90,7 +90,7 @@ def run(name):
   const { code, stdout, stderr } = await shell.run(
     lull('map', 'job.py', '--lines', 'names', '--shared', 'data', '--outputs', 'out'),
   );
-  expect([code, stdout]).toEqual([1, '5\n5\nnull\n5\n']);
+  expect([code, stdout]).toEqual([1, expect.stringMatching(/^5\n5\n\{"error":.*\}\n5\n$/)]);
   expect(stderr).toMatch(/'\.profile' could be run or loaded here.*lull-quarantine/);
   expect(stderr).toMatch(/Item 2.*writes stray.*--outputs/);
   expect((await shell.run(['sh', '-c', 'ls -A out; cat out/all'])).stdout).toBe(

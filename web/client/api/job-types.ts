@@ -87,22 +87,21 @@ export interface Job<Value = unknown>
    */
   each(options?: EachOptions): AsyncIterable<Success<Value>>;
   /**
-   * Results in input order, from the first one on, including those of failed items. If the job is
-   * cancelled or fails, the loop ends early with a warning. If it failed without any result, for
-   * example because its code cannot be loaded, the loop throws with code 'job-ended' and the
-   * reason. So does `asCompleted`.
+   * Results in input order, from the first one on, including those of failed items, whose `value`
+   * throws. Like every other way of reading, the loop throws with code 'job-ended' if results are
+   * missing at the job's end, after it has yielded those that exist.
    */
   [Symbol.asyncIterator](): AsyncIterator<Result<Value>>;
   /**
    * All results in input order, once the job has ended. An open job only ends after it is closed.
    */
-  results(): Promise<Result<Value>[]>;
+  results(options?: PartialOption): Promise<Result<Value>[]>;
   /**
    * All values in input order. If items have failed, rejects with an AggregateError that lists
    * them.
    */
   values(): Promise<Value[]>;
-  asCompleted(options?: Pick<StreamOptions, 'warn'>): AsyncIterable<Result<Value>>;
+  asCompleted(options?: PartialOption): AsyncIterable<Result<Value>>;
   /** Like a loop over the job, but leaves it to you to `acknowledge` the results. */
   stream(options?: StreamOptions): AsyncIterable<Result<Value>>;
   /**
@@ -137,13 +136,16 @@ export interface EachOptions {
   ) => unknown;
 }
 
-export interface StreamOptions {
+export interface PartialOption {
+  /** True accepts that results are missing at the job's end, as after `cancel`. */
+  readonly partial?: boolean;
+}
+
+export interface StreamOptions extends PartialOption {
   /** Default: 'input'. */
   readonly order?: 'input' | 'completed';
   /** Leaves Python values encoded, as `encodedResults` does. */
   readonly encoded?: boolean;
-  /** False omits the warning that the loop has ended early, for a caller that checks that itself. */
-  readonly warn?: boolean;
 }
 
 export interface ReduceOptions {

@@ -27,7 +27,7 @@ export interface MethodDescriptor {
   readonly costly?: true;
   /**
    * The method takes `(from, max)`, and an embedding page may read at most `pageItemsMax` items per
-   * call.
+   * call. Its SDK asks for a longer range in pages.
    */
   readonly paged?: true;
   /** Absent if the method has no route, or one that the gateway writes itself. */

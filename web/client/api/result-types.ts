@@ -36,5 +36,5 @@ interface Outcome {
 }
 export type Result<Value = unknown> =
   | (Outcome & { readonly value: Value })
-  /** An item that has failed permanently. */
+  /** An item that has failed permanently. Reading its `value` throws an ItemError. */
   | (Outcome & { readonly error: ItemFailure });

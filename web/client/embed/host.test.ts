@@ -355,17 +355,20 @@ describe('an embedding page', () => {
       }),
     );
     page.postMessage({ t: 'call', id: 900, method: 'source', job: theirs.id, args: [] });
-    page.postMessage({ t: 'open', id: 901, job: theirs.id, order: 'input' });
+    const options = { order: 'input', encoded: false, partial: false };
+    page.postMessage({ t: 'open', id: 901, job: theirs.id, ...options });
     page.postMessage({ t: 'pull', id: 901, max: 10 });
     const spec = { code: 'export default (n) => n', inputs: { results: theirs.id } };
     page.postMessage({ t: 'call', id: 902, method: 'start', job: null, args: [1, spec] });
+    const copy = { ...spec, inputs: { job: theirs.id } };
+    page.postMessage({ t: 'call', id: 903, method: 'start', job: null, args: [2, copy] });
     await group.clock.until(
-      () => messages.filter(({ t }) => t === 'fault').length >= 3,
+      () => messages.filter(({ t }) => t === 'fault').length >= 4,
       5_000,
       'the refusals',
     );
     expect(messages.filter(({ t }) => t === 'fault')).toMatchObject(
-      [900, 901, 902].map(() => ({ fault: { code: 'not-found' } })),
+      [900, 901, 902, 903].map(() => ({ fault: { code: 'not-found' } })),
     );
   });
 

@@ -411,18 +411,14 @@ export class EmbedHost {
     return { items: handOver(list.values) };
   }
 
-  #open({ id, job: key, order }: Extract<EmbedFrame, { t: 'open' }>): void {
+  #open({ id, job: key, order, encoded, partial }: Extract<EmbedFrame, { t: 'open' }>): void {
     if (this.#streams.has(id))
       throw new LullError('conflict', 'A result stream with this id is already open.');
     if (this.#streams.size + this.#streamsEnding >= this.#limits.streamsAtOnceMax)
       throw tooMany(`open result streams (the limit is ${this.#limits.streamsAtOnceMax})`);
     const job = this.#jobs.of(key);
     // The page reads ahead, so only it knows when its program has the results.
-    const results = job.stream({
-      order: order.endsWith('completed') ? 'completed' : 'input',
-      encoded: order.startsWith('encoded'),
-      warn: false,
-    });
+    const results = job.stream({ order, encoded, partial });
     this.#streams.set(id, new ResultStream(results[Symbol.asyncIterator](), this.#clock));
   }
 

@@ -42,7 +42,9 @@ const frameSchema = v.variant('t', [
     t: v.literal('open'),
     id,
     job: jobKey,
-    order: v.picklist(['input', 'completed', 'encoded', 'encoded-completed']),
+    order: v.picklist(['input', 'completed']),
+    encoded: v.boolean(),
+    partial: v.boolean(),
   }),
   v.strictObject({
     t: v.literal('pull'),

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { estimateBytes } from '../../kernel/lib/encoding/estimate-bytes.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import type { Result } from '../api/types.ts';
+import { portVersion } from '../sdk/remote/port-protocol.ts';
 import { waitForEmbedder } from './handshake.ts';
 import { argsOf, parseFrame } from './request-schemas.ts';
 import { ResultStream } from './result-stream.ts';
@@ -35,7 +36,7 @@ it.each([
   { t: 'call', id: 1, method: 'constructor', job: null, args: [] },
   { t: 'call', id: -1, method: 'find', job: null, args: [] },
   { t: 'call', id: 1, method: 'find', job: null, args: [1, 2, 3, 4] },
-  { t: 'open', id: 1, job: '../x', order: 'input' },
+  { t: 'open', id: 1, job: '../x', order: 'input', encoded: false, partial: false },
   { t: 'pull', id: 1, max: 1e9 },
   { t: 'ping', n: 1, more: 1 },
 ])('rejects the frame %j', (data) => {
@@ -103,18 +104,18 @@ it('accepts one handshake, only from the parent frame, with the origin that the 
     removeEventListener: () => listeners.splice(0),
   };
   const opened = waitForEmbedder(frame as unknown as Window);
-  expect(told).toEqual([{ lull: 'up', version: 1 }]);
+  expect(told).toEqual([{ lull: 'up', version: portVersion }]);
   const event = {
     source: parent,
     origin: 'https://a.example',
     ports: ['port'],
-    data: { lull: 'open', version: 1, identity: null, network: null },
+    data: { lull: 'open', version: portVersion, identity: null, network: null },
   };
   for (const wrong of [
     { source: {} },
     { ports: [] },
     { data: null },
-    { data: { ...event.data, version: 2 } },
+    { data: { ...event.data, version: portVersion + 1 } },
     { data: { ...event.data, identity: 'x' } },
   ])
     listeners[0]!({ ...event, ...wrong, origin: 'https://evil.example' });

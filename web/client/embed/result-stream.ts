@@ -50,10 +50,13 @@ export class ResultStream {
     return (this.#next ??= this.iterator.next());
   }
 
-  /** After a timeout, the next pull gets this result or its error. */
+  /** The next pull gets a result that comes late. It also gets an error, after this pull's results. */
   async #peekIfReady(): Promise<IteratorResult<Result, unknown> | undefined> {
     let next: IteratorResult<Result, unknown> | undefined;
-    const arrived = this.#peek().then((result) => void (next = result));
+    const arrived = this.#peek().then(
+      (result) => void (next = result),
+      () => undefined,
+    );
     await waitAtMost(this.clock, 0, arrived);
     return next;
   }

@@ -1,5 +1,6 @@
-// Checks that a loop over a job has every result, or it warns or throws.
+// Checks that a loop over a job has every result, or throws.
 import { expect, onTestFinished, test, vi } from 'vitest';
+import type { Result } from '../api/types.ts';
 import { ItemError } from '../sdk/errors.ts';
 import { describeEachClient } from './testing/each-client.ts';
 import { RunningNetwork } from './testing/running-network.ts';
@@ -11,53 +12,89 @@ function oddFails(n: number): number {
   return n;
 }
 
+async function collect(results: AsyncIterable<Result>, seen: Result[] = []): Promise<Result[]> {
+  for await (const result of results) seen.push(result);
+  return seen;
+}
+
 describeEachClient((connect) => {
   async function open() {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
     onTestFinished(() => warn.mockRestore());
-    const net = await connect(await RunningNetwork.open('loops', 1));
-    return { net, warnings: () => warn.mock.calls.flat() };
+    const network = await RunningNetwork.open('loops', 1);
+    return { net: await connect(network), network, warnings: () => warn.mock.calls.flat() };
   }
 
-  test('loops over an aborted job end with a warning, and each() throws', async () => {
-    const { net, warnings } = await open();
-    const abort = new AbortController();
-    const job = net.map(slowly, { range: [0, 200] }, { signal: abort.signal });
-    for await (const _ of job) abort.abort();
-    const { length } = await job.results();
-    for await (const _ of job.asCompleted());
-    for await (const _ of job.stream());
-    for await (const _ of job.stream({ warn: false }));
-    await expect(job.values()).rejects.toMatchObject({ code: 'job-ended' });
-    const message = `The job "slowly" gave only ${length} of 200 results. It was cancelled.`;
-    expect(warnings()).toEqual(Array(4).fill(expect.stringMatching(/only \d+ of 200.*cancelled/)));
-    const loop = async () => {
-      for await (const _ of job.each({ order: 'completed' }));
-    };
-    await expect(loop()).rejects.toMatchObject({ code: 'job-ended', message });
+  test('every reader of a cancelled job throws, after the results that exist', async () => {
+    const { net, network, warnings } = await open();
+    const job = net.map(slowly, { range: [0, 200] });
+    for await (const _ of job) {
+      await job.cancel();
+      break;
+    }
+    await network.advance(10_000);
+    const { length } = await job.results({ partial: true });
+    expect(await job.peek(0, 5_000)).toHaveLength(length);
+    const message = `The job "slowly" gave only ${length} of 200 results. The job is cancelled.`;
+    const error = { code: 'job-ended', message };
+    const completed = job.each({ order: 'completed' });
+    for (const loop of [job, job.asCompleted(), job.stream(), job.encodedResults(), completed]) {
+      const seen: Result[] = [];
+      await expect(collect(loop, seen)).rejects.toMatchObject(error);
+      expect(seen).toHaveLength(length);
+    }
+    for (const read of [() => job.results(), () => job.values(), () => job.reduce(() => 0, 0)])
+      await expect(read()).rejects.toMatchObject(error);
+    expect(warnings()).toEqual([]);
   });
 
   test('an open job that is cancelled is incomplete, even if no item lacks its result', async () => {
-    const { net, warnings } = await open();
+    const { net } = await open();
     const job = net.map(slowly, [1], { open: true });
     const loop = async () => {
-      for await (const _ of job.each()) await job.cancel();
+      for await (const _ of job) await job.cancel();
     };
-    await expect(loop()).rejects.toMatchObject({ code: 'job-ended' });
-    await job.results();
-    expect(warnings()).toEqual([
-      expect.stringContaining('1 of 1 or more results. It was cancelled.'),
-    ]);
+    await expect(loop()).rejects.toThrow('1 of 1 or more results. The job is cancelled.');
   });
 
-  test('the warning names the limit at which a job has failed', async () => {
-    const { net, warnings } = await open();
+  test('the error names the limit at which a job has failed', async () => {
+    const { net } = await open();
     const job = net.map(oddFails, { range: [0, 4_000] }, { failuresMax: 1 });
-    const { length } = await job.results();
-    expect(warnings()).toEqual([
-      expect.stringContaining(`only ${length} of 4000 results. ${job.reason}`),
+    await expect(job.results()).rejects.toThrow(/only \d+ of 4000 results.*failed/);
+  });
+
+  test('only the program that withdraws items does not miss them', async () => {
+    const { net, network } = await open();
+    const job = net.map(slowly, [0, 1, 2], { open: true });
+    await job.withdraw({ ranges: [[1, 2]] });
+    await job.close();
+    expect(await job.results()).toMatchObject([{ value: 0 }, { value: 2 }]);
+    const found = await (await connect(network)).find(job.id);
+    await expect(found.results()).rejects.toThrow('2 of 3 results. The others were withdrawn.');
+  });
+
+  test('the value of a failed item throws, but its result is otherwise plain', async () => {
+    const { net } = await open();
+    const job = net.map(oddFails, [1]);
+    for (const [result] of [await collect(job), await job.results(), await job.peek(0, 1)]) {
+      expect(() => Reflect.get(result!, 'value')).toThrow('Item 0: 1 is odd');
+      expect(['error' in result!, 'value' in result!]).toEqual([true, false]);
+      expect(structuredClone(result)).toEqual(JSON.parse(JSON.stringify(result)));
+    }
+  });
+
+  test('appends and close take effect in the order of their calls', async () => {
+    const { net } = await open();
+    const job = net.map(oddFails, [0], { open: true });
+    const late = { results: net.map(slowly, [2]) };
+    const calls = [job.append(late), job.append([4]), job.close(), job.append([6])];
+    expect(await Promise.allSettled(calls)).toMatchObject([
+      { value: 1 },
+      { value: 2 },
+      { status: 'fulfilled' },
+      { reason: { message: 'The job is closed.' } },
     ]);
-    expect(job.reason).toContain('failed');
+    expect(await job.values()).toEqual([0, 2, 4]);
   });
 
   test('each() throws at a failed item, unless onError takes it', async () => {

@@ -1,7 +1,7 @@
 // Whatever a program does with its values after a call, and however the work ends, it gets what a
-// plain loop over copies would give, or an error or a warning that tells it otherwise.
+// plain loop over copies would give, or an error that tells it otherwise.
 import fc from 'fast-check';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { sized } from '../../../e2e/harness/soak-size.ts';
 import type { Job, Lull, Task } from '../api/types.ts';
 import { ItemError, LullError } from '../sdk/errors.ts';
@@ -90,7 +90,6 @@ async function runProgram(
   net: Lull,
   network: RunningNetwork,
   steps: readonly Step[],
-  warnings: () => string,
 ): Promise<void> {
   const [input, args] = [freshInput(), freshArgs()];
   const apply = ({ what, by }: Step['changes'][number]) => changes[what](input, args, by);
@@ -139,10 +138,9 @@ async function runProgram(
     const received = outcomes.filter(Boolean).length;
     // Appends that a stopped job refuses have errors of their own.
     const total = one.via === 'append' ? job.progress.items : one.changes.length;
-    const isWarned = warnings().includes(`"${name}" gave only ${received} of`);
-    if (!hasThrown && !isWarned) expect(received).toBe(total);
+    if (!hasThrown) expect(received).toBe(total);
     if (one.abortAfterMs === null && !expected.some((outcome) => outcome.startsWith('E')))
-      expect([hasThrown, isWarned, received]).toEqual([false, false, one.changes.length]);
+      expect([hasThrown, received]).toEqual([false, one.changes.length]);
   }
 
   for (const [at, one] of steps.entries()) {
@@ -158,15 +156,12 @@ async function runProgram(
 
 describeEachClient((connect) => {
   test("a program gets a plain loop's values, or is told why not", async () => {
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
-    onTestFinished(() => warn.mockRestore());
     const network = await RunningNetwork.open('plain loop', 2);
     const net = await connect(network);
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 6 }), (steps) => {
-        warn.mockClear();
-        return runProgram(net, network, steps, () => warn.mock.calls.join('\n'));
-      }),
+      fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 6 }), (steps) =>
+        runProgram(net, network, steps),
+      ),
       { numRuns: sized({ ci: 12, soak: 300 }) },
     );
   });

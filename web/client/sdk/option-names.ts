@@ -46,7 +46,7 @@ export const optionNames = {
     }),
   },
   reduced: { known: namesOf<ReduceOptions>({ acknowledge: true, onProgress: true }) },
-  stream: { known: namesOf<StreamOptions>({ order: true, encoded: true, warn: true }) },
+  stream: { known: namesOf<StreamOptions>({ order: true, encoded: true, partial: true }) },
 };
 
 const unknownIn = (options: unknown, rules: NameRules) =>

@@ -8,7 +8,7 @@ import pytest
 
 import lull
 from lull._shipping.local_packages import _make_wheel
-from lull._transport.lines import follow_results
+from lull._transport.lines import read_lines
 
 LARGE = random.Random(0).randbytes(5000)
 
@@ -70,5 +70,6 @@ def test_a_closed_job_ends_once_its_items_are_withdrawn(gateway):
     post(path + "/close")
     post(path + "/withdraw", {"ranges": [[0, 2]], "computedLocally": 7})
     assert (gateway.jobs[0].withdrawn, gateway.jobs[0].computed_locally) == ([[0, 3]], 7)
-    results = follow_results(lull.current_gateway(), path + "/results", lambda _: True, pytest.fail)
-    assert list(results) == []
+    assert list(read_lines(lull.current_gateway(), path + "/results?partial=on")) == []
+    with pytest.raises(lull.LullError, match=r"only 0 of 3 results.*withdrawn"):
+        list(lull.job(path.removeprefix("/jobs/")))

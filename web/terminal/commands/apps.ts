@@ -138,7 +138,7 @@ const call: CommandDefinition<CallCommand> = {
   flags: {
     Calls: {
       '--lines': 'Send each line as a string, even if it is valid JSON.',
-      '--json': 'Print one line of JSON per call; null if it failed.',
+      '--json': 'Print one line of JSON per call; {"error": …} if it failed.',
     },
     Site: siteFlags,
   },

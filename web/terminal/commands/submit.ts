@@ -86,7 +86,7 @@ const commonFlags = {
   Site: { ...siteFlags, ...localFlag },
 };
 
-const behaviour = `Results go to standard output in input order. A failed or unfinished item prints null (nothing, for a compiled program), and \
+const behaviour = `Results go to standard output in input order. A failed or unfinished item prints {"error": …} (nothing, for a compiled program), and \
 is reported on standard error. If no site is specified or running, the job runs on this machine.
 
 Ctrl-C prints the finished results and cancels the job, or pauses it with --resume or if they cannot all be written. SIGTERM prints them and pauses it.`;

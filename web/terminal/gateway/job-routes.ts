@@ -3,14 +3,16 @@ import { jobMethods } from '../../client/api/job-methods.ts';
 import { pageItemsMax } from '../../client/api/method.ts';
 import { descriptorOf } from '../../client/api/runtimes.ts';
 import type { RangeSet } from '../../kernel/lib/collections/range-map.ts';
-import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
-import { LullError } from '../../client/sdk/errors.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { shortfallError, throwIfStopped } from '../../client/sdk/results/collect.ts';
 import type { Job, JobSpec } from '../../client/api/types.ts';
 import { toTypedJson } from '../../data/text/json/typed-json.ts';
 import { attachmentsType } from '../output/attachments.ts';
 import {
   toJsonLine,
   FormattedResultStream,
+  type FailedItem,
+  type ResultBatch,
   type ResultChunk,
 } from '../output/formatted-result-stream.ts';
 import { adviceFor, jobStatusReportOf } from '../output/job-status.ts';
@@ -36,7 +38,13 @@ const resultsQuery = {
     enum: Object.keys(forms),
     default: 'full',
     description:
-      'full: one result per line. json: one value per line, null if the item failed or did not finish. typed: as full, with tags for types that JSON lacks, such as {"$date": "2026-05-01T12:00:00.000Z"}. encoded: as typed, with Python values left encoded for lull.py. csv: a table, once the job has ended. stdout: the raw output of compiled programs.',
+      'full: one result per line. json: one value per line. typed: as full, with tags for types that JSON lacks, such as {"$date": "2026-05-01T12:00:00.000Z"}. encoded: as typed, with Python values left encoded for lull.py. csv: a table, once the job has ended. stdout: the raw output of compiled programs.',
+  },
+  partial: {
+    enum: ['on', 'off'],
+    default: 'off',
+    description:
+      'on: the response ends normally even if results are missing, or if an item has failed in the form json or stdout.',
   },
   formulaGuard: {
     enum: ['on', 'off'],
@@ -85,12 +93,12 @@ const asciiJson = (value: unknown) =>
 async function* chunksOf(
   resultStream: FormattedResultStream,
   signal: AbortSignal,
-  sent?: RangeSet,
+  onBatch?: (batch: ResultBatch) => void,
 ): AsyncGenerator<ResultChunk> {
   signal.addEventListener('abort', () => resultStream.stop(), { once: true });
-  for await (const { chunks, ranges } of resultStream) {
-    for (const range of ranges) sent?.add(...range);
-    yield* chunks;
+  for await (const batch of resultStream) {
+    onBatch?.(batch);
+    yield* batch.chunks;
   }
 }
 
@@ -114,15 +122,32 @@ function sendResults(job: Job, exchange: RequestContext, sent?: RangeSet): Promi
   const withAttachments =
     (form === 'typed' || form === 'encoded') &&
     exchange.accepts(forms[form], attachmentsType) === attachmentsType;
-  const options = {
-    withAttachments,
-    asCompleted: query['order'] === 'completed',
-    formulaGuard: query['formulaGuard'] !== 'off',
-  };
+  const asCompleted = query['order'] === 'completed';
+  const isPartial = query['partial'] === 'on';
+  // Such a client, as a pool is, withdraws and releases items, and keeps count of the rest itself.
+  const skipsItems = asCompleted && query['attached'] === 'on';
+  function checkCount(received: number): void {
+    throwIfStopped(job);
+    if (received < job.progress.items && !skipsItems) throw shortfallError(job, received);
+  }
   async function* chunks(): AsyncGenerator<ResultChunk> {
-    const formatted = new FormattedResultStream(job, form, options);
-    yield* chunksOf(formatted, signal, sent);
-    if (wasStopped(job)) throw new LullError('job-ended', job.reason || `The job is ${job.state}.`);
+    const formatted = new FormattedResultStream(job, form, {
+      withAttachments,
+      asCompleted,
+      formulaGuard: query['formulaGuard'] !== 'off',
+      checkCount: isPartial ? undefined : checkCount,
+    });
+    let firstFailure: FailedItem | undefined;
+    yield* chunksOf(formatted, signal, ({ ranges, failures }) => {
+      for (const range of ranges) sent?.add(...range);
+      firstFailure ??= failures[0];
+    });
+    // The other forms have a field for an item's error, which their readers expect.
+    if (firstFailure && !isPartial && (form === 'json' || form === 'stdout'))
+      throw new AggregateError(
+        [firstFailure],
+        `Item ${firstFailure.index}: ${firstFailure.message}`,
+      );
     if (acknowledges(exchange) && !formatted.hasOmissions) exchange.acknowledgeWhenSent(job);
   }
   setJobHeaders(exchange, job.id);

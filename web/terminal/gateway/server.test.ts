@@ -74,6 +74,7 @@ const hosted = {
 const { net, calls } = fakeNet(
   () => results,
   {
+    progress: { items: 2, committed: 2, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null },
     timing: async () => ({ ms: totalsOf([]), advice: 'Start-up took long.', complete: true }),
     standing: async () => ({
       members: [
@@ -276,7 +277,7 @@ describe('requests', () => {
     for (const path of ['results', 'reduced', 'results?attached=on&acknowledge=off', 'logs'])
       await (await ask(`/jobs/${id}/${path}`)).text();
     expect(acknowledge).not.toHaveBeenCalled();
-    await (await post('/jobs?form=json', '{ "inputs": [1] }')).text();
+    await (await post('/jobs?form=full', '{ "inputs": [1] }')).text();
     await (await ask(`/jobs/${id}/results?acknowledge=on`)).text();
     await vi.waitFor(() => expect(acknowledge).toHaveBeenCalledTimes(2));
   });
@@ -380,7 +381,9 @@ test('large byte strings are attachments, only for a client that asks', async ()
   ];
   results = [valueAt(0, value)];
   const read = async (Accept: string) => {
-    const response = await ask(`/jobs/${id}/results?form=typed`, { headers: { Accept } });
+    const response = await ask(`/jobs/${id}/results?form=typed&partial=on`, {
+      headers: { Accept },
+    });
     return [response.headers.get('content-type'), await response.text()];
   };
   const line = ($file: unknown, $bytes: unknown) =>

@@ -6,7 +6,7 @@ import express, { type Express, type Request, type Response } from 'express';
 import { Readable } from 'node:stream';
 import type { NodeNet } from '../../client/node/connect.ts';
 import { pipUpgradeCommand, version } from '../../client/node/version.ts';
-import { badInput, LullError } from '../../client/sdk/errors.ts';
+import { badInput, LullError, messageOf } from '../../client/sdk/errors.ts';
 import { toTypedJson } from '../../data/text/json/typed-json.ts';
 import { InputFiles } from '../input/input-files.ts';
 import { attachmentsType } from '../output/attachments.ts';
@@ -33,6 +33,7 @@ const statuses: Readonly<Record<string, number>> = {
   conflict: 409,
   'job-ended': 409,
   'too-large': 413,
+  'item-failed': 422,
   'not-built': 501,
   unreachable: 502,
   overloaded: 503,
@@ -215,11 +216,17 @@ async function streamResponse(
   }
 }
 
+function faultOf(error: unknown): Fault {
+  if (error instanceof LullError) return error;
+  // Failed items are reported as by `job.values()`.
+  return {
+    code: error instanceof AggregateError ? 'item-failed' : 'internal',
+    message: messageOf(error),
+  };
+}
+
 function fail(response: Response, error: unknown): void {
-  const fault =
-    error instanceof LullError
-      ? error
-      : { code: 'internal', message: error instanceof Error ? error.message : String(error) };
+  const fault = faultOf(error);
   if (!response.headersSent) return sendError(response, fault);
   // Some results are already sent. A last line gives the reason, and the aborted response signals
   // failure to any HTTP client.

@@ -44,9 +44,7 @@ export async function handleSoapRequest(
     if (mandatory.length > 0) return notUnderstood(mandatory);
     const job = await submit(jobOf(body));
     const values = await Promise.all(
-      (await allValues(job, undefined, job.stream({ warn: false }))).map((value) =>
-        toJsonLine(value),
-      ),
+      (await allValues(job, job.stream())).map((value) => toJsonLine(value)),
     );
     const elements = values.map((value) => `<value>${escapeXml(value.trimEnd())}</value>`).join('');
     return {

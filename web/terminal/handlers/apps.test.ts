@@ -74,7 +74,9 @@ test('a stream of calls continues after a rejected call, and stops when the app 
     out: '[1,2]\ntea\n',
     err: 'lull: line 2: No.\n',
   });
-  expect((await lull(['call', id, '--json', '--lines'], '1\nrefused\n')).out).toBe('"1"\nnull\n');
+  expect((await lull(['call', id, '--json', '--lines'], '1\nrefused\n')).out).toMatch(
+    /^"1"\n\{"error":".+"\}\n$/,
+  );
   await expect(lull(['call', id], '1\nunreachable\n')).rejects.toMatchObject({
     code: 'unreachable',
     message: 'line 2: No.',

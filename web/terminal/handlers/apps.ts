@@ -10,7 +10,7 @@ import { UsageError } from '../commands/definition.ts';
 import { throwReadError, InputFiles, pathExists } from '../input/input-files.ts';
 import { LineBatcher } from '../input/line-batcher.ts';
 import { loadProgram } from '../submission/load-program.ts';
-import { toJsonLine } from '../output/formatted-result-stream.ts';
+import { failureLine, toJsonLine } from '../output/formatted-result-stream.ts';
 import { exitCodes, stderrReporter, withNet, type CommandContext } from '../command-context.ts';
 
 const concurrentCallsMax = 256;
@@ -98,7 +98,7 @@ async function call(
       };
     } catch (error) {
       if (!(error instanceof LullError)) throw error;
-      return { text: printsJson ? 'null\n' : '', fault: error };
+      return { text: printsJson ? failureLine(error.message) : '', fault: error };
     }
   };
   let exitCode: number = exitCodes.success;

@@ -73,7 +73,7 @@ function reportStalls(job: Job, context: CommandContext): NodeJS.Timeout {
 async function verdictOf(job: Job): Promise<Verdict> {
   try {
     await job.ready;
-    const [result] = await job.results();
+    const [result] = await job.results({ partial: true });
     if (result === undefined) return { problems: [job.reason || `The job is ${job.state}.`] };
     if ('error' in result) return { problems: [result.error.stack || result.error.message] };
     return compareAnswers(result.value);

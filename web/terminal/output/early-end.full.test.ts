@@ -248,9 +248,14 @@ async function expectReportedAsIncomplete(job: Job, finished: readonly number[])
     'full&order=completed',
     'typed&order=completed',
   ]) {
-    const { text, isComplete } = await fromGateway(`/jobs/${job.id}/results?form=${query}`);
-    expect(itemsIn(query.split('&')[0]!, text).toSorted((a, b) => a - b)).toEqual(finished);
-    expect(isComplete).toBe(false);
+    const [form = ''] = query.split('&');
+    const read = async (partial: string) => {
+      const path = `/jobs/${job.id}/results?form=${query}&partial=${partial}`;
+      const { text, isComplete } = await fromGateway(path);
+      return [itemsIn(form, text).toSorted((a, b) => a - b), isComplete];
+    };
+    expect(await read('off')).toEqual([form === 'csv' ? [] : finished, false]);
+    expect(await read('on')).toEqual([finished, true]);
   }
   const soap = await handleSoapRequest(
     envelope('', `<map xmlns="${serviceNamespace}"/>`),

@@ -1,4 +1,5 @@
-// Formats a job's results for the command line and the gateway, with bounded read-ahead.
+// Formats a job's results for the command line and the gateway, with bounded read-ahead. The stream
+// ends with the job, so its reader must check that no item is missing.
 import { withMappedStacks } from '../../client/api/failures.ts';
 import { finishedResults } from '../../client/api/finished-results.ts';
 import { programOutput } from '../../data/text/program-output.ts';
@@ -75,6 +76,8 @@ export interface FormattedResultStreamOptions extends CsvOptions {
    * only.
    */
   readonly stopWaiting?: AbortSignal;
+  /** Gets the number of results after the last one, and before a table. The stream throws what it does. */
+  readonly checkCount?: ((received: number) => void) | undefined;
 }
 
 /**
@@ -137,7 +140,7 @@ export class FormattedResultStream {
     const isEmpty = () => this.#unread.chunks.length === 0 && this.#unread.ranges.size === 0;
     while (isEmpty() && !this.#isDone && this.#error === undefined)
       await new Promise<void>((resolve) => (this.#onData = resolve));
-    if (this.#error !== undefined) throw this.#error;
+    if (this.#error !== undefined && isEmpty()) throw this.#error;
     const { ranges, chars: _, ...lists } = this.#unread;
     this.#unread = emptyBuffer();
     this.#onDrain();
@@ -155,12 +158,12 @@ export class FormattedResultStream {
   async #read(job: Job): Promise<void> {
     const results: Result[] = [];
     const { asCompleted = false, withFiles = false, saveOutputs, stopWaiting } = this.options;
-    let next = 0;
+    let [next, count] = [0, 0];
     const order = asCompleted ? 'completed' : 'input';
     const encoded = this.form === 'encoded';
     const source =
       encoded || asCompleted
-        ? job.stream({ order, encoded, warn: false })
+        ? job.stream({ order, encoded, partial: true })
         : inInputOrder(job, stopWaiting);
     for await (const received of source) {
       const saved = saveOutputs ? await saveOutputs(received) : received;
@@ -170,8 +173,10 @@ export class FormattedResultStream {
         this.#omissions.add(outputsNotSaved);
       // Only its position ties a bare value to its item, so items without a result keep their
       // lines.
-      if (this.form === 'json' && !asCompleted) this.#push('null\n'.repeat(result.index - next));
+      if (this.form === 'json' && !asCompleted)
+        this.#push(failureLine('This item has no result.').repeat(result.index - next));
       next = result.index + 1;
+      count++;
       if ('error' in result) this.#fail(result);
       else if (withFiles) await this.#addFiles(result.index, result.value);
       else if (this.form === 'stdout' && printedOf(result.value)?.files.length)
@@ -187,6 +192,7 @@ export class FormattedResultStream {
       await this.#publish();
       if (this.#isStopped) return;
     }
+    this.options.checkCount?.(count);
     if (this.form === 'csv') {
       for (const { value } of results.filter((result) => 'value' in result))
         await readFiles(filesIn(value));
@@ -208,8 +214,8 @@ export class FormattedResultStream {
       await new Promise<void>((resolve) => (this.#onDrain = resolve));
   }
 
-  #fail({ index, error: { name, message, stack } }: Extract<Result, { error: unknown }>): void {
-    this.#unread.failures.push({ index, message: `${name}: ${message}`, stack });
+  #fail({ index, error }: Extract<Result, { error: unknown }>): void {
+    this.#unread.failures.push({ index, message: summaryOf(error), stack: error.stack });
   }
 
   #shown(failure: ItemFailure): ItemFailure {
@@ -236,14 +242,11 @@ export class FormattedResultStream {
       for (const chunk of await toLineWithAttachments(result)) this.#push(chunk);
       return;
     }
+    if (this.form !== 'json')
+      return this.#push(await toJsonLine(result, this.form === 'full' ? toJson : toTypedJson));
     // A failed item has a line too, so that later lines stay aligned with their inputs.
-    const isTyped = this.form === 'typed' || this.form === 'encoded';
-    const isFullResult = this.form === 'full' || isTyped;
     this.#push(
-      await toJsonLine(
-        isFullResult ? result : 'error' in result ? null : result.value,
-        isTyped ? toTypedJson : toJson,
-      ),
+      'error' in result ? failureLine(summaryOf(result.error)) : await toJsonLine(result.value),
     );
   }
 
@@ -283,6 +286,11 @@ export class FormattedResultStream {
   }
 }
 
+const summaryOf = ({ name, message }: ItemFailure) => `${name}: ${message}`;
+
+/** Takes the place of a value in lines of JSON, where `null` could be a value itself. */
+export const failureLine = (message: string): string => `${JSON.stringify({ error: message })}\n`;
+
 /** JavaScript and Python jobs may return `{ stdout, files }` too, without an exit code. */
 const printedOf = (value: unknown) =>
   typeof value === 'object' && value !== null && 'stdout' in value
@@ -293,7 +301,7 @@ async function* inInputOrder(
   job: Job,
   stopWaiting = new AbortController().signal,
 ): AsyncGenerator<Result, void> {
-  const live = job.stream({ warn: false })[Symbol.asyncIterator]();
+  const live = job.stream({ partial: true })[Symbol.asyncIterator]();
   let interrupt: (() => void) | undefined;
   stopWaiting.addEventListener('abort', () => interrupt?.(), { once: true });
   let next = 0;

@@ -65,7 +65,7 @@ export async function crossCheckSample(
 ): Promise<[index: number, item: unknown, value: unknown][]> {
   const pending = indexes.toReversed();
   const cases: [number, unknown, unknown][] = [];
-  for await (const result of job.stream({ encoded: true, warn: false })) {
+  for await (const result of job.stream({ encoded: true })) {
     // The next item replaces one that failed.
     if (result.index < pending.at(-1)! || 'error' in result) continue;
     const [item] = await job.encodedInputs(result.index, 1);

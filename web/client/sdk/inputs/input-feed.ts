@@ -97,6 +97,9 @@ export class InputFeed {
         this.#notify();
       }
       if (this.#failure !== undefined) throw this.#failure.error;
+    } catch (error) {
+      // A failure of the source cancels the job, and is the cause of what its results then throw.
+      throw this.#failure === undefined ? error : this.#failure.error;
     } finally {
       this.#readers.delete(reader);
       this.#notify();

@@ -74,7 +74,7 @@ export async function copyResults(
 /** Yields the successful results, in input order. */
 async function* storedValues(earlier: JobHandle, upload: InputUploadContext) {
   const bytesMax = itemBytesMaxOf(upload);
-  const results = earlier.read({ decode: checkedBytes });
+  const results = earlier.readStored({ decode: checkedBytes });
   try {
     for (;;) {
       const { done, value: result } = await unlessAborted(results.next(), upload.signal);

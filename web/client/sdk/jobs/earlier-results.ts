@@ -7,7 +7,7 @@ import type { JobView } from './job-view.ts';
 import type { Result, StreamOptions } from '../../api/types.ts';
 import { LullError } from '../errors.ts';
 
-type FindEarlier = () => Promise<Pick<JobView, 'peek' | 'read'>>;
+type FindEarlier = () => Promise<Pick<JobView, 'peek' | 'readStored'>>;
 
 export const isGone = (error: unknown): error is LullError =>
   error instanceof LullError && error.code === 'not-found';
@@ -47,7 +47,7 @@ export class EarlierResults {
     let next = 0;
     let reason = 'It has ended without this result.';
     try {
-      for await (const result of (await this.find()).read({ ...options, order: 'input' })) {
+      for await (const result of (await this.find()).readStored({ ...options, order: 'input' })) {
         yield* this.#lost([next, result.index], reason);
         next = result.index + 1;
         if (this.items.has(result.index)) yield result;

@@ -190,8 +190,8 @@ describe('JobHandle', () => {
     world.decide([2, 3], 2, world.blob(2, ['c']));
     world.decide([4_999, 5_000], 3, world.blob(4_999, ['z']));
     world.state('cancelled');
-    expect(valuesOf(await world.handle.results())).toEqual(['c', 'z']);
-    const rest = collected(world.handle.asCompleted(), []);
+    expect(valuesOf(await world.handle.results({ partial: true }))).toEqual(['c', 'z']);
+    const rest = collected(world.handle.asCompleted({ partial: true }), []);
     await settled();
     world.state('cancelled');
     expect(valuesOf(await rest)).toEqual(['c', 'z']);
@@ -283,15 +283,14 @@ describe('JobHandle', () => {
     }
   });
 
-  it('throws the reason when iterating a job that failed without results, while results() is empty', async () => {
+  it('throws the reason of a job that failed without results, even to a partial reader', async () => {
     const world = new World(3);
     world.state('failed');
     const read = async (results: AsyncIterable<Result>) => {
       for await (const result of results) throw new Error(`came: ${result.index}`);
     };
-    for (const results of [world.handle, world.handle.asCompleted()])
+    for (const results of [world.handle, world.handle.asCompleted({ partial: true })])
       await expect(read(results)).rejects.toMatchObject({ name: 'LullError', code: 'job-ended' });
-    expect(await world.handle.results()).toEqual([]);
   });
 
   it('decodes the arguments, and returns undefined for invalid ones', () => {

@@ -5,13 +5,11 @@ import { decodeForPython } from '../../../data/values/decode-value.ts';
 import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
 import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
-import { throwIfFailedEmpty } from '../results/collect.ts';
 import { recomputeInvalid } from '../results/invalid-results.ts';
 import { LostResults } from '../results/lost-result-detector.ts';
 import { ResultReader } from '../results/result-reader.ts';
 import { ResultStreams } from './result-streams.ts';
-import { checkItemRange } from '../argument-checks.ts';
-import type { Job, Result, StreamOptions } from '../../api/types.ts';
+import type { Result, StreamOptions } from '../../api/types.ts';
 import type { AutoRelease } from '../release/auto-release.ts';
 import { throwIfRemoved } from '../release/removal.ts';
 import { ResultDownload } from '../results/result-download.ts';
@@ -21,7 +19,7 @@ import type { JobLifecycle } from './job-lifecycle.ts';
 import type { Withdrawals } from './withdrawals.ts';
 import { uncovered } from '../../../kernel/lib/collections/uncovered-ranges.ts';
 
-export interface ReadOptions extends StreamOptions {
+export interface ReadOptions extends Omit<StreamOptions, 'partial'> {
   /** Within the SDK: makes each value from its bytes, and throws if they are invalid. */
   readonly decode?: ValueDecoder;
 }
@@ -68,17 +66,19 @@ export class JobOutput {
     if (this.streams.isActive) void this.#reader?.readAhead(ranges);
   }
 
-  async *stream(
-    handle: Pick<Job, 'state' | 'reason'>,
-    { order, encoded, decode = encoded ? decodeForPython : undefined }: ReadOptions,
-  ): AsyncGenerator<Result, void> {
+  /** Ends without an error if the job stops. */
+  async *stream({
+    order,
+    encoded,
+    decode = encoded ? decodeForPython : undefined,
+  }: ReadOptions): AsyncGenerator<Result, void> {
     if (!this.streams.isActive) this.#download = undefined;
     const results =
       order === 'completed'
         ? this.streams.inCompletionOrder(this.autoRelease.received, decode)
         : this.streams.inOrder(decode);
     try {
-      yield* throwIfFailedEmpty(handle, results);
+      yield* results;
     } catch (error) {
       await this.job.checkRemoved();
       this.job.throwIfRemoved();
@@ -87,7 +87,6 @@ export class JobOutput {
   }
 
   async peek(from: number, max: number): Promise<Result[]> {
-    checkItemRange(from, max);
     const summary = await this.job.loaded();
     const range: Range = [from, Math.min(summary.items, from + max)];
     const { results, missing } = await this.reader.read(...range);

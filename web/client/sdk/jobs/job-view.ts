@@ -1,7 +1,8 @@
 // The half of a local `Job` that anybody may use: its state, results, input and code. Its state
 // machine is drawn in job-lifecycle.ts.
 import type { IdentityId, JobId } from '../../../kernel/lib/ids.ts';
-import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
+import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { TableCell } from '../../../data/values/table-cell.ts';
 import { cellsOf } from '../../../data/values/table-row-codec.ts';
@@ -10,7 +11,7 @@ import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-se
 import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import { LullError } from '../errors.ts';
-import { allValues } from '../results/collect.ts';
+import { allValues, jobEndedError, shortfallError } from '../results/collect.ts';
 import { readItemInputs, type ValueDecoder } from '../inputs/read-item-input.ts';
 import { Listeners } from '../lib/listeners.ts';
 import { fetchObjectText } from '../storage/put-get-objects.ts';
@@ -28,6 +29,7 @@ import type {
   Progress,
   ReduceOptions,
   Result,
+  StreamOptions,
   JobStatus,
   JobTiming,
   Standing,
@@ -50,7 +52,7 @@ import { jobLifeMsDefault } from '../../../kernel/limits.ts';
 import { undecidedCount } from '../../../kernel/lib/jobs/item-counts.ts';
 import { Withdrawals } from './withdrawals.ts';
 
-export abstract class JobView extends JobResults<ReadOptions> {
+export abstract class JobView extends JobResults {
   protected inputNotes: readonly string[] = [];
   /** Whether a caller has asked for `done`. */
   protected isAwaited = false;
@@ -172,11 +174,36 @@ export abstract class JobView extends JobResults<ReadOptions> {
     return () => this.#listeners.delete(listener);
   }
 
-  read(options: ReadOptions): AsyncGenerator<Result, void> {
-    return this.output.stream(this, options);
+  /** This is the one place that decides whether a reader is complete, also for remote handles. */
+  protected async *read(options: StreamOptions): AsyncGenerator<Result, void> {
+    // A program does not miss the items that it has released or withdrawn itself.
+    const covered = new RangeSet();
+    if (options.order === 'completed')
+      for (const range of this.autoRelease.received) covered.add(...range);
+    let received = 0;
+    for await (const result of this.readStored(options)) {
+      covered.add(result.index, result.index + 1);
+      received++;
+      yield result;
+    }
+    // Even a partial reader must learn that the code cannot be loaded.
+    if (received === 0 && this.state === 'failed') throw jobEndedError(this);
+    if (options.partial) return;
+    if (this.withdrawals.isUsed)
+      for (const range of await this.withdrawals.ranges()) covered.add(...range);
+    // A job may lack items, rather than results: if it stopped while open, or closed too soon.
+    const lacksItems =
+      (wasStopped(this) && this.lifecycle.summary!.open) || this.activity.kind === 'input-lost';
+    if (lacksItems || covered.size < this.progress.items)
+      throw shortfallError(this, received, lacksItems);
   }
 
-  peek(from: number, max: number): Promise<Result[]> {
+  /** Yields the stored results, and ends without an error if the job stops. */
+  readStored(options: ReadOptions): AsyncGenerator<Result, void> {
+    return this.output.stream(options);
+  }
+
+  readAvailable(from: number, max: number): Promise<Result[]> {
     return this.output.peek(from, max);
   }
 
@@ -189,7 +216,7 @@ export abstract class JobView extends JobResults<ReadOptions> {
       ...reduceProgram(manifest, code),
       ...(manifest.v >= 3 && { semantics: reduceSemanticsOf(id, manifest) }),
     };
-    const values = await allValues(this, options.onProgress, this.readQuietly({ encoded: true }));
+    const values = await allValues(this, this.stream({ encoded: true }), options.onProgress);
     return runReduceStep(bus, program, manifest.args, values);
   }
 
@@ -255,8 +282,8 @@ export abstract class JobView extends JobResults<ReadOptions> {
 
   async readInputs(from: number, max: number, decode?: ValueDecoder): Promise<unknown[]> {
     checkItemRange(from, max);
-    const { id, items, manifest } = await this.lifecycle.loaded();
-    const end = Math.max(from, Math.min(items, from + max));
+    const { id, manifest } = await this.lifecycle.loaded();
+    const end = Math.max(from, Math.min(this.itemCount, from + max));
     return readItemInputs(this.host.bus(), id, manifest, [from, end], decode);
   }
 

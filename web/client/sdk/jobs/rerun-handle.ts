@@ -50,21 +50,20 @@ export class RerunHandle extends JobHandle {
     return holdsUpReaders ? earlier.activity : super.activity;
   }
 
-  override async peek(from: number, max: number): Promise<Result[]> {
-    checkItemRange(from, max);
+  override async readAvailable(from: number, max: number): Promise<Result[]> {
     const { indices, inherited } = await this.#loaded();
     const first = countBelow(indices, from);
     const count = countBelow(indices, from + max) - first;
     const [earlier, own] = await Promise.all([
       inherited.peek(from, max),
-      count === 0 ? [] : super.peek(first, count),
+      count === 0 ? [] : super.readAvailable(first, count),
     ]);
     return [...earlier, ...own.map((result) => renumbered(result, indices))].toSorted(
       (a, b) => a.index - b.index,
     );
   }
 
-  override async *read(options: ReadOptions): AsyncGenerator<Result, void> {
+  override async *readStored(options: ReadOptions): AsyncGenerator<Result, void> {
     const { indices, inherited } = await this.#loaded();
     const earlier = inherited.stream(options);
     let next = await earlier.next();
@@ -73,7 +72,7 @@ export class RerunHandle extends JobHandle {
     }
     try {
       yield* earlierBelow(options.order === 'completed' ? Infinity : indices[0]);
-      for await (const result of super.read(options)) {
+      for await (const result of super.readStored(options)) {
         // A job that has stopped skips items.
         yield* earlierBelow(indices[result.index]);
         yield renumbered(result, indices);

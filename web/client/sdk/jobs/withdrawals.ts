@@ -28,6 +28,8 @@ interface Report {
 }
 
 export class Withdrawals {
+  /** Whether this handle's program withdraws items. */
+  isUsed = false;
   #unwritten: RangeList = [];
   #report: Report = { computedLocally: 0 };
   #writtenReport = this.#report;
@@ -42,6 +44,7 @@ export class Withdrawals {
   ) {}
 
   add({ ranges, computedLocally = 0, reused = 0, resumedFrom }: Withdrawal): Promise<void> {
+    this.isUsed = true;
     this.#unwritten = union([...this.#unwritten, ...ranges]);
     const before = this.#report;
     if (computedLocally > before.computedLocally)

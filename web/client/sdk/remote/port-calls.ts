@@ -2,7 +2,7 @@
 // calls reject when the connection ends.
 import type { JobMethod } from '../../api/job-methods.ts';
 import { cannotSend, LullError, throwIfAborted } from '../errors.ts';
-import type { Result } from '../../api/types.ts';
+import type { Result, StreamOptions } from '../../api/types.ts';
 import {
   concurrentCallsMax,
   concurrentStreamsMax,
@@ -11,7 +11,6 @@ import {
   resultsPerPullMax,
   type JobKey,
   type NetMethod,
-  type ResultOrder,
   type StateUpdate,
   type ToHost,
   type ToPage,
@@ -111,13 +110,13 @@ export class PortCalls {
   }
 
   /** Streams a job's results, prefetching one batch. */
-  async *results(job: JobKey, order: ResultOrder): AsyncGenerator<Result, void> {
+  async *results(job: JobKey, options: Required<StreamOptions>): AsyncGenerator<Result, void> {
     const release = await this.#streams.acquire();
     const id = this.#next++;
     const pull = () =>
       this.#request(id, { t: 'pull', id, max: resultsPerPullMax }) as Promise<Batch>;
     try {
-      this.#send({ t: 'open', id, job, order });
+      this.#send({ t: 'open', id, job, ...options });
       let ahead = pull();
       for (;;) {
         const { results, over } = await ahead;

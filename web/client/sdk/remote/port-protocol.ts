@@ -13,7 +13,15 @@
 import type { JobMethod } from '../../api/job-methods.ts';
 import type { AppInfo } from '../../api/app-types.ts';
 import type { LullErrorCode } from '../errors.ts';
-import type { GroupInfo, Lull, Metrics, PeerInfo, JobSnapshot, Result } from '../../api/types.ts';
+import type {
+  GroupInfo,
+  Lull,
+  Metrics,
+  PeerInfo,
+  JobSnapshot,
+  Result,
+  StreamOptions,
+} from '../../api/types.ts';
 import type { UserRequest } from '../../../kernel/protocol/contracts/kernel.ts';
 import type { HandlerReply } from '../services/service-backend.ts';
 
@@ -80,9 +88,6 @@ export const netMethods = [
 ] as const;
 export type NetMethod = (typeof netMethods)[number];
 
-/** The last two are those of `Job.encodedResults`. */
-export type ResultOrder = 'input' | 'completed' | 'encoded' | 'encoded-completed';
-
 export type ToHost =
   /** `job` is null for the methods of the network. */
   | {
@@ -93,7 +98,7 @@ export type ToHost =
       readonly args: readonly unknown[];
     }
   | { readonly t: 'abort'; readonly id: number }
-  | { readonly t: 'open'; readonly id: number; readonly job: JobKey; readonly order: ResultOrder }
+  | ({ readonly t: 'open'; readonly id: number; readonly job: JobKey } & Required<StreamOptions>)
   /**
    * Requests the next results of an open stream: at most `max`, and at least one unless the stream
    * has ended.

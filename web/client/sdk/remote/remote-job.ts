@@ -3,7 +3,9 @@
 import { withMappedStacks } from '../../api/failures.ts';
 import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-methods.ts';
 import { isResultsInput, type ResultsInput } from '../../api/data.ts';
+import { pageItemsMax } from '../../api/method.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
+import { checkItemRange } from '../argument-checks.ts';
 import { badInput, LullError } from '../errors.ts';
 import { allValues } from '../results/collect.ts';
 import { JobResults } from '../results/job-results.ts';
@@ -62,7 +64,8 @@ export interface RemoteJobHost {
 const freeingMethods = new Set<JobMethod>(['acknowledge', 'release', 'close']);
 
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these members
-export interface RemoteJob extends JobSnapshot, Omit<JobMethods, 'append' | 'cancel'> {}
+export interface RemoteJob
+  extends JobSnapshot, Omit<JobMethods, 'append' | 'cancel' | 'close' | 'peek'> {}
 
 export class RemoteJob extends JobResults implements Job {
   static {
@@ -76,6 +79,7 @@ export class RemoteJob extends JobResults implements Job {
     for (const method of Object.keys(jobMethods) as JobMethod[]) {
       if (method in this.prototype) continue;
       const forward = function (this: RemoteJob, ...args: unknown[]) {
+        if (jobMethods[method].paged) return this.#readPages(method, ...(args as [number, number]));
         // Surplus arguments, such as the event that a listener gets, may be impossible to send.
         const taken = args.slice(0, jobMethods[method].arity ?? 0);
         return this.#call(method, ...snapshotOf(taken.filter((arg) => arg !== undefined)));
@@ -172,22 +176,38 @@ export class RemoteJob extends JobResults implements Job {
     this.#promises.done.resolve(this.state);
   }
 
-  read({ order, encoded }: StreamOptions): AsyncGenerator<Result, void> {
+  protected async *read({ order, encoded, partial }: StreamOptions): AsyncGenerator<Result, void> {
     this.wasAwaited = this.wasRead = true;
     this.#reportWait();
-    if (order === 'completed') return this.#results(encoded ? 'encoded-completed' : 'completed');
-    return this.#results(encoded ? 'encoded' : 'input');
-  }
-
-  async *#results(order: ResultOrder): AsyncGenerator<Result, void> {
     if (!this.#isAnnounced) await this.ready;
     const { mapStack } = this;
-    const results = this.host.calls.results(this.key, order);
+    const results = this.host.calls.results(this.key, {
+      order: order === 'completed' ? order : 'input',
+      encoded: Boolean(encoded),
+      partial: Boolean(partial),
+    });
     if (mapStack === undefined) return yield* results;
     for await (const result of results)
       yield 'error' in result
         ? { ...result, error: withMappedStacks(result.error, mapStack) }
         : result;
+  }
+
+  readAvailable(from: number, max: number): Promise<Result[]> {
+    return this.#readPages('peek', from, max) as Promise<Result[]>;
+  }
+
+  /** The site's frame answers for a limited number of items at a time. */
+  async #readPages(method: JobMethod, from: number, max: number): Promise<unknown[]> {
+    checkItemRange(from, max);
+    const pages: unknown[][] = [];
+    let at = from;
+    do {
+      const count = Math.min(pageItemsMax, from + max - at);
+      pages.push((await this.#call(method, at, count)) as unknown[]);
+      at += count;
+    } while (at < Math.min(from + max, this.progress.items));
+    return pages.flat();
   }
 
   async cancel(): Promise<void> {

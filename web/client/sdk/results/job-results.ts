@@ -1,24 +1,28 @@
-// The ways to read a job's results, for local and remote handles. Each acknowledges the job once
-// its caller has everything, and none ends early without saying so.
-import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
+// The ways to read a job's results, for local and remote handles. They are all made of `stream`, and
+// acknowledge the job once their caller has everything.
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type {
   EachOptions,
   Job,
+  PartialOption,
   ReduceOptions,
   Result,
   StreamOptions,
   Success,
 } from '../../api/types.ts';
-import { ItemError, LullError } from '../errors.ts';
+import { checkItemRange } from '../argument-checks.ts';
+import { ItemError } from '../errors.ts';
 import type { InputFeed } from '../inputs/input-feed.ts';
 import { asyncDispose } from '../lib/disposal.ts';
 import { warnOnConsole, type Notifier } from '../lib/notifier.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
-import { allResults, allValues, foldValues } from './collect.ts';
+import { allValues, throwIfWithdrawn } from './collect.ts';
+import { guardValue } from './failed-result.ts';
+import { hintAtLogs } from './log-hint.ts';
 
 type Handle = Job & JobResults;
 
-export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptions> {
+export abstract class JobResults {
   onNotice: Notifier = warnOnConsole;
   /** Set if the job's input comes from a generator. */
   feed: InputFeed | undefined;
@@ -27,28 +31,30 @@ export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptio
   /** Whether the handle has lost its connection, and so no longer follows the job. */
   isDisconnected = false;
 
-  /** Yields the stored results, and ends without a word if the job stops. */
-  abstract read(options: ReadOptions): AsyncGenerator<Result, void>;
+  /** Yields the results that exist, and then throws if any are missing, unless `partial` is set. */
+  protected abstract read(options: StreamOptions): AsyncGenerator<Result, void>;
+
+  /** Resolves with the results of a range of items that are available now. */
+  abstract readAvailable(from: number, max: number): Promise<Result[]>;
 
   protected abstract runReduceStep(options: ReduceOptions): Promise<unknown>;
 
-  /** Yields the results to a loop that checks for itself whether it has had them all. */
-  protected readQuietly(options: ReadOptions): AsyncGenerator<Result, void> {
-    const results = this.read(options);
-    return this.feed?.pace(results) ?? results;
+  async peek(from: number, max: number): Promise<Result[]> {
+    checkItemRange(from, max);
+    return (await this.readAvailable(from, max)).map(guardValue);
   }
 
-  stream(this: Handle, options: StreamOptions = {}): AsyncIterable<Result> {
+  async *stream(options: StreamOptions = {}): AsyncGenerator<Result, void> {
     noticeUnknown(options, optionNames.stream, this.onNotice);
-    const results = this.readQuietly(options);
-    return options.warn === false ? results : warningIfShort(this, results, options);
+    const results = this.read(options);
+    for await (const result of this.feed?.pace(results) ?? results) yield guardValue(result);
   }
 
   [Symbol.asyncIterator](this: Handle): AsyncGenerator<Result, void> {
     return acknowledging(this, {});
   }
 
-  asCompleted(this: Handle, options?: Pick<StreamOptions, 'warn'>): AsyncGenerator<Result, void> {
+  asCompleted(this: Handle, options?: PartialOption): AsyncGenerator<Result, void> {
     return acknowledging(this, { ...options, order: 'completed' });
   }
 
@@ -63,37 +69,42 @@ export abstract class JobResults<ReadOptions extends StreamOptions = StreamOptio
     noticeUnknown(options, optionNames.each, this.onNotice);
     const { order = 'input', onError = rethrow } = options;
     let received = 0;
-    for await (const result of acknowledging(this, { order, warn: false })) {
-      // A caller that counts its turns must see nothing past a gap.
-      const skipped = result.index - received - (this.progress.withdrawn ?? 0);
-      if (order === 'input' && skipped > 0) break;
+    for await (const result of acknowledging(this, { order })) {
+      // A caller that counts its turns must see nothing past a gap, which ends in an error.
+      const skipped = result.index - received;
+      if (order === 'input' && skipped > 0 && skipped > (this.progress.withdrawn ?? 0)) continue;
       received++;
       if ('error' in result) await onError(new ItemError(result.index, result.error));
       else yield result;
     }
-    const shortfall = describeShortfall(this, received, order);
-    if (shortfall !== undefined) throw new LullError('job-ended', shortfall);
   }
 
-  async results(this: Handle): Promise<Result[]> {
-    const results = await allResults(this, undefined, acknowledging(this, { warn: false }));
-    warnIfShort(this, results.length, 'input');
+  async results(this: Handle, options: PartialOption = {}): Promise<Result[]> {
+    const results: Result[] = [];
+    for await (const result of acknowledging(this, { partial: options.partial === true }))
+      results.push(result);
     return results;
   }
 
   /** If an item has failed, the caller gets none of the values. */
   async values(this: Handle): Promise<unknown[]> {
-    const values = await allValues(this, undefined, this.stream({ warn: false }));
+    const values = await allValues(this, this.stream());
     acknowledge(this);
     return values;
   }
 
-  reduce<A>(
+  async reduce<A>(
     this: Handle,
     step: (before: A, value: unknown, index: number) => A,
     initial: A,
   ): Promise<A> {
-    return foldValues(this, step, initial, acknowledging(this, { warn: false }));
+    let sum = initial;
+    for await (const result of this.each()) {
+      hintAtLogs(this, result);
+      sum = step(sum, result.value, result.index);
+    }
+    throwIfWithdrawn(this);
+    return sum;
   }
 
   async reduced(this: Handle, options: ReduceOptions = {}): Promise<unknown> {
@@ -136,41 +147,4 @@ async function* acknowledging(job: Job, options: StreamOptions): AsyncGenerator<
     received++;
   }
   if (received === job.progress.items) acknowledge(job);
-}
-
-async function* warningIfShort(
-  job: Handle,
-  results: AsyncIterable<Result>,
-  { order }: StreamOptions,
-): AsyncGenerator<Result, void> {
-  let received = 0;
-  for await (const result of results) {
-    received++;
-    yield result;
-  }
-  warnIfShort(job, received, order);
-}
-
-function warnIfShort(job: Handle, received: number, order: StreamOptions['order']): void {
-  const shortfall = describeShortfall(job, received, order);
-  if (shortfall !== undefined) job.onNotice(`${shortfall} A loop over job.each() throws instead.`);
-}
-
-/** Says why a loop has ended with so few results. Returns undefined if it has had them all. */
-function describeShortfall(
-  job: Handle,
-  received: number,
-  order: StreamOptions['order'],
-): string | undefined {
-  const { items, withdrawn = 0 } = job.progress;
-  const isStopped = wasStopped(job);
-  const total = items - withdrawn;
-  // Completion order leaves out the items that were released.
-  if (!isStopped && (received >= total || order === 'completed')) return undefined;
-  // A job that was still open has stopped early, even if every item so far has its result.
-  const expected = received < total && job.feed?.isComplete !== false ? total : `${total} or more`;
-  const cause = isStopped
-    ? job.reason || (job.state === 'failed' ? 'It has failed.' : 'It was cancelled.')
-    : 'It stopped for a while.';
-  return `The job "${job.name}" gave only ${received} of ${expected} results. ${cause}`;
 }

@@ -67,7 +67,7 @@ describe('a cancelled job', () => {
     const job = await net.map(8, { open: true }, owner);
     await net.eventually(() => job.progress.committed === 8);
     await net.settle(job.cancel());
-    expect(await net.settle(job.results())).toHaveLength(8);
+    expect(await net.settle(job.results({ partial: true }))).toHaveLength(8);
     await restartDonor(net, 120_000);
     expect(await readLater(net, job)).toEqual(tripled(8));
   });

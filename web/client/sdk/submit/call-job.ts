@@ -53,7 +53,7 @@ export class CallJob {
 
   /** Settles calls until the job's results end. */
   async read(): Promise<void> {
-    for await (const result of this.job.asCompleted({ warn: false })) {
+    for await (const result of this.job.asCompleted({ partial: true })) {
       hintAtLogs(this.job, result, "The job's page shows it if wrap() has autoRelease: false.");
       if (result.index < this.#end) this.#settle(result);
       else this.#early.set(result.index, result);

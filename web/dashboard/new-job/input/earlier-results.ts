@@ -14,7 +14,7 @@ import { previewedMax, type PreviewedResult } from './results-preview.tsx';
 export async function firstResults(job: Job): Promise<PreviewedResult[]> {
   if (!hasEnded(job)) throw new Error(`${job.name} has not ended yet.`);
   const first: PreviewedResult[] = [];
-  for await (const result of job.stream({ encoded: true, warn: false })) {
+  for await (const result of job.stream({ encoded: true, partial: true })) {
     if ('value' in result) first.push({ index: result.index, value: withoutEffects(result.value) });
     if (first.length >= Math.min(previewedMax, job.progress.committed)) break;
   }
