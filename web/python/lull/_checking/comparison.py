@@ -7,7 +7,7 @@ import re
 import sys
 from typing import Any
 
-from lull._checking.plain_forms import Fields, Omitted, is_array, label_of, plain_form
+from lull._checking.plain_forms import Fields, Omitted, is_array, plain_label, plain_form
 
 # The relative tolerance is wide enough for float32.
 _RELATIVE_TOLERANCE, _ABSOLUTE_TOLERANCE = 1e-5, 1e-12
@@ -124,5 +124,5 @@ def _words_of(text: str) -> list[str | float]:
 
 
 def _describe(path: str, remote: object, local: object) -> str:
-    there, here = (repr(v) if type(v) is float else label_of(v, 2) for v in (remote, local))
+    there, here = (repr(v) if type(v) is float else plain_label(v, 2) for v in (remote, local))
     return f"{path} is {there:.80} on donors, but {here:.80} here."

@@ -37,7 +37,7 @@ _SCALAR_TYPES = {
     *(datetime.date, datetime.datetime, datetime.time, datetime.timedelta),
     *(decimal.Decimal, fractions.Fraction),
 }
-_PLAIN_TYPES = {*_SCALAR_TYPES, list, range, Fields, Omitted}
+_FINAL_TYPES = {*_SCALAR_TYPES, list, range, Fields, Omitted}
 _PICKLING_HOOKS = {"__getstate__", "__reduce__", "__reduce_ex__", "__setstate__"}
 _LABEL_DEPTH_MAX = 8
 
@@ -50,7 +50,7 @@ def plain_form(value: Any) -> Any:
     # Methods come from the class, since a donor chooses the attributes of the instance.
     cls: Any = type(value)
     library = str(cls.__module__).partition(".")[0]
-    if cls in _PLAIN_TYPES or is_array(value):
+    if cls in _FINAL_TYPES or is_array(value):
         return value
     if library == "pandas" or hasattr(cls, "iloc"):
         return plain_form(_pandas_form(value))
@@ -65,14 +65,14 @@ def plain_form(value: Any) -> Any:
             else plain_form(complex(value) if array.dtype.char in "gG" else array.item())
         )
     if issubclass(cls, dict):
-        fields = Fields({label_of(key): one for key, one in dict.items(value)})
+        fields = Fields({plain_label(key): one for key, one in dict.items(value)})
         if library == "scipy":
             return plain_form(
                 {"x": fields.get("'x'"), "...": Omitted("it is a solver's diagnostics")}
             )
         return Fields({**fields, **_FIT_TIMES}) if fields.keys() >= _FIT_TIMES.keys() else fields
     if issubclass(cls, (set, frozenset)):
-        return sorted(content_of(value), key=label_of)
+        return sorted(content_of(value), key=plain_label)
     if issubclass(cls, (list, tuple, deque)) or library == "array":
         return list(value if library == "array" else content_of(value))
     if issubclass(cls, pathlib.PurePath):
@@ -150,13 +150,13 @@ def plain_copy(value: Any, copies: dict[int, tuple[Any, Any]] | None = None) -> 
     return form.copy() if is_array(form) else form
 
 
-def label_of(value: Any, depth: int = _LABEL_DEPTH_MAX) -> str:
+def plain_label(value: Any, depth: int = _LABEL_DEPTH_MAX) -> str:
     """Formats a key or an element of a set in the same way here and on donors."""
     form = plain_form(value) if depth else None
     if type(form) is list:
-        return f"({', '.join(label_of(part, depth - 1) for part in form)})"
+        return f"({', '.join(plain_label(part, depth - 1) for part in form)})"
     if type(form) is Fields:
-        return repr({key: label_of(form[key], depth - 1) for key in sorted(form)})
+        return repr({key: plain_label(form[key], depth - 1) for key in sorted(form)})
     # Python refuses to print a huge integer in decimal.
     if type(form) is int and form.bit_length() > 256:
         return hex(form)

@@ -151,7 +151,7 @@ class Options:
 def _split_packages(packages: Any) -> tuple[object, list[str]]:
     if isinstance(packages, dict):
         return packages, []
-    entries = [packages] if isinstance(packages, (str, os.PathLike)) else [*packages]
+    entries: list[Any] = [packages] if isinstance(packages, (str, os.PathLike)) else [*packages]
     requirements = [*filter(is_requirement, entries)]
     return [one for one in entries if one not in requirements], requirements
 
