@@ -283,6 +283,8 @@ export const tableColumnCharsMax = 16_000;
 export const purposeCharsMax = 300;
 export const jobNameCharsMax = 200;
 export const seedCharsMax = 200;
+/** Of the name of a time zone or a locale. */
+export const localSettingCharsMax = 100;
 /** A job's priority among its submitter's own jobs ranges from minus this to this. */
 export const priorityMax = 100;
 

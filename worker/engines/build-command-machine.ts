@@ -35,6 +35,7 @@ export interface SharedData {
 interface CommandMachineOptions extends MachineOptions {
   readonly lower?: LowerLayer | undefined;
   readonly interceptors?: Interceptors | undefined;
+  readonly timeZone?: string | undefined;
 }
 
 /** The capacity of a pipe between programs that run concurrently. */
@@ -45,7 +46,7 @@ export function machineFor(
   line: CommandLine,
   { commands, stdin, files, from, to }: CommandInput,
   shared: readonly SharedData[],
-  { lower, interceptors, ...options }: CommandMachineOptions,
+  { lower, interceptors, timeZone = 'UTC', ...options }: CommandMachineOptions,
 ): Machine {
   const machine = makeMachine(options);
   addFolder(machine, resultFolder);
@@ -80,6 +81,8 @@ export function machineFor(
     const stdout = pipe === undefined ? target : openEntry(pipe, '/dev/stdout', { writes: true });
     addProcess(machine, {
       ...command,
+      // An assignment in the command line comes first, and so takes precedence.
+      environment: [...command.environment, ...(timeZone === 'UTC' ? [] : [`TZ=${timeZone}`])],
       program: line.commands[position]!.program,
       stdin: input,
       stdout,

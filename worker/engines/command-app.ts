@@ -68,7 +68,7 @@ export class CommandApp implements Program {
   #random: () => number = () => 0;
 
   constructor(
-    private readonly context: Pick<EngineContext, 'read' | 'shared' | 'memoryMiB'>,
+    private readonly context: Pick<EngineContext, 'read' | 'shared' | 'memoryMiB' | 'timeZone'>,
     private readonly line: CommandLine,
     private readonly programs: ReadonlyMap<string, MachineProgram>,
     private readonly shared: readonly SharedData[],
@@ -174,6 +174,7 @@ export class CommandApp implements Program {
       filesMax: this.context.memoryMiB * 2 ** 20,
       sideBySide: true,
       layers: this.#layers,
+      timeZone: this.context.timeZone,
     };
     const machine = machineFor(
       this.line,

@@ -102,8 +102,6 @@ export interface EngineContext extends Semantics {
   asset(name: string): Promise<ArrayBuffer>;
   /** Appends a line to the running item's log. */
   log(line: string): void;
-  /** Like `log`, for lines from Lull that must not crowd out the program's own. */
-  notice?(line: string): void;
   /** How large a memory may grow. */
   readonly memoryMiB: number;
   /** An app, whose items are calls (`SandboxJob.app`). */

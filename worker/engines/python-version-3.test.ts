@@ -147,13 +147,25 @@ test('an unchecked job has the real date and real elapsed time', async () => {
   expect(python.logs).toEqual([]);
 });
 
-test('a checked job has a repeatable clock, and its log says so', async () => {
+test('a checked job has a repeatable clock', async () => {
   await open(searching, { checked: true });
   const readings = async (index: number) => (await python.run(0, index)) as number[];
   const first = await readings(1);
-  expect(python.logs.join()).toContain('virtual clock');
   expect((await readings(2))[0]).not.toBe(first[0]);
   expect(await readings(1)).toEqual(first);
+});
+
+test('a job has its date, and the time zone that it names', async () => {
+  const code = `
+import time
+from datetime import datetime
+def run(item, task):
+    summer = datetime(2024, 7, 1).astimezone()
+    return [time.time(), f"{summer:%F %R %Z %z}", summer.timestamp(), *time.tzname, time.timezone]`;
+  await open(code, { version: 5, checked: true, seeded: true, timeZone: 'America/New_York' });
+  const [now, ...local] = (await python.run(0, 99_999)) as [number];
+  expect(Math.floor(now)).toBe(Date.UTC(2026, 0) / 1_000);
+  expect(local).toEqual(['2024-07-01 00:00 EDT -0400', 1_719_806_400, 'EST', 'EDT', 18_000]);
 });
 
 test('a checkpoint restores types, generators and the virtual clock', async () => {

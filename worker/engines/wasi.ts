@@ -218,6 +218,7 @@ class CommandProgram implements Program {
         interceptors: this.interceptors,
         lower: this.#bytes.lowerLayer,
         posix: context.version !== undefined,
+        timeZone: context.timeZone,
         ...(recording && { recording }),
       });
     };

@@ -1,34 +1,72 @@
-import { expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import { ItemClock, type ClockOptions, type ClockState } from './clock.ts';
 
 const ms = 1_000_000n;
+const today = Date.UTC(2030, 4, 17, 23, 59, 58);
+beforeEach(() => void vi.setSystemTime(today));
+afterEach(() => void vi.useRealTimers());
 
 function donor(job: Partial<ClockOptions> = {}, nowMs = 0) {
-  const logs: string[] = [];
   const options = {
     seed: 'a1'.repeat(32),
     epochMs: 1.8e12,
+    version: 5 as const,
     elapsed: () => nowMs,
-    log: (line: string) => void logs.push(line),
     ...job,
   };
   return {
-    logs,
     compute: (duration: number) => (nowMs += duration),
     clock: (index = 0, saved?: ClockState) => new ItemClock(options, index, saved),
   };
 }
 
-test('every item starts in its own second, and the next job in others', () => {
-  const seconds = (length: number, job = {}) =>
-    Array.from({ length }, (_, index) => donor(job).clock(index).read('wall') / (1_000n * ms));
-  expect(new Set(seconds(50_000)).size).toBe(50_000);
-  expect(
-    new Set([...seconds(500), ...seconds(500, { seed: 'b2'.repeat(32), epochMs: 1.8e12 + 3_000 })])
-      .size,
-  ).toBe(1_000);
+const secondOf = (job: Partial<ClockOptions>, index = 0) =>
+  Number(donor(job).clock(index).read('wall') / (1_000n * ms));
+
+test.each([
+  [{ items: 1 }, 1, 1],
+  [{ items: 7 }, 7, 8],
+  [{ items: 1_000 }, 1_000, 1_080],
+  [{ items: 7, seeded: true }, 7, 3_600],
+  [{ items: 20_000 }, 20_000, 21_600],
+  [{}, 1_800, 3_600],
+  [{}, 10_000, 86_400],
+] as const)('with %j, %i items have their own seconds, within %i s', (job, length, errorMax) => {
+  const seconds = Array.from({ length }, (_, index) => {
+    // They start at any time, before and after midnight.
+    const now = today / 1_000 + ((index * 7_919) % 11) - 5;
+    vi.setSystemTime(now * 1_000);
+    const second = secondOf(job, index);
+    const isTrue = Math.floor(second / 86_400) === Math.floor(now / 86_400);
+    return isTrue && Math.abs(second - now) < errorMax ? second : Number.NaN;
+  });
+  expect(new Set(seconds.filter(Number.isFinite)).size).toBe(length);
+});
+
+test('a seed repeats the wall clock within the hour, and the monotonic clock on any day', () => {
+  const readingsAt = (now: number) => {
+    vi.setSystemTime(now);
+    const clock = donor({ seeded: true, items: 5, epochMs: now }).clock(3);
+    return [clock.read('monotonic'), clock.read('wall')];
+  };
+  expect(readingsAt(today - 3_000_000)).toEqual(readingsAt(today));
+  expect(readingsAt(today + 1e9)[0]).toBe(readingsAt(today)[0]);
+});
+
+test('a checked job starts at its submission', () => {
+  expect(secondOf({ checked: true, items: 1 })).toBe(1.8e9);
+});
+
+test('files keep their time when an item resumes on a later day', () => {
+  const before = donor().clock();
+  vi.setSystemTime(today + 1e9);
+  expect(donor().clock(0, before.state()).origin).toBe(before.origin);
+});
+
+test('a stored job keeps its clock', () => {
+  expect(donor({ version: 3 }).clock(7).read('wall')).toBe(1771306836747439365n);
 });
 
 test('the first reading of a clock does not depend on when it is taken', () => {
@@ -51,18 +89,16 @@ test('real time continues on the next donor, and sleep is not CPU time', () => {
   next.compute(40);
   expect(after.read('wall') - start).toBe(2_340n * ms);
   expect(after.read('cpu') / ms).toBe(341n);
-  expect(next.logs).toEqual([expect.stringContaining('date is not the real one')]);
 });
 
-test('a checked job ignores real time, and logs that once', () => {
-  const { clock, compute, logs } = donor({ checked: true });
+test('a checked job ignores real time', () => {
+  const { clock, compute } = donor({ checked: true });
   const item = clock();
   item.read('monotonic');
   const start = item.read('monotonic');
   compute(500);
   item.state();
   expect(item.read('monotonic') - start).toBe(ms);
-  expect(logs).toEqual([expect.stringContaining('1 ms per reading')]);
 });
 
 test('a seeded job repeats its early readings, then catches up with real time', () => {

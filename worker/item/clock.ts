@@ -1,22 +1,18 @@
 // The clocks of one item, from manifest version 3 on. Times are in nanoseconds.
 //
-// Programs seed random generators from the time, and many items start within a second. So the wall
-// clock and the monotonic clock each start, at their first reading, from an origin that is unique
-// to the item. They then advance in real time, or in virtual time if the job is checked.
-import { itemRandom } from './random.ts';
+// The wall clock and the monotonic clock each start, at their first reading, from an origin that is
+// unique to the item (clock-origins.ts). They then advance in real time, or in virtual time if the
+// job is checked.
+import { arbitraryOrigin, permuted, trueOrigin, type OriginOptions } from './clock-origins.ts';
 
 export type ClockName = 'wall' | 'monotonic' | 'cpu';
 
-export interface ClockOptions {
-  readonly seed: string;
+export interface ClockOptions extends OriginOptions {
   readonly epochMs: number;
+  readonly version?: 3 | 5 | undefined;
   readonly checked?: true | undefined;
-  readonly seeded?: true | undefined;
   /** The donor's monotonic clock, in milliseconds. */
   elapsed(): number;
-  log(line: string): void;
-  /** Preferred to `log`. */
-  notice?(line: string): void;
 }
 
 /** Plain data, for checkpoints. */
@@ -27,13 +23,12 @@ export interface ClockState {
   /** What each clock adds to the elapsed time; null until it has started. */
   wall: bigint | null;
   monotonic: bigint | null;
-  /** The notices in the item's log, which the next donor repeats. */
-  logged: readonly (keyof typeof notices)[];
+  /** The time of files that the item has not changed. Absent before manifest version 5. */
+  origin?: bigint;
 }
 
 const microsecond = 1_000n;
 const millisecond = 1_000_000n;
-const second = 1_000_000_000n;
 /**
  * A seeded item starts in virtual time, until either limit is reached: a generator is not always
  * seeded from the very first reading.
@@ -42,15 +37,11 @@ const startup = { real: 100n * millisecond, virtual: millisecond };
 /** About a millisecond, the resolution that the clocks report. */
 const skewBits = 20;
 
-const notices = {
-  date: 'Lull: the date is not the real one. Each item has its own, so that time-based seeds differ.',
-  checked: 'Lull: checked jobs have a virtual clock. It advances 1 ms per reading, plus any sleep.',
-  seeded:
-    'Lull: with a seed, the clock is virtual for the first 0.1 s. Later readings are not repeatable.',
-};
+/** A constant, so that a seed repeats the monotonic clock on any day. */
+const monotonicEpochMs = Date.UTC(2026, 0);
 
 export class ItemClock {
-  /** The first reading of the wall clock and of the monotonic clock. */
+  /** The wall clock when the item began. */
   readonly origin: bigint;
   readonly #state: ClockState;
   readonly #startedMs: number;
@@ -59,21 +50,19 @@ export class ItemClock {
 
   constructor(
     private readonly options: ClockOptions,
-    index: number,
+    private readonly index: number,
     saved?: ClockState,
   ) {
-    this.origin = originOf(options, index);
+    const { running = 0n, slept = 0n, wall = null, monotonic = null, origin } = saved ?? {};
+    this.origin = origin ?? this.#originOf('wall');
     this.#skew = BigInt(permuted(options.seed, index, skewBits));
-    this.#state = { running: 0n, slept: 0n, wall: null, monotonic: null, logged: [], ...saved };
-    this.#startedMs = options.elapsed() - Number(this.#state.running) / 1e6;
-    for (const notice of this.#state.logged) this.#log(notice);
+    this.#state = { running, slept, wall, monotonic };
+    if (options.version === 5) this.#state.origin = this.origin;
+    this.#startedMs = options.elapsed() - Number(running) / 1e6;
   }
 
   /** A reading by the program. Readings of one clock strictly increase. */
   read(name: ClockName): bigint {
-    if (name === 'wall') this.#notify('date');
-    if (this.options.checked) this.#notify('checked');
-    else if (this.options.seeded) this.#notify('seeded');
     const startsMonotonic = name === 'monotonic' && this.#state.monotonic === null;
     const reading = this.elapsed() + this.offset(name);
     // wasi-libc's clock() subtracts the first monotonic reading, which cancels the origin.
@@ -83,7 +72,7 @@ export class ItemClock {
 
   /**
    * Time since the item began, including sleeps. Advances virtual time like a reading, but starts
-   * no clock and logs nothing.
+   * no clock.
    */
   elapsed(): bigint {
     this.#advance(this.options.checked ? millisecond : microsecond);
@@ -95,7 +84,7 @@ export class ItemClock {
     const { running, slept } = this.#state;
     return name === 'cpu'
       ? this.#skew - slept
-      : (this.#state[name] ??= this.origin - running - slept);
+      : (this.#state[name] ??= this.#originOf(name) - running - slept);
   }
 
   /**
@@ -137,38 +126,12 @@ export class ItemClock {
       : real;
   }
 
-  #notify(notice: keyof typeof notices): void {
-    if (this.#state.logged.includes(notice)) return;
-    this.#state.logged = [...this.#state.logged, notice];
-    this.#log(notice);
+  /** The first reading of a clock, if it is taken now. */
+  #originOf(name: 'wall' | 'monotonic'): bigint {
+    const { options, index } = this;
+    if (options.version !== 5) return arbitraryOrigin(options.seed, index, options.epochMs);
+    if (name === 'monotonic') return arbitraryOrigin(options.seed, index, monotonicEpochMs);
+    // All donors of a checked job must read the same time.
+    return trueOrigin(options, index, options.checked ? options.epochMs : Date.now());
   }
-
-  #log(notice: keyof typeof notices): void {
-    (this.options.notice ?? this.options.log)(notices[notice]);
-  }
-}
-
-/** 388 days: wide enough that two jobs rarely share a second. */
-const windowBits = 25;
-
-/** A second before the job's epoch that no other item has, plus a random fraction. */
-function originOf({ seed, epochMs }: ClockOptions, index: number): bigint {
-  const secondsBack = index - (index % 2 ** windowBits) + permuted(seed, index, windowBits);
-  const seconds = BigInt.asUintN(32, BigInt(Math.floor(epochMs / 1_000) - secondsBack));
-  return seconds * second + BigInt(Math.floor(itemRandom(seed, index, undefined, 'clock')() * 1e9));
-}
-
-/**
- * A keyed permutation of the index's low bits. Evenly spaced seeds would correlate the streams of
- * linear generators such as rand().
- */
-function permuted(seed: string, index: number, bits: number): number {
-  const size = 2 ** bits;
-  const key = itemRandom(seed, -1, undefined, 'clock');
-  let value = index % size;
-  for (let round = 0; round < 4; round++) {
-    value = Math.imul(value ^ (key() * size), 0x9e37_79b1) & (size - 1);
-    value ^= value >>> 13;
-  }
-  return value;
 }

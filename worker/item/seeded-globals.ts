@@ -8,10 +8,18 @@ interface Scope {
 /**
  * Call before the job's code loads, as libraries keep references to these functions.
  * Self-contained, like `itemRandom`.
+ *
+ * `secretRandom` returns a generator that depends on its key and on the job. It gives `crypto`
+ * other values in each job, and needs no state of its own in a checkpoint.
  */
-export function seedGlobals(scope: Scope, random: () => number): void {
+export function seedGlobals(
+  scope: Scope,
+  random: () => number,
+  secretRandom?: (key: number) => () => number,
+): void {
   const nativeGetRandomValues = scope.crypto.getRandomValues.bind(scope.crypto);
-  const below = (limit: number) => Math.floor(random() * limit);
+  const secret = secretRandom ? () => secretRandom(random() * 2 ** 53)() : random;
+  const below = (limit: number) => Math.floor(secret() * limit);
   scope.Math.random = random;
   Object.assign(scope.crypto, {
     getRandomValues(array: Uint8Array<ArrayBuffer>) {

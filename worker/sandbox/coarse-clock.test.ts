@@ -1,6 +1,7 @@
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { pinLocaleAndTimeZone } from '../../web/data/values/pin-locale.ts';
+import { zoneOffsets } from '../../web/data/values/zone-offsets.ts';
 import { coarsen, coarsenClocks } from './coarse-clock.ts';
 
 const microseconds = Array.from({ length: 100_000 }, (_, at) => at);
@@ -39,7 +40,7 @@ test('dates and their formats follow the coarse clock', () => {
     },
   });
   coarsenClocks(scope);
-  pinLocaleAndTimeZone(scope);
+  pinLocaleAndTimeZone(scope, zoneOffsets);
   const format: Intl.DateTimeFormat = new scope.Intl.DateTimeFormat('en', {
     fractionalSecondDigits: 3,
   });

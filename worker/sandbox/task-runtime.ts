@@ -4,6 +4,7 @@
 // because the relay (frame-relay.ts) refuses invalid messages.
 import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
 import { pinLocaleAndTimeZone } from '../../web/data/values/pin-locale.ts';
+import { zoneOffsets } from '../../web/data/values/zone-offsets.ts';
 import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
 import { encodePlain, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
@@ -106,6 +107,8 @@ const restMsMin = 20;
 const restStepMsMax = 1_000;
 /** An item that reads `task.now()` this often is probably trying to measure time. */
 const pollingReadings = 100;
+/** A bundle's `process.env.TZ` calls the global with this symbol (shims/node/own-process.ts). */
+const setTimeZoneKey = 'lull.setTimeZone';
 const randomAtLoadRefusal =
   'The module draws random numbers while it loads. With a seed, a generator created there would repeat in every worker: create it inside ' +
   "the function. If they are only constants or a library's id, add `export const allowRandomAtLoad = true`.";
@@ -319,7 +322,7 @@ gateGlobals(globalThis, gate, pausableTimers(nativeTimer, clock, gate));
 Performance.prototype.now = clockNow;
 watchAllocations(globalThis, (owner, bytes) => memory.onAllocation(owner, bytes));
 const unremovable = scrub(scope);
-pinLocaleAndTimeZone(globalThis);
+const chooseLocalSettings = pinLocaleAndTimeZone(globalThis, zoneOffsets);
 Object.assign(scope, heldFiles);
 // Packages assign to these, which Node allows and a Worker does not.
 for (const name of ['self', 'crypto'] as const)
@@ -358,6 +361,7 @@ async function open({
   try {
     gate.open();
     codeUrl = url;
+    chooseLocalSettings(job);
     isJavaScript = engine === undefined;
     encodeOutput = isJavaScript && job.formerValues !== true ? encodeValue : encodePlain;
     const memoryMiB = job.memoryMiB ?? wasmMiBDefault;
@@ -371,13 +375,18 @@ async function open({
       const source = job.withPolls ? withPolls(contained) : contained;
       if (source !== code)
         codeUrl = createObjectURL(new BrowserBlob([source], { type: 'text/javascript' }));
+      if (code.includes(setTimeZoneKey))
+        Reflect.set(scope, Symbol.for(setTimeZoneKey), (timeZone: string) =>
+          chooseLocalSettings({ ...job, timeZone }),
+        );
       if (!job.app && code.includes(failOnUncaughtMark)) {
         exitOnUncaught = new ExitOnUncaught();
         Reflect.set(scope, Symbol.for(uncaughtListenersKey), exitOnUncaught.listeners);
       }
     }
     const packed = await PackedFiles.open(shared, read);
-    const { epochMs, seed, version, checked, seeded, formerIntegers } = job;
+    const { epochMs, seed, version, checked, seeded, secretSeed, items, timeZone, formerIntegers } =
+      job;
     const engineContext = {
       url: codeUrl,
       code,
@@ -389,13 +398,15 @@ async function open({
       read,
       asset: assetsOf(engine?.assets ?? {}),
       log,
-      notice: (line: string) => taskLog.notice(line),
       memoryMiB,
       epochMs,
       seed,
       ...(version && { version }),
       ...(checked && { checked }),
       ...(seeded && { seeded }),
+      ...(secretSeed && { secretSeed }),
+      ...(items !== undefined && { items }),
+      ...(timeZone && { timeZone }),
       ...(formerIntegers && { formerIntegers }),
       app: job.app === true,
       isRewindable: job.isRewindable === true,
@@ -407,10 +418,15 @@ async function open({
     let draws = 0;
     if (seeded && engine === undefined) {
       globalRandom = itemRandom(seed, -1, undefined, 'globals');
-      seedGlobals(globalThis, () => {
+      const random = () => {
         draws++;
         return globalRandom!();
-      });
+      };
+      seedGlobals(
+        globalThis,
+        random,
+        secretSeed ? (key) => itemRandom(secretSeed, key) : undefined,
+      );
     }
     const program = await unlessExited(start(engineContext));
     gate.close();

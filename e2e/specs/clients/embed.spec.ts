@@ -92,7 +92,7 @@ test('a signal cancels a job, an invalid spec is rejected, and bytes and open jo
   other,
 }) => {
   const page = await embedding(other.origin);
-  // The reduce step runs in this page, but in UTC like all other job code.
+  // The reduce step runs in this page, and has the job's time zone.
   await (
     await page.context().newCDPSession(page)
   ).send('Emulation.setTimezoneOverride', { timezoneId: 'Asia/Tokyo' });
@@ -156,7 +156,7 @@ test('a signal cancels a job, an invalid spec is rejected, and bytes and open jo
   ]);
   expect(seen).toMatchObject({
     same: true,
-    reduced: '3-3-5-62024-01-01T00:00:00.000Z',
+    reduced: '3-3-5-62023-12-31T15:00:00.000Z',
     inputs: ['one', 'two', 'three', 'fourth'],
     peeked: [3, 5],
     contributors: 4,

@@ -50,7 +50,7 @@ test('the browser confirms closing a tab during a handover, but not afterwards',
   await Promise.all([page.waitForEvent('close'), page.close({ runBeforeUnload: true })]);
 });
 
-test('with a seed, Math.random and crypto repeat, also across a checkpoint', async ({
+test('with a seed, Math.random repeats and crypto does not, also across a checkpoint', async ({
   cluster,
 }) => {
   const code = `const { random } = Math;
@@ -77,7 +77,9 @@ test('with a seed, Math.random and crypto repeat, also across a checkpoint', asy
   await comeBack(donor!);
   await donate(submitter!.page);
   const [first, second] = await run(1, [false, false]);
-  expect(await interrupted).toEqual([first]);
+  const [resumed] = (await interrupted) as unknown[][];
+  const repeated = resumed!.flatMap((value, at) => (value === (first as unknown[])[at] ? at : []));
+  expect([repeated, new Set(resumed).size]).toEqual([[0, 1, 2, 5], 8]);
   // Items of one job share only the number drawn at load.
   expect(new Set([first, second, ...(await run(2, [false]))].flat()).size).toBe(3 * 8 - 1);
 

@@ -233,7 +233,7 @@ test('unknown Worker globals are detected', async () => {
   await page.context().close();
 });
 
-test('a job runs in UTC and American English, and learns neither time zone nor language of its donor', async () => {
+test('a job has its own time zone and locale, and learns neither of its donor', async () => {
   const page = await (
     await browser.newContext({ timezoneId: 'America/New_York', locale: 'de-DE' })
   ).newPage();
@@ -258,6 +258,15 @@ test('a job runs in UTC and American English, and learns neither time zone nor l
       '2/29/2024',
     ].concat('undefined'),
   );
+  const settings = { timeZone: 'Australia/Adelaide', locale: 'fr-FR' };
+  const submitter = await browser.newPage({
+    timezoneId: settings.timeZone,
+    locale: settings.locale,
+  });
+  const native = await submitter.evaluate<unknown[]>(shown);
+  await submitter.close();
+  const chosen = await runInJob(page, `export default () => ${shown};`, { settings });
+  expect(chosen.first).toEqual(native.with(-1, 'undefined'));
   // The browser itself really has a different setting.
   expect(await page.evaluate<unknown>(shown)).toContain('America/New_York');
   await page.context().close();

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { memoryMiBMax } from '../../kernel/limits.ts';
 import { appMembersMax, callMsMax } from '../../kernel/protocol/app-schemas.ts';
 import { filesByName, type SharedData } from './data.ts';
-import { jobOptions } from './job-spec.ts';
+import { jobOptions, type JobSpec } from './job-spec.ts';
 import type { LayerSpec } from './layer-spec.ts';
 import {
   anything,
@@ -45,7 +45,8 @@ export interface UpgradeOptions extends Pick<AppSettings, 'args' | 'layers'> {
   readonly onStatus?: (message: string) => void;
 }
 
-export interface HostOptions extends AppSettings, UpgradeOptions {
+export interface HostOptions
+  extends AppSettings, UpgradeOptions, Pick<JobSpec, 'timeZone' | 'locale'> {
   /** Default: in 14 days. */
   readonly expiresAt?: Date;
 }
@@ -105,6 +106,8 @@ export const upgradeOptions = {
 export const hostOptions = {
   ...appSettings,
   ...upgradeOptions,
+  timeZone: jobOptions.timeZone,
+  locale: jobOptions.locale,
   expiresAt: {
     ...date,
     description: 'When the app and its state are deleted. Default: in 14 days.',

@@ -1,5 +1,6 @@
 // The inverse of sdk/submit/to-manifest.ts: the options that would submit a stored job again.
 import { usesCheckpoints } from '../../data/text/code/uses-checkpoints.ts';
+import { localSettings } from '../../data/values/local-settings.ts';
 import { itemMsDefault, jobItemsMax, jobLifeMsDefault } from '../../kernel/limits.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { hasCheckpoints } from '../../kernel/protocol/jobs/job-manifest.ts';
@@ -25,6 +26,7 @@ export async function fromManifest(
 ): Promise<StoredOptions> {
   const { runtime, open, redundancy, itemMs, totalMs, memoryMiB, close, comparator } = manifest;
   const lifeMs = unless(manifest.expires - manifest.createdAt, jobLifeMsDefault);
+  const own = localSettings();
   const savesByDefault =
     descriptorOf(runtime).checkpoints === 'transparent'
       ? itemMs > itemMsDefault
@@ -54,5 +56,7 @@ export async function fromManifest(
     layers,
     purpose: manifest.purpose as JobSpec['purpose'],
     seed: manifest.seed,
+    timeZone: unless(manifest.timeZone, own.timeZone),
+    locale: unless(manifest.locale, own.locale),
   };
 }

@@ -54,6 +54,8 @@ test('each option produces its recorded manifest', async () => {
       name,
       code: 'export default (n) => n',
       inputs: { range: [0, 5] as const },
+      timeZone: 'Europe/Berlin',
+      locale: 'de-DE',
       ...options,
     };
     const { id } = await settled(group, lullOf(group, peer).submit(spec));

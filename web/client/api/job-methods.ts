@@ -1,5 +1,6 @@
 // The methods of a job that every front end forwards. /sdk.js includes this table, so it holds only
 // plain data.
+import type { LocalSettings } from '../../kernel/lib/jobs/local-settings-types.ts';
 import type { LayerSpec } from './layer-spec.ts';
 import type { TableCell } from '../../data/values/table-cell.ts';
 import type { JobTiming } from '../../data/timing/time-uses.ts';
@@ -10,6 +11,13 @@ import type { Finding } from './usage-types.ts';
 import type { Inputs } from './data.ts';
 import type { MethodDescriptor } from './method.ts';
 import type { Runtime } from './runtimes.ts';
+
+/** The time zone, the locale and the seeds with which a job's reduce step runs. */
+export interface ReduceSemantics extends Partial<LocalSettings> {
+  readonly seed: string;
+  readonly seeded?: true;
+  readonly secretSeed?: string;
+}
 
 export interface Withdrawal {
   /** They add to those of earlier calls, and may repeat them. */
@@ -118,7 +126,7 @@ export interface JobMethods<Value = unknown> {
     readonly code: string;
     readonly reduce: string | null;
     /** The file names of its Python wheels, if it has any. */ readonly packages?: readonly string[];
-    /** Of a job with a seed: what its reduce step draws from. */ readonly reduceSeed?: string;
+    /** Only if it has a reduce step. */ readonly reduceSemantics?: ReduceSemantics;
     /** Of a rerun: the ids of the job before it, and of the first in the series. */
     readonly rerun?: { readonly of: string; readonly origin: string };
   }>;

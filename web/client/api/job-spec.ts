@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { purposeLinkCharsMax, purposeLinkForm } from '../../kernel/lib/jobs/validate-purpose.ts';
 import { closeMax, closeMin } from '../../kernel/lib/verification/rounded-values.ts';
 import { runtimes } from '../../kernel/lib/jobs/runtimes.ts';
+import { isLocale, isTimeZone } from '../../data/values/local-settings.ts';
 import * as limits from '../../kernel/limits.ts';
 import { layersMax } from '../../kernel/protocol/jobs/layers.ts';
 import {
@@ -112,6 +113,10 @@ export interface JobSpec {
    * draws different numbers.
    */
   readonly seed?: number | string;
+  /** The zone of local time: an IANA name, or an offset such as '+05:30'. Default: yours. */
+  readonly timeZone?: string;
+  /** The default locale of JavaScript's `Intl` and `toLocaleString`. Default: yours. */
+  readonly locale?: string;
   /** How many items may fail before the job fails. Default: all of them. */
   readonly failuresMax?: number;
   /**
@@ -213,6 +218,20 @@ export const jobOptions = {
       placeholder: 'none',
       hint: 'An integer or text. The same seed gives the same random numbers in every run.',
     },
+  },
+  timeZone: {
+    schema: v.pipe(v.string(), v.maxLength(limits.localSettingCharsMax), v.check(isTimeZone)),
+    expected: 'a time zone such as "Europe/Berlin" or "+05:30"',
+    description: 'The zone of local time. Default: yours.',
+    flag: { usage: '--time-zone <zone>' },
+    inPools: false,
+  },
+  locale: {
+    schema: v.pipe(v.string(), v.maxLength(limits.localSettingCharsMax), v.check(isLocale)),
+    expected: 'a locale such as "en-US"',
+    description: "The locale of JavaScript's Intl and toLocaleString. Default: yours.",
+    flag: { usage: '--locale <tag>' },
+    inPools: false,
   },
   priority: {
     ...integer(-limits.priorityMax, limits.priorityMax),

@@ -9,7 +9,7 @@ import { messageReader, messageWriter } from './message-codec.ts';
 
 export const reduceRunner =
   (identity: () => string): ReduceRunner =>
-  async ({ submitter, args }, code, values, seed) => {
+  async ({ submitter, args }, code, values, semantics) => {
     if (submitter !== identity())
       throw new LullError(
         'refused',
@@ -23,6 +23,6 @@ export const reduceRunner =
         .once('error', ({ message }) => respond({ ok: false, message }))
         .once('exit', () => respond({ ok: false, message: 'its thread exited without a result.' }));
       const send = messageWriter(async (frame) => worker.postMessage(frame), reject);
-      send({ code: `data:text/javascript,${encodeURIComponent(code)}`, values, args, seed });
+      send({ code: `data:text/javascript,${encodeURIComponent(code)}`, values, args, semantics });
     }).finally(() => void worker.terminate());
   };

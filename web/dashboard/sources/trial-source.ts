@@ -6,12 +6,13 @@ import { cellsOf, encodeRow } from '../../data/values/table-row-codec.ts';
 import { encodeValue, encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
 import { encodeListing } from '../../data/values/pack-listing.ts';
-import { buffersPerMessageMax, runTimeoutMs } from '../../kernel/limits.ts';
+import { buffersPerMessageMax, manifestVersion, runTimeoutMs } from '../../kernel/limits.ts';
 import { objectId } from '../../kernel/lib/ids.ts';
 import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
 import { executorClient } from '../../kernel/clients/executor.ts';
 import type { OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { localSettings } from '../../data/values/local-settings.ts';
 import { semanticsOf } from '../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { JobSpec } from '../../client/api/types.ts';
@@ -44,7 +45,7 @@ export interface TrialFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
   readonly from: File | string | null;
 }
 
-export interface TrialProgram extends Pick<JobSpec, 'seed' | 'redundancy'> {
+export interface TrialProgram extends Pick<JobSpec, 'seed' | 'redundancy' | 'timeZone' | 'locale'> {
   readonly runtime: Runtime;
   readonly code: string;
   readonly files: readonly TrialFile[];
@@ -72,12 +73,17 @@ const generateMsMax = 60_000;
 type LocalSharedFile = NonNullable<OwnProgram['shared']>[number];
 
 /** The semantics that the job will have. It has no id yet, so a random one stands in. */
-const trialSemantics = ({ runtime, seed, redundancy = 1 }: TrialProgram) =>
+const trialSemantics = (
+  { seed, redundancy = 1, timeZone, locale }: TrialProgram,
+  indices: readonly number[],
+) =>
   semanticsOf(hexOf(crypto.getRandomValues(new Uint8Array(32))), {
-    v: runtime === 'js' && seed === undefined ? 2 : 3,
+    v: manifestVersion,
+    input: { items: Math.max(0, ...indices) + 1 },
     createdAt: Date.now(),
     redundancy,
     seed: seed?.toString(),
+    ...localSettings({ timeZone, locale }),
   });
 
 async function encodeItem(item: unknown): Promise<Uint8Array> {
@@ -120,7 +126,7 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
       bus(),
       {
         code,
-        semantics: trialSemantics(program),
+        semantics: trialSemantics(program, indices),
         runtime,
         ...(shared.length > 0 && { shared }),
         args: encodeValue(args),

@@ -5,7 +5,7 @@ import { peerId, type PeerId } from '../lib/ids.ts';
 import { encodeWire } from '../lib/encoding/wire-codec.ts';
 import { runtimes } from '../lib/jobs/runtimes.ts';
 import { buffersPerMessageMax, memoryMiBMax, sharedObjectsMax } from '../limits.ts';
-import { sharedFileSchema } from './jobs/job-manifest.ts';
+import { localSettingsEntries, sharedFileSchema } from './jobs/job-manifest.ts';
 import { layerSchema, layersMax } from './jobs/layers.ts';
 import {
   amount,
@@ -65,6 +65,7 @@ export const appManifestSchema = v.strictObject({
   /** 'invited': only the owner and `callers` may call. Absent: anybody. */
   access: v.optional(v.picklist(['anybody', 'invited'])),
   callers: v.optional(listOf(appCallerSchema, appCallersMax)),
+  ...localSettingsEntries,
   /** Counts the owner's changes. Absent: 0. */
   revision: v.optional(positive),
   /** Counts the versions of the code. Absent: 1. */

@@ -39,7 +39,6 @@ from lull_worker.diagnostics.process_traits import (
     assign_process_id,
     repeat_early_lookups,
     watch_process,
-    watch_time_zone,
 )
 from lull_worker.effect_recorder import (
     EffectLogger,
@@ -53,6 +52,7 @@ from lull_worker.input_files import InputFiles
 from lull_worker.item_randomness import ItemRandomness
 from lull_worker.linalg_errors import raise_linalg_errors
 from lull_worker.loaded_code import LoadedCode
+from lull_worker.local_time import read_time_zone
 from lull_worker.missing_features import (
     name_missing_features,
     refuse_programs,
@@ -78,7 +78,7 @@ from lull_worker.withheld_libraries import withhold_libraries
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
 __all__ += ["skip_items", "take_contexts", "take_increments", "track_draws", "track_uses"]
-__all__ += ["job_args_of", "refuse_differences", "watch_time_zone"]
+__all__ += ["job_args_of", "refuse_differences", "read_time_zone"]
 __all__ += ["keep_generators", "match_local_generators", "refuse_traces"]
 
 _UNKNOWN_NUMPY_NOTICE = (

@@ -50,6 +50,7 @@ class ItemRandomness:
     def __init__(self, loader: Loader, seeded: bool, checked: bool) -> None:
         self._loader, self._seeded, self._is_repeatable = loader, seeded, seeded or checked
         self.entropy = Entropy()
+        self.entropy.salt = b""
         self.entropy.replace_urandom()
         self._seedings = Seedings()
         self._calls = CallStreams(self.entropy, lambda: log_once(f"Lull: {REPLACEMENT_NOTICE}"))
@@ -89,7 +90,7 @@ class ItemRandomness:
     def match_local_workers(self, has_streams: bool, has_seed: bool) -> None:
         self.has_streams, self._is_for_local_workers = has_streams, True
         self._calls.announce = None
-        self.entropy.only_seeds = not has_seed
+        self.entropy.only_seeds, self.entropy.salt = not has_seed, None
         self.entropy.on_system_draw = self._on_system_draw
         if not (has_streams or self._uses):
             self._uses = {id(one): DefaultUse(name) for name, one in default_generators().items()}

@@ -16,6 +16,9 @@ def portable_strftime(pattern: str, *moment: Any) -> str:
 
     def expand(match: re.Match[str]) -> str:
         directive = match[0]
+        # The C library takes a tuple that lacks an offset, as `datetime` passes it, to be in UTC.
+        if directive == "%s":
+            return str(int(time.mktime(*moment) if moment else time.time()))
         text = _native_strftime(_EQUIVALENT_DIRECTIVES.get(directive, directive), *moment)
         if not text and directive not in ("%z", "%Z"):
             raise ValueError(f"strftime does not support {directive!r} on donors")

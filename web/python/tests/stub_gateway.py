@@ -6,6 +6,7 @@ test_gateway_contract.py holds it to the real gateway's behaviour.
 import base64
 import io
 import json
+import time
 
 from lull._base.version import VERSION
 from lull._transport.typed_json import load_typed
@@ -48,8 +49,9 @@ class StubGateway:
         spec = self.jobs[number]
         inputs = spec["inputs"]
         items = list(enumerate(range(*inputs["range"]) if "range" in inputs else inputs))
-        semantics = {"version": 3, "seed": f"{int(spec.get('seed', 1000 + number)):08x}" * 8}
-        semantics["seeded"] = "seed" in spec
+        semantics = {"version": 5, "seed": f"{int(spec.get('seed', 1000 + number)):08x}" * 8}
+        semantics |= {"seeded": "seed" in spec, "secretSeed": f"{number:064x}"}
+        semantics["epochMs"] = time.time() * 1000
         files = [("data", path, data) for path, data in spec["shared"].items()]
         files += [("package", wheel.name, wheel.bytes()) for wheel in spec.get("packages", ())]
         shared = [{"role": role, "path": path, "content": data} for role, path, data in files]

@@ -58,12 +58,12 @@ def test_effects_happen_once_and_numbers_are_the_same(
     front_end, open_gateway, script, capsys, monkeypatch
 ):
     main = script("""
-        import os, random, sys
+        import random, sys
         def work(n):
             print(n)
             with open("log", "a") as log: print(n, file=log)
             assert n != 3 or sys.platform != "emscripten"
-            return random.random(), rng.random(), random.Random().random(), os.urandom(4)
+            return random.random(), rng.random(), random.Random().random()
     """)
 
     def run():

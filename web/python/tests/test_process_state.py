@@ -35,30 +35,6 @@ def test_maxsize_is_reported_when_the_users_code_reads_it(network, script, capsy
     assert capsys.readouterr().err.startswith("lull: item 1: Lull: sys.maxsize")
 
 
-@pytest.mark.parametrize(
-    ("use", "offset", "is_reported"),
-    [
-        ("formatdate(0, localtime=True)", -3600, True),
-        ("datetime(2024, 5, 1).timestamp()", -3600, True),
-        ("time.mktime(time.gmtime(0))", -3600, True),
-        ("time.timezone", -3600, True),
-        ("time.ctime(0)", 0, False),
-        ("datetime(2024, 5, 1), time.time()", -3600, False),
-        ("datetime.strptime('2024 +0100', '%Y %z').timestamp(), formatdate(0)", -3600, False),
-    ],
-)
-def test_local_time_is_reported_outside_utc(network, script, capsys, use, offset, is_reported):
-    fn = script(f"""
-        import time
-        from datetime import datetime
-        from email.utils import formatdate
-        def fn(_): return {use}
-    """).fn
-    with mock.patch.multiple("time", timezone=offset, daylight=0):
-        lull.map(fn, range(2))
-    assert ("UTC on donors" in capsys.readouterr().err) == is_reported
-
-
 def test_a_variable_that_a_library_misses_is_reported(network, script, capsys):
     with mock.patch.dict("os.environ", LINES="50"):
         fn = script("""

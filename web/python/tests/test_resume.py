@@ -212,7 +212,7 @@ def test_a_seeded_map_equals_an_uninterrupted_one(open_gateway, pyodide, script,
             with open("log", "a") as log:
                 print(n, file=log)
             facts = A is B is node.owner, len(A), sys._getframe().f_lineno
-            return facts, random.random(), os.urandom(4), task.random(), task.index
+            return facts, random.random(), random.Random().random(), task.random(), task.index
     """).work
     options = {"seed": 7, "outputs": ["log"]}
     expected = lull.map(work, range(3), **options)

@@ -42,12 +42,12 @@ def run(tmp_path):
 
 def test_local_streams_have_the_numbers_of_0_5_0(run):
     done = run("""
-        import functools, os, random, lull, numpy as np
+        import functools, random, lull, numpy as np
         def draw(bound, n):
             return [round(one.random(), 4) for one in (random, np.random, rng, own[n], bound)]
         def fresh(n):
             values = random.Random().random(), np.random.default_rng().random(), made.random()
-            return [*(round(value, 4) for value in values), os.urandom(2).hex()]
+            return [round(value, 4) for value in values]
         def start():
             global made
             made = random.Random(4)
@@ -62,8 +62,8 @@ def test_local_streams_have_the_numbers_of_0_5_0(run):
     assert done.stdout.splitlines() == [
         "[0.5804, 0.1277, 0.6893, 0.8444, 0.4516]",
         "[0.2868, 0.47, 0.4105, 0.1344, 0.4968]",
-        "[0.1149, 0.1324, 0.5893, 'ce0b']",
-        "[0.3293, 0.6204, 0.3534, '0d1e']",
+        "[0.1149, 0.1324, 0.5893]",
+        "[0.3293, 0.6204, 0.3534]",
     ]
 
 

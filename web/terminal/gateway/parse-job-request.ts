@@ -113,6 +113,8 @@ const literalFields = new Set([
   'name',
   'runtime',
   'seed',
+  'timeZone',
+  'locale',
   'table',
   'sheet',
   'separator',

@@ -2,6 +2,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { schedulingOptions } from '../../client/api/job-spec.ts';
+import { localSettings } from '../../data/values/local-settings.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import { throwReadError, type InputFiles } from '../input/input-files.ts';
 import type { ItemBatch } from '../input/item-source.ts';
@@ -22,7 +23,7 @@ export async function fingerprint(
   const [own, former] = [createHash('sha256'), createHash('sha256')];
   const shared = await withoutOutputFolders(submission.program.shared);
   // The name tells independent repeats apart.
-  const decisive = Object.entries({ ...spec, shared }).filter(
+  const decisive = Object.entries({ ...spec, shared, ...decisiveSettings(spec) }).filter(
     ([option]) => option === 'name' || !schedulingOptions.includes(option),
   );
   await update([own], [process.cwd(), Object.fromEntries(decisive), argsJson]);
@@ -52,6 +53,13 @@ export async function fingerprint(
     formerDigest: former.digest('hex'),
     submission: { ...submission, source: replay },
   };
+}
+
+/** UTC and American English are left out, because stored jobs without these settings have them. */
+function decisiveSettings(spec: PreparedSubmission['spec']): object {
+  const { timeZone, locale } = localSettings(spec);
+  const hasLocale = (spec.runtime ?? 'js') === 'js' && locale !== 'en-US';
+  return { ...(timeZone !== 'UTC' && { timeZone }), ...(hasLocale && { locale }) };
 }
 
 export async function digestOf(value: unknown): Promise<string> {

@@ -7,13 +7,14 @@ import type { BytecodeCache } from './bytecode-cache.ts';
 import { explainInstallError } from './explain-install-error.ts';
 import { FileJournal } from './file-journal.ts';
 import { linkSystemZones } from './link-system-zones.ts';
+import type { CLibrary } from './local-time.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { RestorePoint } from './restore-point.ts';
 import { speedUpLinking } from './speed-up-linking.ts';
 import type { StackSwitcher } from './stack-switching.ts';
 
 interface Internals {
-  readonly _module: { readonly HEAP8: Int8Array };
+  readonly _module: CLibrary & { readonly HEAP8: Int8Array };
   readonly _api: {
     readonly sitePackages: string;
     /** What Pyodide's `loadPackage` does with a file that it has fetched. */
@@ -56,6 +57,10 @@ export class Interpreter {
     this.#internals._api.on_fatal = (error) => (this.fatalError = error);
     allowAnyFileName(python);
     speedUpLinking(this.#internals._module);
+  }
+
+  get library(): CLibrary {
+    return this.#internals._module;
   }
 
   get memoryBytes(): number {

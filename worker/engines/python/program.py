@@ -15,7 +15,7 @@ from importlib.util import find_spec
 from time import monotonic
 
 from _pyodide._importhook import jsfinder
-from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, is_out_of_memory, job_args_of, run_blocking, watch_time_zone
+from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, is_out_of_memory, job_args_of, read_time_zone, run_blocking
 from pyodide import webloop
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
 from pyodide.webloop import WebLoop
@@ -502,7 +502,7 @@ def preload(functions: JsProxy, *modules: str) -> bool:
         return False  # The job's own import reports it.
 
 
-def open_job(source, functions, version, checked, seeded, former_integers):
+def open_job(source, functions, version, checked, seeded, former_integers, secret_seed, epoch_ms):
     """Runs the user's module and finds its function. Returns how many items one interpreter may run, if that is limited."""
     global outside, worker, entry, takes_task
     outside = functions
@@ -519,6 +519,9 @@ def open_job(source, functions, version, checked, seeded, former_integers):
             worker.renew()
         elif version >= 3:
             worker = Worker(reduce_foreign, seeded, checked, outside, former_integers)
+        if version >= 5:
+            read_time_zone(epoch_ms / 1000)
+            worker.randomness.entropy.salt = secret_seed.encode()
         worker.begin_job()
         if checked:
             report_sleeps()
@@ -575,7 +578,6 @@ def set_args(args):
         args = arrived(args)
         job_args = job_args_of(args)
         worker.prepare(sys.modules["job"], args)
-        watch_time_zone(sys.modules["job"], outside.logAtLocalTime)
     except BaseException as error:
         tell(error)
 

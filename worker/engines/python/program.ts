@@ -15,6 +15,7 @@ import { BytecodeCache } from './bytecode-cache.ts';
 import { FileJournal } from './file-journal.ts';
 import { Environment } from './redirect-time-and-entropy.ts';
 import type { Interpreter } from './interpreter.ts';
+import { LocalTime, zoneOf } from './local-time.ts';
 import { PackedMount } from './packed-mount.ts';
 import { preloadsOf } from './preloads.ts';
 import { encodedInputOf, forPython } from './values.ts';
@@ -47,6 +48,8 @@ interface ProgramModule extends PyProxy {
     checked: boolean,
     seeded: boolean,
     formerIntegers: string | undefined,
+    secretSeed: string,
+    epochMs: number,
   ): unknown;
   set_args(args: unknown): void;
   restore(saved: unknown): void;
@@ -106,6 +109,8 @@ export async function openProgram(
     // The job must load with the same random numbers in all its interpreters, new or rewound.
     if (mayRewind) environment = environmentAfter(interpreter.startDraws);
     const { python, switcher } = interpreter;
+    const zone = zoneOf(context);
+    environment.localTime = zone && new LocalTime(zone, interpreter.library);
     // Also discards an unfinished line of the previous job.
     python.setStdout({ batched: context.log });
     python.setStderr({ batched: context.log });
@@ -227,9 +232,6 @@ async function programIn(
     suspend: (ms: number) =>
       switcher?.blockOn(ms > 0 ? new Promise((wake) => setTimeout(wake, ms)) : undefined),
     slept: (seconds: number) => environment.slept(seconds),
-    logAtLocalTime: (line: string) => {
-      environment.onLocalTime = () => functions.log(line);
-    },
     fileJournal: () => new FileJournal(python),
     windowsPaths: (drive: string) => new WindowsPaths(python, drive),
     encode: encodePlain,
@@ -248,6 +250,8 @@ async function programIn(
     context.checked === true,
     context.seeded === true,
     context.formerIntegers,
+    context.secretSeed ?? context.seed,
+    context.epochMs,
   );
   check();
 

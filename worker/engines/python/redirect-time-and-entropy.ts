@@ -3,6 +3,7 @@
 import { ItemClock, type ClockState } from '../../item/clock.ts';
 import { itemRandom } from '../../item/random.ts';
 import type { EngineContext } from '../engine.ts';
+import type { LocalTime } from './local-time.ts';
 
 interface Item {
   readonly index: number;
@@ -15,8 +16,8 @@ let current: Environment | undefined;
 let isReadingClock = false;
 
 export class Environment {
-  /** Called at the next conversion to or from local time. */
-  onLocalTime: (() => void) | undefined;
+  /** Undefined until the job's module loads, and in jobs that have no time zone. */
+  localTime: LocalTime | undefined;
   /** How many numbers were drawn outside of items. */
   loadDraws = 0;
   #item: Item | undefined;
@@ -41,7 +42,14 @@ export class Environment {
 
   beginItem(item: Item, clock?: ClockState): void {
     this.#item = item;
-    this.#clock = clock && new ItemClock(this.context, item.index, clock);
+    this.#clock = clock && this.#newClock(clock);
+  }
+
+  /** Python's generators do not seed themselves from the time, so its items share their seconds. */
+  #newClock(saved?: ClockState): ItemClock {
+    const { seeded: _, ...options } = this.context;
+    const own = options.version === 5 ? { ...options, items: 1 } : this.context;
+    return new ItemClock(own, this.#item?.index ?? 0, saved);
   }
 
   clockState(): ClockState | undefined {
@@ -64,11 +72,8 @@ export class Environment {
     // File timestamps must not advance a virtual clock: the first item of a worker touches more
     // files than the others.
     if (!isReadingClock) return realNow();
-    if (checked || seeded)
-      return (
-        Number((this.#clock ??= new ItemClock(this.context, this.#item?.index ?? 0)).read('wall')) /
-        1e6
-      );
+    if (checked || (seeded && version === 3))
+      return Number((this.#clock ??= this.#newClock()).read('wall')) / 1e6;
     // Browsers count whole milliseconds, which would give many items the same time-based seed.
     const now = realNow();
     return (this.#lastMs =
@@ -102,16 +107,16 @@ export function withClockHook(imports: WebAssembly.Imports): WebAssembly.Imports
   return { ...imports, wasi_snapshot_preview1: { ...wasi, clock_time_get: hooked } };
 }
 
-/** Sees every use of the time zone, including those of compiled modules such as datetime. */
+/** Replaces the functions behind `localtime` and `mktime`, which compiled modules use too. */
 export function withTimeZoneHook(imports: WebAssembly.Imports): WebAssembly.Imports {
-  const env = { ...imports['env'] };
-  for (const name of ['_localtime_js', '_mktime_js']) {
-    const convert = env[name] as (...args: unknown[]) => unknown;
-    env[name] = (...args: unknown[]) => {
-      current!.onLocalTime?.();
-      current!.onLocalTime = undefined;
-      return convert(...args);
-    };
-  }
-  return { ...imports, env };
+  const env = imports['env']!;
+  const localtime = env['_localtime_js'] as (time: bigint, tm: number) => void;
+  const mktime = env['_mktime_js'] as (tm: number) => bigint;
+  const hooks = {
+    _localtime_js: (time: bigint, tm: number) =>
+      current?.localTime ? current.localTime.localtime(Number(time), tm) : localtime(time, tm),
+    _mktime_js: (tm: number) =>
+      current?.localTime ? BigInt(current.localTime.mktime(tm)) : mktime(tm),
+  };
+  return { ...imports, env: { ...env, ...hooks } };
 }

@@ -79,10 +79,7 @@ export class Syscalls {
   #link() {
     const { machine } = this;
     const [process, thread] = [machine.processes[0]!, [...machine.threads.values()][0]!];
-    const clock = new ItemClock(
-      { seed: '0'.repeat(64), epochMs: 1.8e12, elapsed: () => 0, log: () => undefined },
-      0,
-    );
+    const clock = new ItemClock({ seed: '0'.repeat(64), epochMs: 1.8e12, elapsed: () => 0 }, 0);
     const outside = {
       clock,
       now: () => 0,

@@ -168,10 +168,11 @@ test('a variable that is not set can be read by a computed name', async () => {
   expect(await (await bundle(job, files)).run()).toEqual([1, 1, 1, refused, 1]);
 });
 
-test('a job may set its time zone only to the one that it has', async () => {
-  const job = (zone: string) => `export default () => (process.env.TZ = '${zone}');`;
-  expect(await (await bundle(job('UTC'))).run()).toBe('UTC');
-  expect(await (await bundle(job('Asia/Tokyo'))).run()).toContain('cannot set process.env.TZ');
+test('a job may set its time zone to one that has a name', async () => {
+  const job = (zone: string) =>
+    `export default () => ((process.env.TZ = '${zone}'), globalThis.chosenZone);`;
+  expect(await (await bundle(job('Asia/Tokyo'))).run()).toBe('Asia/Tokyo');
+  expect(await (await bundle(job('JST-9'))).run()).toContain('cannot set process.env.TZ');
 });
 
 test.each([

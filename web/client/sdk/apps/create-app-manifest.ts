@@ -2,6 +2,7 @@
 import { appSettings, hostOptions, restartOptions } from '../../api/app-spec.ts';
 import { optionsError } from '../../api/option.ts';
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import { localSettings } from '../../../data/values/local-settings.ts';
 import { parseCommandLine } from '../../../data/values/wasi/command-line-parser.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
 import { modulePathsOf } from '../../../kernel/lib/jobs/syscall-layer-types.ts';
@@ -49,6 +50,9 @@ export async function createAppManifest(
   uploads: StagedUploads,
 ): Promise<AppManifest> {
   const settings = checkedAppSettings(options, [...Object.keys(hostOptions), 'onStatus']);
+  const { timeZone, locale } = localSettings(options);
+  checkValue('timeZone', hostOptions.timeZone, timeZone);
+  checkValue('locale', hostOptions.locale, locale);
   const runtime = options.programs === undefined ? 'js' : 'wasi';
   const name =
     settings.name ??
@@ -76,6 +80,8 @@ export async function createAppManifest(
     createdAt,
     expires,
     runtime,
+    timeZone,
+    locale,
     ...defaults,
     ...settings,
     name,

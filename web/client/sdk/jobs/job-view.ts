@@ -223,14 +223,13 @@ export abstract class JobView extends JobResults {
   async source(): ReturnType<Job['source']> {
     const { id, manifest } = await this.lifecycle.loaded();
     const { runtime, code, reduce, rerun } = manifest;
-    const { seeded, seed } = reduceSemanticsOf(id, manifest);
     const packages = sharedFilesOf(manifest).filter(({ role }) => role === 'package');
     return {
       runtime,
       ...(packages.length > 0 && { packages: packages.map(({ path }) => path) }),
       code: await fetchObjectText(this.host.bus(), code),
       reduce: reduce === null ? null : await fetchObjectText(this.host.bus(), reduce),
-      ...(seeded && { reduceSeed: seed }),
+      ...(reduce !== null && { reduceSemantics: reduceSemanticsOf(id, manifest) }),
       ...(rerun && { rerun: { of: rerun.of, origin: rerun.origin.job } }),
     };
   }

@@ -3,6 +3,8 @@
 import { itemRandom } from '../../../../worker/item/random.ts';
 import { seedGlobals } from '../../../../worker/item/seeded-globals.ts';
 import { pinLocaleAndTimeZone } from '../../../data/values/pin-locale.ts';
+import { zoneOffsets } from '../../../data/values/zone-offsets.ts';
+import type { ReduceSemantics } from '../../api/job-methods.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { Job } from '../../api/types.ts';
 
@@ -13,12 +15,14 @@ const blockedMessage =
 
 export type ReduceResponse = { ok: true; value: unknown } | { ok: false; message: string };
 
-export const reduceWorkerScript = `(${pinLocaleAndTimeZone.toString()})(globalThis);
-onmessage = async ({ data: { code, values, args, seed } }) => {
+export const reduceWorkerScript = `onmessage = async ({ data: { code, values, args, semantics } }) => {
   try {
-    const stream = (index, name) => (seed ? (${itemRandom.toString()})(seed, index, undefined, name) : Math.random);
+    (${pinLocaleAndTimeZone.toString()})(globalThis, ${zoneOffsets.toString()})(semantics);
+    const { seed, seeded, secretSeed } = semantics;
+    const itemRandom = ${itemRandom.toString()};
+    const stream = (index, name) => (seeded ? itemRandom(seed, index, undefined, name) : Math.random);
     let random = stream(-1, 'globals');
-    if (seed) (${seedGlobals.toString()})(globalThis, () => random());
+    if (seeded) (${seedGlobals.toString()})(globalThis, () => random(), secretSeed && ((key) => itemRandom(secretSeed, key)));
     const { default: reduce } = await import(code);
     random = stream(0, 'globals');
     if (typeof reduce !== 'function') throw new Error('it must have \`export default (values, task) => ...\`');
@@ -39,7 +43,7 @@ export async function runReduce(
   { args }: Pick<Job, 'args'>,
   code: string,
   values: readonly unknown[],
-  seed?: string,
+  semantics: ReduceSemantics,
 ): Promise<unknown> {
   const urls = [urlOf(reduceWorkerScript), urlOf(code)] as const;
   let running: Worker | undefined;
@@ -54,7 +58,7 @@ export async function runReduce(
       running.onerror = refused;
       running.onmessageerror = () => reject(badInput('The reduced value cannot be cloned.'));
       running.onmessage = ({ data }: MessageEvent<ReduceResponse>) => respond(data);
-      running.postMessage({ code: urls[1], values, args, seed });
+      running.postMessage({ code: urls[1], values, args, semantics });
     });
   } finally {
     running?.terminate();

@@ -1,5 +1,6 @@
 // The apps API over a port. Functions are serialised here; the site's frame validates and does
 // everything else.
+import { localSettings } from '../../../data/values/local-settings.ts';
 import { appMethods, type AppMethod, type AppMethods } from '../../api/app-methods.ts';
 import { isHex64 } from '../../../kernel/lib/ids.ts';
 import { linkedAppCode } from '../apps/serialize-app-code.ts';
@@ -63,7 +64,9 @@ export function remoteApps(
   return {
     apps: {
       async host(code, raw) {
-        const args = await sendable(preflight, code as AppSource, raw);
+        checkOptions(raw);
+        const options = { ...raw, ...localSettings(raw) };
+        const args = await sendable(preflight, code as AppSource, options);
         return app(
           (await calls.call('host', args, { onStatus: raw?.onStatus })) as string,
         ) as App<never>;

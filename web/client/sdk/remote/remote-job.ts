@@ -1,5 +1,6 @@
 // `Job` over a port: properties come from snapshots that the site's frame sends, and methods are
 // forwarded to it.
+import type { ReduceSemantics } from '../../api/job-methods.ts';
 import { withMappedStacks } from '../../api/failures.ts';
 import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-methods.ts';
 import { isResultsInput, type ResultsInput } from '../../api/data.ts';
@@ -41,7 +42,7 @@ export type ReduceRunner = (
   job: Job,
   code: string,
   values: readonly unknown[],
-  seed: string | undefined,
+  semantics: ReduceSemantics,
 ) => Promise<unknown>;
 
 /** Receives the reason when a job that the program awaits has stalled. */
@@ -217,14 +218,14 @@ export class RemoteJob extends JobResults implements Job {
   /** The step runs on the caller's side, because the site's frame runs nothing. */
   protected async runReduceStep(options: ReduceOptions): Promise<unknown> {
     await this.ready;
-    const { runtime, reduce, reduceSeed } = await this.source();
+    const { runtime, reduce, reduceSemantics } = await this.source();
     if (reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
     if (descriptorOf(runtime).reducesIn !== 'js')
       throw badInput(
         'A Python reduce step runs only on the site. Open the job there, or use reduce(step, initial).',
       );
     const values = await allValues(this, this.stream(), options.onProgress);
-    return this.host.runReduce(this, reduce, values, reduceSeed);
+    return this.host.runReduce(this, reduce, values, reduceSemantics!);
   }
 
   async append(given: Inputs | readonly unknown[]): Promise<number> {

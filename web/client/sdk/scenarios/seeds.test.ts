@@ -1,5 +1,6 @@
 // The clock and seed that the sandbox receives, on full kernels.
 import { expect, test } from 'vitest';
+import { localSettings } from '../../../data/values/local-settings.ts';
 import {
   reduceSemanticsOf,
   semanticsOf,
@@ -25,7 +26,7 @@ async function groupOf() {
   return { group, submitter, sandbox };
 }
 
-test('the seed alone determines the random numbers and the clock', async () => {
+test('the seed determines the random numbers, but neither the clock nor secrets', async () => {
   const { group, submitter, sandbox } = await groupOf();
   const lull = lullOf(group, submitter);
   const opened = async (options: Partial<JobSpec>) => {
@@ -33,19 +34,22 @@ test('the seed alone determines the random numbers and the clock', async () => {
     return sandbox.opened.at(-1)!;
   };
   const seeded = await opened({ seed: 0 });
-  expect(seeded).toMatchObject({ version: 3, seeded: true });
-  expect(await opened({ seed: '0' })).toEqual(seeded);
+  expect(seeded).toMatchObject({ version: 5, seeded: true, items: 1, ...localSettings() });
+  const again = await opened({ seed: '0', timeZone: 'Asia/Tokyo', locale: 'de' });
+  expect(again).toMatchObject({ seed: seeded.seed, timeZone: 'Asia/Tokyo', locale: 'de' });
+  expect(again.secretSeed).not.toBe(seeded.secretSeed);
+  expect(group.clock.wall() - again.epochMs).toBeLessThan(60_000);
   expect((await opened({ seed: 1 })).seed).not.toBe(seeded.seed);
   expect(await opened({})).not.toHaveProperty('seeded');
   // Virtual time does not wait for the SDK's dynamic import.
   await import('../runtimes/python-packages.ts');
   const python = await opened({ runtime: 'python', code: 'def run(item, task): return item' });
-  expect([python.version, python.seeded, python.checked]).toEqual([3, undefined, undefined]);
+  expect([python.version, python.seeded, python.checked]).toEqual([5, undefined, undefined]);
   expect(python).not.toHaveProperty('formerIntegers');
 });
 
 test('stored jobs keep their semantics', () => {
-  const manifest = { v: 3, createdAt: 5, redundancy: 2, seed: '42' } as const;
+  const manifest = { v: 3, createdAt: 5, redundancy: 2, seed: '42', input: { items: 1 } } as const;
   expect(semanticsOf('id', { ...manifest, v: 2 })).toEqual({ seed: 'id', epochMs: 5 });
   expect(semanticsOf('id', manifest)).toMatchInlineSnapshot(`
     {
@@ -65,3 +69,7 @@ test.each([1.5, 2 ** 53, Number.NaN, '', 'x'.repeat(201), null, true])(
     expect(() => checkSpec({ ...spec, seed: seed as never })).toThrow('"seed" must be');
   },
 );
+
+test.each([{ timeZone: 'Mars/Olympus' }, { locale: 'de_DE' }])('refuses %j', (option) => {
+  expect(() => checkSpec({ ...spec, ...option })).toThrow(`"${Object.keys(option)[0]}" must be`);
+});

@@ -1,6 +1,7 @@
 // Implements `map`, `run` and `submit` of the public API. They take the caller's values at once, in
 // a page as over a port, and hand a complete `JobSpec` to the implementation.
 import { isResultsInput } from '../../api/data.ts';
+import { localSettings } from '../../../data/values/local-settings.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { Clock } from '../../../kernel/platform.ts';
 import type { CommandResult, Job, JobSpec, Lull, RunOptions } from '../../api/types.ts';
@@ -23,7 +24,7 @@ export interface JobBackend {
 export function jobStarters(backend: JobBackend): Pick<Lull, 'map' | 'run' | 'submit'> {
   function start(given: JobSpec, begin: JobBackend['submit']): Job & JobResults {
     const { code, inputs, ...options } = given;
-    const spec = { ...captureOptions(options), code };
+    const spec = { ...captureOptions(options), ...localSettings(options), code };
     if (isResultsInput(inputs))
       return startAfterEarlierJob({ ...spec, inputs: { ...inputs } }, begin);
     if (!isItemStream(inputs)) return begin({ ...spec, inputs: captureInputs(inputs) });

@@ -51,6 +51,8 @@ export function toManifest(spec: ResolvedSpec, submission: Submission): JobManif
     ...checking,
     ...(spec.layers && { layers: [...spec.layers] }),
     ...(spec.seed !== undefined && { seed: String(spec.seed) }),
+    ...(spec.timeZone !== undefined && { timeZone: spec.timeZone }),
+    ...(spec.locale !== undefined && { locale: spec.locale }),
     ...(spec.wrongMax !== undefined && { wrongMax: spec.wrongMax }),
   };
 }

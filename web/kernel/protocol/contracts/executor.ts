@@ -6,7 +6,7 @@ import { runtimes } from '../../lib/jobs/runtimes.ts';
 import { abandonedRunSchema, phasesSchema } from '../jobs/phases.ts';
 import { storedAnswerSchema } from '../jobs/votes.ts';
 import { checkpointsPerReplyMax } from './queue.ts';
-import { sharedFileSchema } from '../jobs/job-manifest.ts';
+import { localSettingsEntries, sharedFileSchema } from '../jobs/job-manifest.ts';
 import {
   amount,
   bufferIndex,
@@ -192,10 +192,13 @@ const ownProgram = {
     v.strictObject({
       seed: text(64),
       epochMs: amount,
-      version: v.exactOptional(v.literal(3)),
+      version: v.exactOptional(v.picklist([3, 5])),
       checked: v.exactOptional(v.literal(true)),
       seeded: v.exactOptional(v.literal(true)),
+      secretSeed: v.exactOptional(text(64)),
+      items: v.exactOptional(natural),
       runsOnce: v.exactOptional(v.literal(true)),
+      ...localSettingsEntries,
     }),
   ),
   /** Its shared files: each an object in the network, or bytes in an attached buffer. */

@@ -11,6 +11,7 @@ import {
   jobManifestBytesMax,
   jobTotalMsMax,
   knownDonorsMax,
+  localSettingCharsMax,
   integersVersion,
   manifestVersion,
   objectSegmentsMax,
@@ -123,6 +124,12 @@ const redundancySchema = v.union([
   v.picklist(['adaptive', 'intervals', 'audited']),
 ]);
 
+/** The defaults of `Date` and `Intl` in a job or an app. Absent: UTC and American English. */
+export const localSettingsEntries = {
+  timeZone: v.exactOptional(text(localSettingCharsMax)),
+  locale: v.exactOptional(text(localSettingCharsMax)),
+};
+
 /** Makes a job's items the unsuccessful ones of an earlier job, whose other results still count. */
 const rerunSchema = v.strictObject({
   of: jobIdSchema,
@@ -130,7 +137,7 @@ const rerunSchema = v.strictObject({
   items: v.pipe(natural, v.maxValue(jobItemsMax)),
   /** The index that the code sees for each item (formats/rerun-indices.ts). */
   indices: objectIdSchema,
-  /** The first job of a series of reruns, from which random numbers and the clock derive. */
+  /** The first job of a series of reruns, from which random numbers derive. */
   origin: v.strictObject({ job: jobIdSchema, createdAt: amount }),
 });
 export type Rerun = v.InferOutput<typeof rerunSchema>;
@@ -213,10 +220,7 @@ export const jobManifestSchema = v.strictObject({
   known: v.optional(listOf(identityIdSchema, knownDonorsMax)),
   /** Absent for a job that cannot have any. */
   layers: v.optional(listOf(layerSchema, layersMax)),
-  /**
-   * Replaces the job's id and creation time as the origin of its random numbers and clock. An
-   * integer is stored in decimal.
-   */
+  /** Replaces the job's id as the origin of its random numbers. An integer is stored in decimal. */
   seed: v.optional(v.pipe(text(seedCharsMax), v.minLength(1))),
   /**
    * With 'audited': the share of wrong results that the audit must detect. Absent:
@@ -225,6 +229,7 @@ export const jobManifestSchema = v.strictObject({
   wrongMax: v.optional(
     v.pipe(v.number(), v.minValue(wrongMaxRange[0]), v.maxValue(wrongMaxRange[1])),
   ),
+  ...localSettingsEntries,
 });
 export type JobManifest = v.InferOutput<typeof jobManifestSchema>;
 

@@ -1,23 +1,40 @@
-// The part of a manifest that determines the clock and the random numbers that a job's code sees.
+// The part of a manifest that determines the time, the locale and the random numbers of a job's code.
 import { sha256 } from '@noble/hashes/sha2.js';
 import { hexOf } from '../../lib/bytes/bytes.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { isChecked, type JobManifest } from '../jobs/job-manifest.ts';
 import type { Semantics } from './sandbox-types.ts';
 
-/**
- * The clock of a seeded job starts at some instant of 2025. Stored jobs depend on these constants.
- */
+/** Before version 5, the clock of a seeded job starts at some instant of 2025. */
 const seededEpochMs = 1_735_689_600_000;
 const seededEpochSpanMs = 365 * 86_400_000;
 
-type SemanticFields = Pick<JobManifest, 'v' | 'createdAt' | 'redundancy' | 'rerun'> & {
+type SemanticFields = Pick<
+  JobManifest,
+  'v' | 'createdAt' | 'redundancy' | 'rerun' | 'open' | 'timeZone' | 'locale'
+> & {
   readonly seed?: string | undefined;
+  readonly input: { readonly items: number };
 };
 
 const hashOf = (text: string): string => hexOf(sha256(encodeWire(text)));
 
 export function semanticsOf(jobId: string, manifest: SemanticFields): Semantics {
+  const former = formerSemanticsOf(jobId, manifest);
+  if (manifest.v < 5) return former;
+  const { createdAt, rerun, open, input, timeZone = 'UTC', locale = 'en-US' } = manifest;
+  return {
+    ...former,
+    version: 5,
+    epochMs: createdAt,
+    timeZone,
+    locale,
+    ...(former.seeded && { secretSeed: jobId }),
+    ...(!open && { items: (rerun ?? input).items }),
+  };
+}
+
+function formerSemanticsOf(jobId: string, manifest: SemanticFields): Semantics {
   const origin = manifest.rerun?.origin ?? { job: jobId, createdAt: manifest.createdAt };
   const unseeded = { seed: origin.job, epochMs: origin.createdAt };
   if (manifest.v < 3) return unseeded;

@@ -2,6 +2,7 @@
 // (lib/encoding/value-codec.ts): the host never decodes what untrusted code has produced. It only
 // counts, limits, hashes and stores bytes.
 
+import type { LocalSettings } from '../../lib/jobs/local-settings-types.ts';
 import type { Runtime } from '../../lib/jobs/runtimes.ts';
 import type { SharedFile } from '../jobs/job-manifest.ts';
 import type { MeteredUsage } from '../../lib/usage/sandbox-metering.ts';
@@ -20,7 +21,7 @@ export interface FileRange {
  * Everything besides code and input that an item's result may depend on
  * (clock-and-seed-semantics.ts).
  */
-export interface Semantics {
+export interface Semantics extends Partial<LocalSettings> {
   /** 64 hex digits. Together with the item's index this is the seed of task.random(). */
   readonly seed: string;
   /**
@@ -29,14 +30,18 @@ export interface Semantics {
    */
   readonly epochMs: number;
   /**
-   * The manifest version. Absent for apps and for jobs of versions 1 and 2, which keep the
-   * semantics they began with.
+   * The manifest version that introduced the job's rules. Absent for apps and for jobs of versions
+   * 1 and 2, which keep the semantics they began with.
    */
-  readonly version?: 3;
-  /** Version 3 only: results are compared between donors, so everything must be deterministic. */
+  readonly version?: 3 | 5;
+  /** From version 3: results are compared between donors, so everything must be deterministic. */
   readonly checked?: true;
-  /** Version 3 only: `seed` and `epochMs` derive from the user's `seed` option alone. */
+  /** From version 3: `seed` derives from the user's `seed` option alone. */
   readonly seeded?: true;
+  /** From version 5, if `seeded`: the job's id, from which UUIDs and secrets derive. */
+  readonly secretSeed?: string;
+  /** From version 5: how many items the job has, unless it is open. */
+  readonly items?: number;
   /** A reduce step: the code is loaded and called only once. */
   readonly runsOnce?: true;
   /** A Python job from before the current rules for default integers (formats/job-rules.ts). */

@@ -35,8 +35,8 @@ class JobKey(NamedTuple):
     context: object
     """Further values that must be equal for a pool to reuse a running job for new calls.
 
-    They are the lines that Lull puts before the user's code, the `name` option and, with
-    `strict=True`, the versions of the `shared=` files.
+    They are the lines that Lull puts before the user's code, the `name` option, the time zone
+    and, with `strict=True`, the versions of the `shared=` files.
     """
 
     def setup(self) -> object:
@@ -80,7 +80,7 @@ def job_key(session: Session, prelude: str, code: BundleCode, owner: object) -> 
         spec["checkpoints"] = True
     # Only a strict job needs file versions. For other jobs, the contents are in the spec.
     versions = workspace.versions if session.files.is_strict else None
-    context = prelude, session.options.forwarded.get("name"), versions
+    context = prelude, session.options.forwarded.get("name"), session.options.time_zone, versions
     return JobKey(session.gateway, owner, spec, code.snapshot, context)
 
 

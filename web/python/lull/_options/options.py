@@ -10,6 +10,7 @@ import re
 from typing import Any
 
 from lull._base.errors import LullError
+from lull._base.local_time import UTC_RULES, local_rules
 from lull._base.unknown_names import notice_near_misses, unknown_name_message
 from lull._options.file_rules import FILE_OPTIONS, FileRules
 from lull._options.front_ends import LOCAL_MAP, FrontEnd
@@ -83,6 +84,9 @@ class Options:
         """The job's options that may change a result, as pairs of a name and a value."""
         if not self.has_streams:
             self.semantics.append(("streams", False))
+        self.time_zone = local_rules()
+        if self.time_zone != UTC_RULES:
+            self.semantics.append(("time_zone", self.time_zone))
         self._validate()
 
     @property

@@ -11,7 +11,7 @@ from typing import Callable
 
 
 class Entropy:
-    """A repeatable replacement for `os.urandom`, whose bytes derive from the running call's seed.
+    """A repeatable source of entropy, whose bytes derive from the running call's seed.
 
     Create it only once. Hooks in `random` and NumPy call its methods `seed` and `random_bits` for
     each generator that is given no seed.
@@ -26,9 +26,11 @@ class Entropy:
         Requests that must not affect the call's numbers, such as an import's, go in `other_draws`.
         """
         self.only_seeds = False
-        """Whether the call's seed is used only for the random generators that the call creates.
+        """Whether code that runs during an import gets the system's entropy despite the key."""
+        self.salt: bytes | None = None
+        """The job's id, which makes UUIDs and secrets differ between jobs with one seed.
 
-        If so, `os.urandom` and code that runs during an import get the system's entropy.
+        It is empty in a job from before manifest version 5. If it is None, they are the system's.
         """
         self.on_system_draw: Callable[[types.FrameType], None] | None = None
         self.system = os.urandom
@@ -41,7 +43,9 @@ class Entropy:
         self.key, self.draws, self.other_draws = key, 0, 0
 
     def urandom(self, size: int, /) -> bytes:
-        if not self.only_seeds:
+        if self.salt and size >= 0:
+            return hashlib.shake_256(self.salt + self._draw(16)).digest(size)
+        if self.salt is not None:
             return self._draw(size)
         if not _is_inside_import():
             self.other_draws += 1
@@ -82,14 +86,17 @@ class Entropy:
         return hashlib.shake_256(b"%s %s" % (self.key, position)).digest(size)
 
 
-def task_random() -> float:
-    """Returns a random float in [0, 1), for the `task.random()` that a job's code can call.
-
-    The number derives from the call's seed, even where `os.urandom` returns real entropy.
-    """
+def seed_bytes(size: int) -> bytes:
+    """Returns random bytes that, unlike those of `os.urandom`, follow from the job's seed."""
     owner = getattr(os.urandom, "__self__", None)
-    follows_key = isinstance(owner, Entropy) and not owner.only_seeds
-    return (random.SystemRandom() if follows_key else random.Random()).random()
+    if isinstance(owner, Entropy) and not owner.only_seeds:
+        return owner.random_bits(8 * size).to_bytes(size, "big")
+    return random.Random().randbytes(size)
+
+
+def task_random() -> float:
+    """Returns a random float in [0, 1), for the `task.random()` that a job's code can call."""
+    return (int.from_bytes(seed_bytes(7), "big") >> 3) / 2.0**53
 
 
 def _is_inside_import() -> bool:

@@ -8,7 +8,6 @@ original state and a number that identifies the map (`repetition`).
 from __future__ import annotations
 
 import hashlib
-import os
 
 from lull._base.generators import (
     GeneratorState,
@@ -17,6 +16,7 @@ from lull._base.generators import (
     seed_generator,
     set_generator_state,
 )
+from lull._random.entropy import seed_bytes
 from lull._random.states import same_state
 from lull._values.encoder import Encoder
 
@@ -97,5 +97,5 @@ class IndexedGenerators:
 
 def base_seed(generator: RandomGenerator, salt: int | None) -> int:
     """Derives a new seed from a generator's state and `salt`, or a random one if `salt` is None."""
-    key = os.urandom(16) if salt is None else Encoder({}).encode((generator_state(generator), salt))
+    key = seed_bytes(16) if salt is None else Encoder({}).encode((generator_state(generator), salt))
     return int.from_bytes(hashlib.sha256(key).digest()[:16], "little")

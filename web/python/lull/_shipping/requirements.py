@@ -5,7 +5,6 @@ from __future__ import annotations
 import importlib.util
 import pathlib
 import sys
-import time
 import zlib
 import zoneinfo
 
@@ -120,8 +119,6 @@ class Requirements:
         # Every shell sets "_".
         if checksums := sorted(zlib.crc32(name.encode()) for name in self.variables - {"_"}):
             text += f"_variable_checksums = {checksums}\n"
-        if time.timezone or time.daylight:
-            text += "_has_time_zone = True\n"
         return text
 
     def _imports(self) -> str:

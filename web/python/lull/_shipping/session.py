@@ -157,6 +157,7 @@ class Session:
         missing = sorted(filter(self._is_unavailable.get, uncertain))
         spec = {"name": name, "runtime": "python", **self.options.forwarded}
         spec["code"] = without_libraries(code, missing)
+        spec["code"] += f"\n_lull_time_zone = {self.options.time_zone}\n"
         if wheels:
             spec["packages"] = wheels
         return {**spec, "shared": {**needs.files, **withheld_files(refusals), **shared}}

@@ -8,7 +8,9 @@ import io
 import pathlib
 import struct
 import zoneinfo
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
+
+from lull._base.local_time import transitions
 
 # dateutil 2 and Debian's pytz read these folders, whatever `zoneinfo` reads.
 SYSTEM_FOLDERS = (
@@ -74,7 +76,8 @@ def _as_tzif_version_1(data: bytes) -> bytes:
     times = _listed_transitions(data)
     # The footer has a comma if its rule goes on changing the clocks.
     if b"," in data.splitlines()[-1]:
-        times += _later_transitions(zone, times[-1] if times else _TIME_MIN)
+        samples = range(times[-1] if times else _TIME_MIN, _TIME_MAX, _SEARCH_STEP_SECONDS)
+        times += transitions(functools.partial(_state_at, zone), samples)
     states = [_state_at(zone, time) for time in (_TIME_MIN, *times)]
     types = list(dict.fromkeys(states))
     names = b"".join(dict.fromkeys(name for *_, name in types))
@@ -95,15 +98,6 @@ def _listed_transitions(data: bytes) -> list[int]:
     count = _HEADER.unpack_from(data, second)[4]
     listed = struct.unpack_from(f">{count}q", data, second + _HEADER.size)
     return [time for time in listed if _TIME_MIN < time <= _TIME_MAX]
-
-
-def _later_transitions(zone: zoneinfo.ZoneInfo, after: int) -> Iterator[int]:
-    for low in range(after, _TIME_MAX, _SEARCH_STEP_SECONDS):
-        high, before = min(low + _SEARCH_STEP_SECONDS, _TIME_MAX), _state_at(zone, low)
-        if _state_at(zone, high) != before:
-            while (middle := (low + high) // 2) > low:
-                low, high = (middle, high) if _state_at(zone, middle) == before else (low, middle)
-            yield high
 
 
 def _state_at(zone: zoneinfo.ZoneInfo, time: int) -> tuple[int, bool, bytes]:

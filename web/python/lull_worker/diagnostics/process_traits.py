@@ -7,7 +7,7 @@ import sys
 import time
 import zlib
 from types import ModuleType
-from typing import Any, Callable
+from typing import Any
 
 from lull_worker.notices import is_called_by_user, log_difference
 from lull_worker.placeholders import refuse_use, withheld_variables
@@ -18,9 +18,6 @@ _MAXSIZE_NOTICE = "Lull: sys.maxsize is only 2**31 - 1 on donors. For a bound, u
 _PROCESS_ID_NOTICE = (
     "Lull: in a seeded or checked job, os.getpid() is the same on all donors. "
     "For seeds and names, use uuid.uuid4()."
-)
-_TIME_ZONE_NOTICE = (
-    "Lull: the code used local time, which is UTC on donors. For yours, pass a zoneinfo.ZoneInfo."
 )
 
 _process_id = os.getpid()
@@ -34,13 +31,6 @@ def watch_process(is_repeatable: bool) -> None:
         _log_reads(sys, "maxsize", _MAXSIZE_NOTICE, includes_libraries=False)
         vars(os.environ)["_data"] = vars(os.environb)["_data"] = _WatchedVariables(os.environb)
         _replace_getpid(is_repeatable)
-
-
-def watch_time_zone(job: ModuleType, log_at_conversion: Callable[[str], None]) -> None:
-    # Declared by lull/_shipping/requirements.py.
-    if vars(job).get("_has_time_zone"):
-        log_at_conversion(_TIME_ZONE_NOTICE)
-        _log_reads(time, "timezone", _TIME_ZONE_NOTICE, includes_libraries=True)
 
 
 def repeat_early_lookups() -> None:

@@ -13,8 +13,12 @@ Object.assign(globalThis, {
     hardwareConcurrency: 1,
     userAgent: '',
     platform: '',
-    language: 'en-US',
-    languages: ['en-US'],
+    get language() {
+      return Intl.NumberFormat().resolvedOptions().locale;
+    },
+    get languages() {
+      return [this.language];
+    },
   },
   WorkerGlobalScope: Object.defineProperty(function WorkerGlobalScope() {}, Symbol.hasInstance, {
     value: (value: { self?: unknown; Object?: unknown } | null) =>

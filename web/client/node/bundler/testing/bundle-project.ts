@@ -20,6 +20,7 @@ for (const name of Reflect.ownKeys(globalThis)) if (typeof name === 'string' && 
 globalThis.self = globalThis;
 // One of the ways in which Chromium's parser differs from Node's.
 globalThis.URL = class URL extends globalThis.URL { constructor(text, base) { super(String(text).replaceAll('|', '%7C'), base); } };
+globalThis[Symbol.for('lull.setTimeZone')] = (zone) => (globalThis.chosenZone = zone);
 if (shared) globalThis[Symbol.for('lull.readSharedFile')] = (path) => shared[path] && Promise.resolve(shared[path]);
 import(url).then((module) => Promise.race([failed, module.default()])).catch(String).then((value) => parentPort.postMessage(value));`;
 

@@ -187,6 +187,8 @@ const sandboxJobOf = ({ id, manifest }: RegisteredApp, code: Uint8Array): Sandbo
   args: argsOf(manifest),
   seed: id,
   epochMs: manifest.createdAt,
+  ...(manifest.timeZone && { timeZone: manifest.timeZone }),
+  ...(manifest.locale && { locale: manifest.locale }),
   itemMs: manifest.callMs,
   ...(manifest.memoryMiB && { memoryMiB: manifest.memoryMiB }),
   resultItemBytesMax: appStateBytesMax,

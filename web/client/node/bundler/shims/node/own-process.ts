@@ -27,6 +27,17 @@ function refuse(name: string): never {
   throw new Error(cannotRead(name));
 }
 
+/** In Node, an assignment to `process.env.TZ` changes the time zone. */
+function setTimeZone(name: string): void {
+  const timeZone = name.replace(/^:/, '').replace(/^(?:UTC|GMT)0$/, 'UTC');
+  try {
+    void new Intl.DateTimeFormat('en-US', { timeZone });
+  } catch {
+    throw new Error(`Jobs cannot set process.env.TZ to ${name}. Use a name such as Asia/Tokyo.`);
+  }
+  (Reflect.get(globalThis, Symbol.for('lull.setTimeZone')) as (zone: string) => void)(timeZone);
+}
+
 function ownEnv({ variables, unsetFragments }: Environment): object {
   const submitted = new Map(variables);
   const isKnown = (name: string) =>
@@ -51,9 +62,7 @@ function ownEnv({ variables, unsetFragments }: Environment): object {
     has: (_, name) => name in holderOf(name),
     getOwnPropertyDescriptor: (_, name) => Object.getOwnPropertyDescriptor(holderOf(name), name),
     set(assigned, name, value) {
-      // In Node, this assignment would change the time zone.
-      if (name === 'TZ' && !/^(?:Etc\/)?(?:UTC|GMT)0?$/.test(String(value)))
-        throw new Error('Jobs cannot set process.env.TZ. Pass a timeZone to Intl.DateTimeFormat.');
+      if (name === 'TZ') setTimeZone(String(value));
       return Reflect.set(assigned, name, String(value));
     },
     deleteProperty(assigned, name) {
