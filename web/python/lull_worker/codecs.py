@@ -20,7 +20,7 @@ from lull._shipping.loader import Loader
 from lull._values.budget import Budget
 from lull._values.data_objects import reduce_data_object
 from lull._values.decoder import Decoder
-from lull._values.encoder import Encoder, label_of
+from lull._values.encoder import Encoder, page_label
 from lull._values.instances import find_class, is_record_class
 from lull._values.library_results import reduce_library_result
 from lull._values.registry import Reduced, UnsupportedValue, register
@@ -141,7 +141,7 @@ class ResultEncoder(WorkerEncoder):
                 self._pickled(report.attributes),
             )
             return {RAISED: tuple(report._replace(arguments=arguments, attributes=attributes))}
-        return _Pickled(dump_result(value, self._loader.numbers), label_of(value))
+        return _Pickled(dump_result(value, self._loader.numbers), page_label(value))
 
     def reduce(self, value: Any) -> Reduced | None:
         if type(value) is DefaultLimit:

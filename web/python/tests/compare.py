@@ -11,6 +11,8 @@ import lull
 
 def assert_same(got, expected):
     assert type(got) is type(expected), f"{got!r} instead of {expected!r}"
+    if isinstance(expected, (pd.DataFrame, pd.Series)):
+        assert got.attrs == expected.attrs
     if isinstance(expected, pd.DataFrame):
         exact = {"check_exact": True, "check_index_type": True, "check_column_type": True}
         pd.testing.assert_frame_equal(got, expected, **exact)
@@ -18,6 +20,7 @@ def assert_same(got, expected):
         pd.testing.assert_series_equal(got, expected, check_exact=True, check_index_type=True)
     elif isinstance(expected, pd.Index):
         pd.testing.assert_index_equal(got, expected, exact=True)
+        assert getattr(got, "freq", None) == getattr(expected, "freq", None)
     elif isinstance(expected, np.ndarray):
         assert (got.dtype, got.shape) == (expected.dtype, expected.shape)
         assert_same(got.tolist(), expected.tolist())

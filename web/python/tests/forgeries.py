@@ -113,6 +113,12 @@ def honest_trees() -> list[Tree]:
         *(pd.MultiIndex([labels], [[0]]), pd.date_range(moment, periods=1), pd.array(["a"])),
         *(pd.arrays.SparseArray(["a", 1]), pd.arrays.IntervalArray.from_breaks([0, 1])),
         *(pd.Timestamp(moment), pd.Timedelta(1), pd.Period("2024")),
+        *(pd.offsets.CustomBusinessHour(holidays=[moment.date()]), pd.DateOffset(months=1)),
+        *(
+            np.array([None], np.dtypes.StringDType(na_object=None)),
+            np.dtype(int, metadata={"a": 1}),
+        ),
+        pd.Series([1], labels[:1]).set_flags(allows_duplicate_labels=False),
         {RAISED: (classes, (2, "a"), {"a": 1}, "ENOENT", "", False)},
         {WITH_EFFECTS: (1, {"stdout": b"a", "written": [(0, "a", b"", False)], "read": ["a"]})},
     ]

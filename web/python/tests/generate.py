@@ -2,6 +2,7 @@
 
 import array
 import collections
+import dataclasses
 import datetime as dt
 import decimal
 import fractions
@@ -56,6 +57,45 @@ def value(r, leaf=scalar, depth=3):
     )
 
 
+@dataclasses.dataclass(eq=False)
+class Node:
+    parts: list
+
+
+class Reduced(Node):
+    def __reduce__(self):
+        return Reduced, ([],), vars(self)
+
+    def __hash__(self):
+        return 0
+
+
+def graph(r, holders=()):
+    """Objects that are held several times, in cycles too. `holders` wrap a list in more types."""
+    holders = [list, tuple, collections.deque, Node, lambda parts: dict(enumerate(parts)), *holders]
+    objects = [[], [], bytearray(1), {1}, np.zeros(1)]
+    for _ in range(r.randrange(8)):
+        objects.append(r.choice(holders)(r.choices(objects, k=r.randint(1, 3))))
+    # A cycle through a tuple or a deque is not kept.
+    if r.random() < 0.5 and not any(type(one) in (tuple, collections.deque) for one in objects):
+        objects[0].append(r.choice(objects))
+    return r.choices(objects, k=4)
+
+
+def views(r):
+    """Some views of one buffer, with or without the array that owns it."""
+    dtype = r.choice(["u1", "i8", ">f8", "c8", "O", "U2", "M8[s]", "i2,f8"])
+    found = [np.arange(24).astype(dtype)]
+    if dtype == "u1" and r.random() < 0.5:
+        found = [np.frombuffer(bytearray(range(24)), dtype)]
+    found.append(found[0].reshape(r.choice([(4, 6), (2, 3, 4)]), order=r.choice("CF")))
+    for _ in range(4):
+        one = r.choice(found)
+        part = one[r.randrange(3) :: r.choice([1, 1, 2, -1])]
+        found.append(r.choice([part, one.T, one[..., -1:], one.copy()]))
+    return r.sample(found, r.randint(2, 4))
+
+
 DTYPES = [
     "?",
     "i1",
@@ -88,6 +128,16 @@ def ndarray(r):
     return r.choice(options + ([np.ma.array(data, mask=numbers > 50)] if data.ndim else []))
 
 
+FREQUENCIES = [
+    pd.offsets.CustomBusinessDay(holidays=["2024-12-25", "2024-12-28"], weekmask="Mon Wed Sat"),
+    pd.offsets.CustomBusinessDay(2, calendar=np.busdaycalendar("1110000", ["2024-12-24"])),
+    pd.offsets.CustomBusinessHour(start=["08:00", "13:30"], end=["09:00", "15:30"]),
+    *(pd.offsets.BusinessHour(start="16:00"), pd.offsets.CustomBusinessMonthEnd()),
+    *(pd.offsets.BusinessDay(), pd.offsets.Week(weekday=2), pd.offsets.QuarterEnd(startingMonth=2)),
+    *(pd.DateOffset(months=1, days=2), pd.offsets.SemiMonthEnd(day_of_month=9), pd.offsets.Day(2)),
+]
+
+
 def column(r, n):
     numbers = [r.randrange(4) for _ in range(n)]
     gaps = [number or None for number in numbers]
@@ -98,6 +148,7 @@ def column(r, n):
             lambda: pd.Index([f"k{number}" for number in numbers]),
             lambda: pd.Categorical(gaps, [3, 1, 2], ordered=r.random() < 0.5),
             lambda: pd.date_range("2024-10-27", periods=n, freq="50min", tz=r.choice(ZONES)),
+            lambda: pd.date_range("2024-12-20", periods=n, freq=r.choice(FREQUENCIES)),
             lambda: pd.to_datetime(gaps, unit="ns"),
             lambda: pd.to_timedelta(gaps, unit="s"),
             lambda: pd.period_range("2024-01", periods=n, freq="M"),
@@ -112,6 +163,7 @@ def labelled(r):
     index = r.choice([pd.RangeIndex(n), pd.Index(column(r, n), name="id"), levels])
     frame = pd.DataFrame({at: pd.Series(column(r, n)) for at in range(r.randint(1, 3))})
     frame.index, frame.columns = index, [r.choice(["x", "x", 1, ("a", "b")]) for _ in frame]
+    frame.attrs = r.choice([{}, {"unit": "m"}])
     return r.choice([frame, frame.iloc[:, 0], index, frame.iat[0, 0] if n else pd.NA])
 
 

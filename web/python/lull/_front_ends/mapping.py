@@ -20,6 +20,7 @@ from lull._resume.saved_results import SavedResults
 from lull._shipping.bundle import Bundle
 from lull._shipping.session import JobNeeds, Session
 from lull._transport.gateway import current_gateway
+from lull._transport.typed_json import as_utc
 from lull._values.decoder import ENCODED_VALUE
 
 
@@ -87,7 +88,9 @@ def _resume(job: Job, spec: dict[str, Any], saved: SavedResults, identities: Map
 
 
 def submit_command(command: str, inputs: Inputs, settings: dict[str, Any]) -> Job:
-    items = inputs.description or [_as_arguments(item, command) for item in inputs.items]
+    items = inputs.description or [
+        _exact_dates(_as_arguments(item, command)) for item in inputs.items
+    ]
     job = Job("", None, inputs.items, inputs.labelled)
     job.start({**settings, "runtime": "wasi", "code": command, "inputs": items})
     return job
@@ -101,6 +104,18 @@ def _as_arguments(item: Any, command: str = "") -> Any:
     if isinstance(item, dict):
         return {k: _as_arguments(v) if _uses_column(command, k) else v for k, v in item.items()}
     return str(item) if isinstance(item, (float, datetime.date)) else item
+
+
+def _exact_dates(value: Any) -> Any:
+    """Converts the times that JavaScript would round to milliseconds to their text in JSON."""
+    if isinstance(value, dict):
+        return {key: _exact_dates(part) for key, part in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [_exact_dates(part) for part in value]
+    is_time = isinstance(value, datetime.datetime)
+    if is_time and value.microsecond % 1000 + getattr(value, "nanosecond", 0) > 0:
+        return as_utc(value).isoformat().replace("+00:00", "Z")
+    return value
 
 
 def _uses_column(command: str, column: object) -> bool:

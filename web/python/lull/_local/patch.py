@@ -25,6 +25,7 @@ from lull._shipping.captures import INITARGS, Capture, CapturedVariable, Change,
 from lull._shipping.fingerprint import Fingerprint
 from lull._shipping.ordering import DEFINITION_TYPES, CachedFunction
 from lull._shipping.session import Session
+from lull._shipping.shared_memory import owner_ids, views_in
 from lull._shipping.steps import Step
 from lull._traces.ownership import is_own_module_object, is_own_namespace
 from lull._traces.variables import class_variable, global_variable, own_modules
@@ -213,6 +214,11 @@ class Patch:
         # It is too late for a value that the initializer should have seen.
         early = _variables_of(bundle.initializer_capture) if lack.variables else ()
         if any(one.now.placeholders or _key_of(one.slot) in early for one in lack.variables):
+            return False
+        # An array that is sent would not share the memory of one that workers have imported.
+        found = (entry for one in lack.variables for entry in one.now.views.items())
+        sent = owner_ids(view for key, views in found if key not in addresses for view in views)
+        if sent and sent & owner_ids(v for _, one in addresses.values() for v in views_in(one)):
             return False
         # A pickle refers to an object that workers already have, even if it has changed since.
         parts = (key for one in lack.variables for key in one.now.parts)

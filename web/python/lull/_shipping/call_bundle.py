@@ -22,6 +22,7 @@ from lull._shipping.logging_config import export_logging
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
 from lull._shipping.session import Session
+from lull._shipping.shared_memory import tied_to_others
 from lull._shipping.steps import Step
 from lull._values.instances import has_type
 from lull._values.registry import Reduced, UnsupportedValue
@@ -111,7 +112,10 @@ def pickle_change(change: Change, job: JobPickler, session: Session) -> bytes:
     encoder = _ArgumentEncoder(job, session, change.unchanged_arrays)
     values = [variable.now.value for variable in change.variables]
     slots = [tuple(variable.slot) for variable in change.variables]
-    return encoder.pickle_captured([*values, slots, change.caches], [name for *_, name in slots])
+    arrays = (entry for variable in change.variables for entry in variable.now.arrays.items())
+    sent = [array.value for key, array in arrays if key in change.unchanged_arrays]
+    names = [name for *_, name in slots]
+    return encoder.pickle_captured([*values, slots, change.caches], names, sent)
 
 
 class CodeSnapshot(NamedTuple):
@@ -297,7 +301,8 @@ class CallBundle(Bundle):
         for memo in (part for one in changed for part in one.written_parts(memo_names)):
             is_list = unchanged and type(memo) in (list, tuple)
             unchanged -= {id(one) for one in (memo if is_list else [memo])}
-        return Change(changed, caches, unchanged)
+        views = {key: found for one in changed for key, found in one.now.views.items()}
+        return Change(changed, caches, unchanged - tied_to_others(unchanged, views))
 
     def _pickle(
         self, job: JobPickler, function: object, items: Sequence[object], args: object

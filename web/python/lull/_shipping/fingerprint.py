@@ -20,9 +20,11 @@ from lull._base.generators import generator_digest, is_generator
 from lull._base.modules import is_own_module
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
+from lull._shipping.shared_memory import owner_of, views_in
 from lull._shipping.sorted_sets import SortedSets
 from lull._shipping.steps import Step
 from lull._shipping.unsendable import default_reduction
+from lull._values.instances import is_mutable
 from lull._values.msgpack import FloatBuffer
 from lull._values.registry import UnsupportedValue, with_article
 
@@ -109,12 +111,21 @@ class Fingerprint(pickle.Pickler):
     def parts(self) -> dict[int, object]:
         """The objects in the value whose identity matters, such as lists and instances, by id.
 
-        They are taken from the pickler's memo, which is then cleared to free memory.
+        They include the owners of arrays' memory. They are taken from the pickler's memo, which
+        is then cleared to free memory.
         """
         parts = [*self._substituted, *(part for _, part in self.memo.copy().values())]
         self.clear_memo()
-        kinds = set(filter(_has_identity, {type(part) for part in parts}))
-        return {id(part): part for part in parts if type(part) in kinds}
+        kinds = {memoryview, *filter(_has_identity, {type(part) for part in parts})}
+        parts = [part for part in parts if type(part) in kinds]
+        self._views = {id(part): views for part in parts if (views := views_in(part))}
+        parts += (owner_of(view) for views in self._views.values() for view in views)
+        return {id(part): part for part in parts if part is not None}
+
+    @property
+    def views(self) -> dict[int, list[Any]]:
+        """The memory that each array or data frame in the value uses, by that object's id."""
+        return self._views if self.parts else {}
 
     def reducer_override(self, value: Any) -> Any:
         kind: Any = type(value)
@@ -250,4 +261,4 @@ def is_sendable(value: object) -> bool:
 def _has_identity(kind: type) -> bool:
     if issubclass(kind, (*DEFINITION_TYPES, enum.Enum, Step, FloatBuffer)) or kind is object:
         return False
-    return kind.__hash__ in (None, object.__hash__) or is_own_module(str(kind.__module__))
+    return is_mutable(kind) or is_own_module(str(kind.__module__))

@@ -19,12 +19,14 @@ from lull._base.errors import warn
 from lull._base.generators import is_generator
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.parts import walk_parts
+from lull._shipping.passive_instances import PICKLING_HOOKS, is_singleton
 from lull._shipping.pickler import JobPickler
+from lull._shipping.shared_memory import SharedMemory
 from lull._shipping.sorted_sets import SortedSets, sorted_elements
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._shipping.unsendable import placeholder_step
-from lull._values.encoder import Encoder, label_of, reduce_library_value
-from lull._values.instances import class_kind, has_type
+from lull._values.encoder import Encoder, page_label, reduce_library_value
+from lull._values.instances import class_kind, has_type, is_mutable
 from lull._values.nans import is_nan, nan_key
 from lull._values.numpy_values import reduce_mapped_array
 from lull._values.registry import Reduced, UnsupportedValue, with_article
@@ -58,12 +60,17 @@ class ItemEncoder(Encoder):
         if self._has_files or (len(set(ids)) == len(ids) and self._nodes.keys().isdisjoint(ids)):
             return tree
         # Pickling the parts separately would copy an object twice, as with `self.f = self.g`.
-        return ["pickle", self._pickle(value, {"item": value}), label_of(value)]
+        return ["pickle", self._pickle(value, {"item": value}), page_label(value)]
 
-    def pickle_captured(self, values: list[Any], names: list[str]) -> bytes:
-        """Pickles the values of script variables, with placeholders for what cannot be sent."""
+    def pickle_captured(
+        self, values: list[Any], names: list[str], sent: Iterable[Any] = ()
+    ) -> bytes:
+        """Pickles the values of script variables, with placeholders for what cannot be sent.
+
+        `sent` are the arrays in them that donors have already.
+        """
         output = io.BytesIO()
-        _ItemPickler(output, self, dict(zip(names, values))).dump(values)
+        _ItemPickler(output, self, dict(zip(names, values)), SharedMemory(sent)).dump(values)
         return output.getvalue()
 
     def reference(self, value: Any) -> int:
@@ -73,7 +80,7 @@ class ItemEncoder(Encoder):
         cls: type = type(value)
         self.check_generator(value)
         if self.job.bypasses_hooks(value) and not self.has_identity(value):
-            return "pickle", self._pickle(value), label_of(value)
+            return "pickle", self._pickle(value), page_label(value)
         if isinstance(value, pathlib.Path) and not self._may_send_file(value):
             return reduce_library_value(value)
         mapped = reduce_mapped_array(value) if self.shares_memory_maps else None
@@ -85,17 +92,17 @@ class ItemEncoder(Encoder):
         if isinstance(value, (type, enum.Enum)):
             return super().reduce(value)
         if self.has_identity(value):
-            return "reference", self.reference(value), label_of(value)
+            return "reference", self.reference(value), page_label(value)
         is_own = self.job.namespaces.is_own(cls.__module__)
         has_attributes = class_kind(cls) if is_own else class_kind(cls) == "namedtuple"
-        if has_attributes and not self._customizes_pickling(cls):
+        if has_attributes and not (self._customizes_pickling(cls) or is_singleton(value)):
             return None
         # A bound method of the user's class captures its object, as a closure would.
         is_method = cls is types.MethodType and self.job.namespaces.is_own(value.__module__)
         return (
             "pickle",
             self._pickle(value, {"self": value.__self__} if is_method else {}),
-            label_of(value),
+            page_label(value),
         )
 
     def has_identity(self, value: Any) -> bool:
@@ -123,7 +130,7 @@ class ItemEncoder(Encoder):
         return super()._add_elements(node, values, depth)
 
     def _customizes_pickling(self, cls: type) -> bool:
-        hooks = {"__reduce__", "__reduce_ex__", "__getstate__", "__setstate__", "__del__"}
+        hooks = {*PICKLING_HOOKS, "__del__"}
         own = [base for base in cls.__mro__ if self.job.namespaces.is_own(base.__module__)]
         return any(not hooks.isdisjoint(vars(base)) for base in own)
 
@@ -166,17 +173,24 @@ class _ItemPickler(pickle.Pickler):
 
     To pickle the script's variables instead, pass their values by name as `captured`. If that is
     not empty, a value that cannot be sent raises no error here. It becomes a placeholder, which
-    raises if a donor uses it.
+    raises if a donor uses it. With `memory`, arrays keep sharing theirs.
     """
 
-    def __init__(self, output: io.BytesIO, encoder: ItemEncoder, captured: dict[str, Any]) -> None:
+    def __init__(
+        self,
+        output: io.BytesIO,
+        encoder: ItemEncoder,
+        captured: dict[str, Any],
+        memory: SharedMemory | None = None,
+    ) -> None:
         super().__init__(output, PICKLE_PROTOCOL)
         self._encoder, self._captured, self._sets = encoder, captured, SortedSets()
+        self._memory = memory
         self.mutable: dict[int, Any] = {}
-        """The containers and the user's own objects that this pickler has copied, by id."""
+        """The mutable objects and the user's own objects that this pickler has copied, by id."""
 
     def persistent_id(self, value: Any) -> object:
-        if type(value) in (list, dict, set):
+        if type(value) in (list, dict, set, bytearray):
             self.mutable[id(value)] = value
         if type(value) in (set, frozenset) and self._encoder.job.is_stable:
             return self._sets.substitute(value)
@@ -204,9 +218,12 @@ class _ItemPickler(pickle.Pickler):
         job = self._encoder.job
         if self._encoder.has_identity(value):
             return Step("lookup", job.number(value)).then()
-        if job.namespaces.is_own(type(value).__module__):
+        if singleton := job.reduce_singleton(value):
+            return singleton
+        if is_mutable(type(value)) or job.namespaces.is_own(type(value).__module__):
             self.mutable[id(value)] = value
-        return job.reduce_singleton(value) or reduce_data(value)
+        reduced = reduce_data(value)
+        return self._memory.reduce(value, reduced) if self._memory else reduced
 
     @functools.cached_property
     def _names(self) -> dict[int, str]:

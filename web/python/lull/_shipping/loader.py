@@ -28,6 +28,7 @@ from lull._shipping.class_loader import ClassLoader
 from lull._shipping.definition import Definition, compile_definition
 from lull._shipping.narrowed_state import set_compiled_state, set_kd_tree_state
 from lull._shipping.parts import parts_of
+from lull._shipping.view_loader import ViewLoader
 from lull._values.instances import set_attribute
 from lull._values.nans import nan_for
 from lull._values.registry import build
@@ -49,12 +50,13 @@ class _Unpickler(pickle.Unpickler):
         return self._loader.library_attribute(module, name)
 
 
-class Loader(ClassLoader):
+class Loader(ClassLoader, ViewLoader):
     has_source_files = False
 
     def __init__(self) -> None:
         super().__init__()
         self.sources: list[str] = []
+        self.shallow_copies = []
         self.first_lines: Sequence[int] = ()
         self.skipped = b""
         """A byte for each item, nonzero if an earlier run has its result and donors skip it."""
@@ -94,6 +96,7 @@ class Loader(ClassLoader):
         for loaded in (self.objects, self.numbers, self.modules, self._reimports):
             loaded.clear()
         self.sources, self.first_lines, self._job_stream = [], (), None
+        self.shallow_copies = []
 
     def unpickle(self, data: bytes) -> Any:
         """Loads consecutive pickles that share one memo, and returns the last value."""

@@ -12,13 +12,15 @@ import types
 from typing import Any, NamedTuple
 
 from lull._base.modules import is_own_module
+from lull._shipping.shared_memory import is_partial, views_in
 from lull._shipping.steps import Lazy, Step
 from lull._values.instances import has_type
 
 CachedFunction = type(functools.cache(len))
 DEFINITION_TYPES = (type, types.FunctionType, types.ModuleType, CachedFunction)
 
-_CODE, _PLAIN_DATA, _INSTANCES = range(3)
+# A view follows the other data, because it needs no memory of its own if its base is sent.
+_CODE, _PLAIN_DATA, _VIEWS, _INSTANCES = range(4)
 
 
 class Variable(NamedTuple):
@@ -39,7 +41,7 @@ class LoadOrder:
             return skeleton.then(*state)
         # The outermost function or class collects the remaining steps, and emits those for code
         # first.
-        self._queues = [[], [], []]
+        self._queues = [[], [], [], []]
         return skeleton.then(*state, Lazy(self._drain))
 
     def defer(self, value: Any, step: Any) -> Lazy:
@@ -67,12 +69,12 @@ class LoadOrder:
 
     def _drain(self) -> list[Any]:
         assert self._queues is not None
-        code, plain, instances = self._queues
+        code, plain, views, instances = self._queues
         if code:
             self._queues[_CODE] = []
             return [*code, self._restore_trail(), Lazy(self._drain)]
         self._queues = None
-        return [*plain, *instances, self._restore_trail()]
+        return [*plain, *views, *instances, self._restore_trail()]
 
 
 def _rank(value: Any, depth: int = 3) -> int:
@@ -80,6 +82,8 @@ def _rank(value: Any, depth: int = 3) -> int:
         return _CODE
     if is_own_module(str(type(value).__module__)):
         return _INSTANCES
+    if any(map(is_partial, views_in(value))):
+        return _VIEWS
     if depth == 0 or not isinstance(value, (list, tuple, set, frozenset, dict)):
         return _PLAIN_DATA
     sample = itertools.islice(value.items() if isinstance(value, dict) else value, 8)

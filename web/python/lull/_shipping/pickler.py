@@ -40,9 +40,10 @@ from lull._shipping.mutations import lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.parts import walk_parts
-from lull._shipping.passive_instances import has_pickling_hooks, reduce_passively
+from lull._shipping.passive_instances import has_pickling_hooks, reduce_passively, skips_new
 from lull._shipping.preloads import leading_imports
 from lull._shipping.requirements import Requirements
+from lull._shipping.shared_memory import SharedMemory
 from lull._shipping.sorted_sets import SortedSets
 from lull._shipping.source import find_definition, script_sources
 from lull._shipping.steps import Lazy, Step, _lull_step
@@ -90,7 +91,7 @@ class JobPickler(pickle.Pickler):
         self.requirements = Requirements()
         self.is_stable, self._sets = is_stable, SortedSets()
         self.first_lines: list[int] = []
-        self.order = LoadOrder()
+        self.order, self._memory = LoadOrder(), SharedMemory()
         self.namespaces = Namespaces(self.requirements, self.order, wheels, self._named)
         self.is_passive = self.namespaces.is_passive = is_passive
         self._has_hooks = functools.cache(
@@ -233,7 +234,7 @@ class JobPickler(pickle.Pickler):
             return reduced
         if is_generator(value):
             self.generators.append(value)
-        return self.reduce_captured(value)
+        return self._memory.reduce(value, self.reduce_captured(value))
 
     def reduce_captured(self, value: Any) -> Any:
         """Returns the reduce tuple for data in one of the script's variables, after testing it.
@@ -246,7 +247,7 @@ class JobPickler(pickle.Pickler):
         self.trial.check(value)
         reduced = self.reduce_data(value)
         if reduced is NotImplemented:
-            reduced = default_reduction(value)
+            reduced = (reduce_passively if skips_new(value) else default_reduction)(value)
         if isinstance(reduced, tuple):
             create, arguments = reduced[:2]
             # No placeholder can serve as its constructor, its class, or a method's object.
@@ -285,7 +286,7 @@ class JobPickler(pickle.Pickler):
         if is_lull_module(module) and isinstance(value, list):
             # The results of an earlier job are sent as a plain list, without its connection.
             return list, (list(value),)
-        is_unstable = module.partition(".")[0] in UNSTABLE_PICKLES
+        is_unstable = module.partition(".")[0] in UNSTABLE_PICKLES or type(value) is memoryview
         if (is_unstable or is_lull_module(module)) and (
             reduced := reduce_mapped_array(value) or reduce_library_value(value)
         ):

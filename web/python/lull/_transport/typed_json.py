@@ -102,7 +102,8 @@ def _from_typed(found: dict[str, Any], attachments: Sequence[bytes]) -> Any:
         return found
     content = found[key]
     if key == "$date":
-        return datetime.datetime.fromisoformat(content.replace("Z", "+00:00"))
+        # Before Python 3.11, the parser takes at most six digits of a second.
+        return datetime.datetime.fromisoformat(content[:-1][:26] + "+00:00")
     if key == "$integer":
         return int(content)
     if key == "$number":

@@ -134,8 +134,8 @@ class Budget:
         if depth > _KEY_DEPTH_MAX:
             raise ValueError("a key is nested too deeply")
         measured = cost, depth, value
-        # A plain tuple is never an alias.
-        if cls is not tuple:
+        # Most keys are small tuples, which are quick to measure again.
+        if cls is not tuple or cost > 128:
             self._keys[id(value)] = measured
         return measured
 

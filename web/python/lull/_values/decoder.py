@@ -184,13 +184,13 @@ class _Assembly:
         if tag == "alias":
             return shared[node[1]]
         parts = (self._value(part) if type(part) is list else part for part in node[1:])
-        if tag == TUPLE:
-            return tuple(parts)
-        if tag == "frozenset":
-            return frozenset(budget.key(part) for part in list(parts))
         value: Any
-        # A container is registered for aliases before it is filled, so that cycles resolve.
-        if tag == LIST:
+        if tag == TUPLE:
+            value = shared[number] = tuple(parts)
+        elif tag == "frozenset":
+            value = shared[number] = frozenset(budget.key(part) for part in list(parts))
+        # A mutable container is registered for aliases before it is filled, so that cycles resolve.
+        elif tag == LIST:
             value = shared[number] = []
             value.extend(parts)
         elif tag == DICT:

@@ -17,6 +17,7 @@ from lull._values.instances import (
     content_of,
     field_names,
     has_type,
+    is_mutable,
 )
 from lull._values.msgpack import FloatBuffer, pack
 from lull._values.nans import nan_key
@@ -40,7 +41,9 @@ def reduce_library_value(value: Any) -> Reduced | None:
 class Encoder:
     """Encodes Python values as bytes that `Decoder` can read.
 
-    `references` maps the `id` of each object that was sent with the job to its number.
+    `references` maps the `id` of each object that was sent with the job to its number. An object
+    that occurs twice is encoded once, unless it is a flat immutable value: whether two of those are
+    one object depends on caches, so donors would differ.
     """
 
     def __init__(self, references: Mapping[int, int]) -> None:
@@ -85,7 +88,7 @@ class Encoder:
         if class_kind(cls) and not hasattr(cls, "__del__"):
             return None
         if (number := self.reference(value)) is not None:
-            return "reference", number, label_of(value)
+            return "reference", number, page_label(value)
         name = cls.__name__
         is_lazy = isinstance(value, (Iterator, MappingView))
         raise UnsupportedValue(f"is {with_article(name)}{' (make it a list)' if is_lazy else ''}")
@@ -103,15 +106,19 @@ class Encoder:
             return value
         if depth >= DEPTH_MAX:
             raise UnsupportedValue(f"is nested more than {DEPTH_MAX} levels deep")
-        if kind is tuple or kind is frozenset:
-            return self._add_elements([TUPLE if kind is tuple else "frozenset"], value, depth)
-
         key = id(value)
         if key in self._incomplete:
             raise UnsupportedValue(f"is {with_article(kind.__name__)} that contains itself")
         if key in self._nodes:
             return ["alias", self._shared.setdefault(key, len(self._shared))]
         node: list[Any] = []
+        if kind is tuple or kind is frozenset:
+            node.append(TUPLE if kind is tuple else "frozenset")
+            self._add_elements(node, value, depth)
+            # In a cycle, the innermost occurrence is the one that is shared.
+            if list in map(type, node):
+                self._nodes.setdefault(key, (value, node))
+            return node
         self._nodes[key] = (value, node)
         if kind is list and len(value) > 8 and all(type(x) is float and x == x for x in value):
             node += "floats", FloatBuffer(array.array("d", value).tobytes(), 8)
@@ -134,8 +141,7 @@ class Encoder:
         self._incomplete.remove(id(value))
         if reduced is None and not isinstance(value, enum.Enum):
             self._add_attributes(node, value, depth)
-        elif reduced is not None and cls.__hash__ not in (None, object.__hash__):
-            # Whether two immutable values are one object depends on caches, so donors would differ.
+        elif reduced is not None and reduced[0] != "pickle" and not is_mutable(cls):
             del self._nodes[id(value)]
 
     def _add_attributes(self, node: list[Any], value: Any, depth: int) -> None:
@@ -174,7 +180,7 @@ def _is_helper(name: str, value: Any) -> bool:
     return name.startswith("_") and (callable(value) or isinstance(value, types.ModuleType))
 
 
-def label_of(value: Any) -> str:
+def page_label(value: Any) -> str:
     """Returns the label, such as `<function f>`, that web pages show for a Python-only object."""
     has_name = has_type(value, (type, types.FunctionType, types.BuiltinFunctionType))
     return f"<{type(value).__name__}{f' {value.__name__}' if has_name else ''}>"

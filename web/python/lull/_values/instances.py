@@ -78,6 +78,11 @@ def has_type(value: Any, kinds: Any) -> bool:
     return issubclass(type(value), kinds)
 
 
+def is_mutable(cls: Any) -> bool:
+    """Whether instances can change, judging by the rule that such objects have no hash by value."""
+    return cls.__hash__ in (None, object.__hash__)
+
+
 @functools.lru_cache(256)
 def _base_of(cls: type) -> Any:
     return next(base for base in _CONTENT if issubclass(cls, base))

@@ -20,7 +20,7 @@ def reduce_library_result(value: Any) -> Reduced | None:
     library = str(kind.__module__).partition(".")[0]
     if library == "scipy" and _SPARSE_CLASS.fullmatch(kind.__name__):
         indices = value.coords if value.format == "coo" else (value.indices, value.indptr)
-        return "sparse matrix", kind.__name__, value.shape, value.data, tuple(indices)
+        return "sparse matrix", kind.__name__, value.shape, value.data, (*indices,)
     if library == "PIL" and issubclass(kind, getattr(sys.modules.get("PIL.Image"), "Image", ())):
         pixels = value.tobytes()
         palette = value.palette and (value.palette.mode, value.getpalette(value.palette.mode))
@@ -31,9 +31,9 @@ def reduce_library_result(value: Any) -> Reduced | None:
 
 
 def _is_plain(value: Any) -> bool:
-    if type(value) is tuple:
+    if type(value) in (list, tuple):
         return all(_is_plain(part) for part in value)
-    return type(value) in (bool, int, float, str, bytes)
+    return type(value) in (NoneType, bool, int, float, str, bytes)
 
 
 def _build_sparse(name: str, shape: tuple[int, ...], data: Any, indices: tuple[Any, ...]) -> Any:

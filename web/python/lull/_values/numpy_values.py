@@ -32,7 +32,7 @@ _ARRAY_BYTES_MAX = 2**30
 # Processing a seed word or a record field takes about as long as copying this many bytes.
 _SEED_WORD_COST, _FIELD_COST = 1024, 2048
 # The dtype name of a donor's default integer, which is decoded as the receiver's default integer.
-# Web pages and older clients read it as int32.
+# Web pages read it as int32.
 _DEFAULT_INTEGER = "=i4"
 
 # Kinds of value. NumPy may convert a plain array, but an object array has opaque elements.
@@ -52,9 +52,16 @@ def reduce_numpy(value: Any) -> Reduced | None:
     if kind is numpy.ndarray:
         order = "F" if value.flags.f_contiguous and not value.flags.c_contiguous else "C"
         name = _dtype_name(value.dtype) + _record_layout(value.dtype)
-        return "numpy.array", name, value.shape, _elements(value), order
+        return (
+            "numpy.array",
+            name,
+            value.shape,
+            _elements(value),
+            order,
+            *_dtype_options(value.dtype),
+        )
     if isinstance(value, numpy.void):
-        return "numpy.view", numpy.asarray(value), "void"
+        return "numpy.view", numpy.asarray(value), kind.__name__
     if isinstance(value, numpy.generic):
         item = value.astype("i8") if value.dtype.kind in "Mm" else value
         return "numpy.scalar", _dtype_name(value.dtype), item.item()
@@ -63,9 +70,10 @@ def reduce_numpy(value: Any) -> Reduced | None:
     if kind.__name__ == "MaskedConstant":
         return ("numpy.masked-constant",)
     if kind.__name__ == "MaskedArray":
-        return "numpy.masked", numpy.asarray(value.data), value.mask, value.fill_value
+        data = numpy.asarray(value.data) if type(value.data) is numpy.memmap else value.data
+        return "numpy.masked", data, value.mask, value.fill_value
     if isinstance(value, numpy.dtype) and value.names is None:
-        return "numpy.dtype", _dtype_name(value)
+        return "numpy.dtype", _dtype_name(value), *_dtype_options(value)
     return _reduce_numpy_random(value)
 
 
@@ -90,7 +98,7 @@ def reduce_mapped_array(value: Any) -> Reduced | None:
 def _record_layout(dtype: Any) -> str:
     """Describes the padding of a structured dtype as text, so that the receiver can reproduce it.
 
-    The text is appended to the dtype's name, where older decoders ignore it. It may be empty.
+    The text is appended to the dtype's name. It may be empty.
     """
     # The sizes of a pointer and of the default integer differ on donors.
     if dtype.names is None or dtype.hasobject or _has_narrow_default(dtype):
@@ -105,9 +113,21 @@ def _record_layout(dtype: Any) -> str:
 def _dtype_name(dtype: Any) -> str:
     if dtype.char in "gG":
         raise UnsupportedValue("is a longdouble, whose format is not portable (use float64)")
+    if dtype.names and len(dtype.fields) > len(dtype.names):
+        raise UnsupportedValue("has fields with titles (use only names)")
     if _is_narrow_default(dtype):
         return _DEFAULT_INTEGER
     return "T" if dtype.kind == "T" else str(dtype.str)
+
+
+def _dtype_options(dtype: Any) -> list[dict[Any, Any]]:
+    """Returns what a dtype's name omits, as a dictionary in a list, or else an empty list."""
+    options = dict(dtype.metadata or {})
+    if dtype.kind == "T":
+        options = {} if dtype.coerce else {"coerce": False}
+        if hasattr(dtype, "na_object"):
+            options["na_object"] = dtype.na_object
+    return [options] if options else []
 
 
 def _is_narrow_default(dtype: Any) -> bool:
@@ -126,7 +146,7 @@ def _has_narrow_default(dtype: Any) -> bool:
 def _elements(value: Any) -> Any:
     dtype = value.dtype
     if dtype.names is not None:
-        return {name: value[name] for name in dtype.names}
+        return {name: value[name].copy() for name in dtype.names}
     if dtype.kind in "OSTU":
         return value.ravel().tolist()
     data = value.astype(dtype.newbyteorder("<"), copy=False).tobytes()
@@ -171,17 +191,24 @@ def array_of(elements: list[Any], dtype: Any) -> Any:
     return result
 
 
-def _build_array(name: str, shape: tuple[int, ...], elements: Any, order: str) -> Any:
+def _with_options(dtype: Any, options: dict[str, Any] | None = None) -> Any:
+    if options is None:
+        return dtype
+    return type(dtype)(**options) if dtype.kind == "T" else _numpy().dtype(dtype, metadata=options)
+
+
+def _build_array(name: str, shape: Any, elements: Any, order: str, *options: Any) -> Any:
     numpy = _numpy()
     if isinstance(elements, dict):
         result = _build_records(name, shape, {exact_str(k): v for k, v in elements.items()})
+        result = result.view(_with_options(result.dtype, *options)) if options else result
     elif isinstance(elements, list):
-        result = array_of(elements, _checked_dtype(name, len(elements)))
+        result = array_of(elements, _with_options(_checked_dtype(name, len(elements)), *options))
     else:
         # frombuffer refuses dtypes that hold pointers.
         dtype = _checked_dtype(name)
         stored = "<i4" if name == _DEFAULT_INTEGER else dtype.newbyteorder("<")
-        result = numpy.frombuffer(elements, stored).astype(dtype)
+        result = numpy.frombuffer(elements, stored).astype(_with_options(dtype, *options))
     return numpy.asarray(result.reshape(shape), order=order)
 
 
@@ -209,6 +236,10 @@ def _with_layout(packed: Any, layout: str, count: int) -> Any:
     return _numpy().dtype(fields, align="aligned" in padding)
 
 
+def _build_dtype(name: str, *options: Any) -> Any:
+    return _with_options(_checked_dtype(name), *options)
+
+
 def _build_scalar(name: str, item: Any) -> Any:
     if has_builtin_equivalent(name) and not is_installed("numpy"):
         warn("NumPy is not available here, so its scalars arrive as Python's own types.")
@@ -218,8 +249,9 @@ def _build_scalar(name: str, item: Any) -> Any:
 
 def _build_view(base: Any, kind: str) -> Any:
     numpy = _numpy()
-    if kind == "void":
-        return require_type(base[()], numpy.void)
+    if kind in ("void", "record"):
+        records = base if kind == "void" else base.view(numpy.recarray)
+        return require_type(records[()], numpy.void, numpy.record)
     if kind == "read-only":
         base.flags.writeable = False
         return base
@@ -318,7 +350,7 @@ def _charge_fields(budget: Budget, dtype: Any) -> None:
         _charge_fields(budget, dtype[name].base)
 
 
-def _charge_array(budget: Budget, name: str, shape: Any, elements: Any, _order: str) -> None:
+def _charge_array(budget: Budget, name: str, shape: Any, elements: Any, *_: Any) -> None:
     if type(elements) is list:
         budget.spend(len(elements) * _checked_dtype(name).itemsize)
     elif type(elements) is dict:
@@ -333,23 +365,29 @@ def _charge_scalar(budget: Budget, name: str, _item: Any) -> None:
 
 _SCALAR_DTYPE = re.compile(r"[<>|=]([biufcSU]\d+|[Mm]8(\[([1-9]\d*)?[a-zA-Z]+\])?)")
 _PLAIN_DTYPE = (_SCALAR_DTYPE, re.compile(r"[<>|]V\d+"))
-_STRING_DTYPE = re.compile(r"[<>|][SU]\d+|T")
+_STRING_DTYPE, _VARIABLE_STRING = re.compile(r"[<>|][SU]\d+"), re.compile("T")
 _OBJECT_DTYPE = re.compile(r"\|O")
 _RECORD_DTYPE = re.compile(r"\|V\d+( [\d,]*( aligned)?)?")
 _STRING_LIST = Elements(LIST, (str, bytes, float, NoneType, "pandas.missing"))
+# NumPy only stores metadata, but it converts and compares the options of a StringDType.
+_METADATA = Entries(str, OPAQUE)
+_TEXT_OPTIONS = Entries(str, (bool, str, float, NoneType, "pandas.missing"))
 _ANY_ARRAY = (PLAIN_ARRAY, OBJECT_ARRAY)
 _MASK = (PLAIN_ARRAY, PLAIN_VIEW, "numpy.scalar")
 _FILL_VALUE = (str, *_MASK, OBJECT_ARRAY, "object record")
 _GENERATOR_STATE = Entries(str, (str, int, float, PLAIN_ARRAY, Entries(str, (int, PLAIN_ARRAY))))
 
 
-def _array_signature(dtype: Any, elements: Any, kind: str) -> None:
+def _array_signature(dtype: Any, elements: Any, kind: str, options: Any = _METADATA) -> None:
     shapes = dtype, INTEGER_TUPLE, elements, str
-    register("numpy.array", _build_array, *shapes, kind=kind, charge=_charge_array)
+    register(
+        "numpy.array", _build_array, *shapes, kind=kind, charge=_charge_array, optional=options
+    )
 
 
 _array_signature(_PLAIN_DTYPE, bytes, PLAIN_ARRAY)
 _array_signature(_STRING_DTYPE, _STRING_LIST, PLAIN_ARRAY)
+_array_signature(_VARIABLE_STRING, _STRING_LIST, PLAIN_ARRAY, _TEXT_OPTIONS)
 _array_signature(_OBJECT_DTYPE, OPAQUE_LIST, OBJECT_ARRAY)
 _array_signature(_RECORD_DTYPE, Entries(STR_SUBCLASS, PLAIN_ARRAY), PLAIN_ARRAY)
 _array_signature(_RECORD_DTYPE, Entries(STR_SUBCLASS, _ANY_ARRAY), OBJECT_ARRAY)
@@ -361,11 +399,21 @@ register(
     charge=_charge_scalar,
 )
 register("numpy.view", _build_view, PLAIN_ARRAY, str, kind=PLAIN_VIEW)
-add_signature("numpy.view", OBJECT_ARRAY, re.compile("void"), kind="object record")
+add_signature("numpy.view", OBJECT_ARRAY, re.compile("void|record"), kind="object record")
 add_signature("numpy.view", (OBJECT_ARRAY, PLAIN_VIEW), str)
-register("numpy.masked", _build_masked, _ANY_ARRAY, _MASK, _FILL_VALUE, charge=charge_arrays)
+register(
+    "numpy.masked",
+    _build_masked,
+    (*_ANY_ARRAY, PLAIN_VIEW),
+    _MASK,
+    _FILL_VALUE,
+    charge=charge_arrays,
+)
 register("numpy.masked-constant", lambda: _numpy().ma.masked)
-register("numpy.dtype", _checked_dtype, (_PLAIN_DTYPE, _STRING_DTYPE, _OBJECT_DTYPE))
+register("numpy.dtype", _build_dtype, _VARIABLE_STRING, optional=_TEXT_OPTIONS)
+register(
+    "numpy.dtype", _build_dtype, (_PLAIN_DTYPE, _STRING_DTYPE, _OBJECT_DTYPE), optional=_METADATA
+)
 register("numpy.Generator", lambda bits: _numpy().random.Generator(bits), "numpy.BitGenerator")
 register("numpy.RandomState", _build_random_state, _GENERATOR_STATE)
 register(

@@ -18,7 +18,9 @@ from lull._values.shapes import (
     OPAQUE_DICT,
     OPAQUE_LIST,
     STR_SUBCLASS,
+    TUPLE,
     Elements,
+    Entries,
     NoneType,
 )
 from lull._values.standard import TIME_ZONE
@@ -35,19 +37,38 @@ def reduce_pandas(value: Any) -> Reduced | None:
         return None
     if kind is pandas.DataFrame:
         columns = [_column(column) for _, column in value.items()]
-        return "pandas.DataFrame", columns, value.index, value.columns, dict(value.attrs)
+        return "pandas.DataFrame", columns, value.index, value.columns, *_metadata(value)
     if kind is pandas.Series:
-        return "pandas.Series", _column(value), value.index, value.name, dict(value.attrs)
+        return "pandas.Series", _column(value), value.index, value.name, *_metadata(value)
     if kind is pandas.RangeIndex:
         return "pandas.RangeIndex", range(value.start, value.stop, value.step), value.name
     if kind is pandas.MultiIndex:
         return "pandas.MultiIndex", list(value.levels), list(value.codes), list(value.names)
     if isinstance(value, pandas.Index):
-        frequency = value.freqstr if value.dtype.kind in "Mm" else None
+        frequency = value.freq if value.dtype.kind in "Mm" else None
         return "pandas.Index", _column(value), value.name, frequency
     if isinstance(value, pandas.api.extensions.ExtensionArray):
         return _reduce_extension_array(value, pandas)
+    if kind is vars(pandas.offsets).get(kind.__name__):
+        return _reduce_offset(value)
     return _reduce_pandas_scalar(value, pandas)
+
+
+def _metadata(value: Any) -> list[Any]:
+    return [dict(value.attrs)] + ([] if value.flags.allows_duplicate_labels else [False])
+
+
+def _reduce_offset(offset: Any) -> Reduced:
+    """Encodes a frequency by its arguments, since its name omits holidays and opening hours."""
+    options = dict(offset.kwds)
+    for name in options.keys() & {"start", "end"}:
+        options[name] = tuple(f"{time:%H:%M}" for time in options[name])
+    if (calendar := options.pop("calendar", None)) is not None:
+        options["holidays"] = sys.modules["numpy"].array(options["holidays"], "M8[D]")
+        options["calendar"] = calendar.weekmask, calendar.holidays
+    elif "holidays" in options:
+        del options["holidays"]
+    return "pandas.offset", type(offset).__name__, int(offset.n), offset.normalize, options
 
 
 def _column(labelled: Any) -> Any:
@@ -57,7 +78,7 @@ def _column(labelled: Any) -> Any:
 
 def _reduce_extension_array(value: Any, pandas: Any) -> Reduced | None:
     if type(value) is pandas.Categorical:
-        return "pandas.Categorical", value.codes, value.categories, bool(value.ordered)
+        return "pandas.Categorical", value.codes.copy(), value.categories, bool(value.ordered)
     if type(value) in (pandas.arrays.DatetimeArray, pandas.arrays.TimedeltaArray):
         zone = getattr(value, "tz", None)
         return "pandas.times", (value if zone is None else value.tz_convert(None)).to_numpy(), zone
@@ -112,31 +133,47 @@ def _require_zone(zone: Any) -> Any:
     return require_subclass(zone, datetime.tzinfo)
 
 
-def _build_series(values: Any, index: Any, name: Any, attrs: dict[Any, Any]) -> Any:
+def with_metadata(value: Any, attrs: dict[Any, Any], allows_duplicates: bool = True) -> Any:
+    value.attrs, value.flags.allows_duplicate_labels = attrs, allows_duplicates
+    return value
+
+
+def _build_series(values: Any, index: Any, name: Any, *metadata: Any) -> Any:
     series = _pandas().Series(_require_column(values), dtype=_explicit_dtype(values), name=name)
     series.index = index
-    series.attrs = attrs
-    return series
+    return with_metadata(series, *metadata)
 
 
-def _build_frame(columns: list[Any], index: Any, labels: Any, attrs: dict[Any, Any]) -> Any:
+def _build_frame(columns: list[Any], index: Any, labels: Any, *metadata: Any) -> Any:
     pandas = _pandas()
     rows = pandas.RangeIndex(len(index))
     series = {at: _build_series(values, rows, None, {}) for at, values in enumerate(columns)}
     frame = pandas.DataFrame(series, index=rows)
-    frame.index, frame.columns, frame.attrs = index, labels, attrs
-    return frame
+    frame.index, frame.columns = index, labels
+    return with_metadata(frame, *metadata)
 
 
-def _build_index(values: Any, name: Any, frequency: str | None) -> Any:
+def _build_index(values: Any, name: Any, frequency: Any) -> Any:
     dtype = _explicit_dtype(values)
     index = _pandas().Index(_require_column(values), dtype, name=name, tupleize_cols=False)
-    if frequency is not None:
-        try:
-            index = type(index)(index, freq=frequency)
-        except ValueError:
-            warn(f"An index lost its frequency {frequency!r:.40}, which this pandas does not know.")
-    return index
+    try:
+        return index if frequency is None else type(index)(index, freq=frequency)
+    except ValueError:
+        # Jobs that were stored before 0.7 have only the frequency's name.
+        if type(frequency) is not str:
+            raise
+        warn(f"An index lost its frequency {frequency!r:.40}, which this pandas does not know.")
+        return index
+
+
+def _build_offset(name: str, count: int, normalize: bool, options: dict[str, Any]) -> Any:
+    offsets = _pandas().offsets
+    if not issubclass(cls := vars(offsets)[name], offsets.BaseOffset):
+        raise ValueError("unknown frequency")
+    if "calendar" in options:
+        options["calendar"] = sys.modules["numpy"].busdaycalendar(*options["calendar"])
+        options["holidays"] = list(options["holidays"])
+    return cls(count, normalize, **options)
 
 
 def _build_multi_index(levels: list[Any], codes: list[Any], names: list[Any]) -> Any:
@@ -226,13 +263,31 @@ def _with_pandas(make: Callable[[Any], Any], otherwise: Any) -> Any:
     return otherwise
 
 
-def _charge_series(budget: Budget, values: Any, _index: Any, name: Any, _attrs: Any) -> None:
+def _charge_series(budget: Budget, values: Any, index: Any, name: Any, *rest: Any) -> None:
     _charge_index(budget, values, name)
+    _charge_uniqueness(budget, rest[1:], index)
 
 
 def _charge_index(budget: Budget, values: Any, name: Any, *_: Any) -> None:
     charge_arrays(budget, values)
     budget.key(name)
+
+
+def _charge_frame(budget: Budget, columns: Any, index: Any, *rest: Any) -> None:
+    charge_arrays(budget, *columns)
+    _charge_uniqueness(budget, rest[2:], index, rest[0])
+
+
+def _charge_uniqueness(budget: Budget, flags: tuple[Any, ...], *indexes: Any) -> None:
+    # pandas hashes the labels of a value that allows no duplicates.
+    for index in indexes if flags else ():
+        budget.labels(index)
+
+
+def _charge_offset(budget: Budget, *parts: Any) -> None:
+    for option in parts[-1].values():
+        for part in option if type(option) is tuple else [option]:
+            budget.spend(64 * (part.size if hasattr(part, "itemsize") else 1))
 
 
 def _charge_multi_index(budget: Budget, levels: Any, codes: Any, names: Any) -> None:
@@ -276,6 +331,11 @@ _COLUMN = (
     "pandas.array",
 )
 _INDEX = ("pandas.Index", "pandas.RangeIndex", "pandas.MultiIndex")
+_FREQUENCY = ("pandas.offset", str, NoneType)
+_OFFSET_PART = (bool, int, float, str, NoneType, "timedelta", "pandas.Timedelta", PLAIN_ARRAY)
+_OFFSET_OPTIONS = Entries(
+    str, (*_OFFSET_PART, "numpy.scalar", Elements(TUPLE, _OFFSET_PART), Elements(LIST, (bool, int)))
+)
 
 register(
     "pandas.DataFrame",
@@ -284,12 +344,21 @@ register(
     _INDEX,
     _INDEX,
     OPAQUE_DICT,
-    charge=lambda budget, columns, *_: charge_arrays(budget, *columns),
+    charge=_charge_frame,
+    optional=bool,
 )
 register(
-    "pandas.Series", _build_series, _COLUMN, _INDEX, OPAQUE, OPAQUE_DICT, charge=_charge_series
+    "pandas.Series",
+    _build_series,
+    _COLUMN,
+    _INDEX,
+    OPAQUE,
+    OPAQUE_DICT,
+    charge=_charge_series,
+    optional=bool,
 )
-register("pandas.Index", _build_index, _COLUMN, OPAQUE, (str, NoneType), charge=_charge_index)
+register("pandas.Index", _build_index, _COLUMN, OPAQUE, _FREQUENCY, charge=_charge_index)
+register("pandas.offset", _build_offset, str, int, bool, _OFFSET_OPTIONS, charge=_charge_offset)
 register(
     "pandas.RangeIndex",
     lambda of, name: _pandas().RangeIndex(of, name=name),

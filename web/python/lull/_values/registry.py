@@ -52,11 +52,15 @@ def register(
     *shapes: Shape,
     kind: Any = None,
     charge: Callable[..., Any] | None = None,
+    optional: Shape = None,
 ) -> None:
+    """Registers a type whose parts have `shapes`. One part of the shape `optional` may follow."""
     _BUILDERS[tag] = builder
     if charge is not None:
         CHARGES[tag] = charge
     add_signature(tag, *shapes, kind=kind)
+    if optional is not None:
+        add_signature(tag, *shapes, optional, kind=kind)
 
 
 def add_signature(tag: str, *shapes: Shape, kind: Any = None) -> None:

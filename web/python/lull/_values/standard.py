@@ -17,9 +17,10 @@ import uuid
 from typing import Any, Callable
 
 from lull._base.file import File
+from lull._base.modules import is_own_module
 from lull._values.instances import without_hooks
 from lull._values.msgpack import FloatBuffer
-from lull._values.registry import Reduced, register
+from lull._values.registry import Reduced, UnsupportedValue, register
 from lull._values.shapes import (
     INTEGER_TUPLE,
     LIST,
@@ -71,6 +72,17 @@ def _reduce_array(value: array.array[Any]) -> Reduced:
     return "array", value.typecode, value.tolist() if value.typecode in "lL" else value.tobytes()
 
 
+def _reduce_memoryview(value: memoryview) -> Reduced:
+    data = value.tobytes() if value.readonly else bytearray(value)
+    return "memoryview", value.format, data, *[value.shape] * (value.ndim != 1)
+
+
+def _reduce_ordered_dict(value: collections.OrderedDict[Any, Any]) -> Reduced:
+    if vars(value):
+        raise UnsupportedValue("is an OrderedDict with attributes (use a subclass)")
+    return "OrderedDict", dict(value)
+
+
 def _reduce_zone(zone: datetime.tzinfo) -> Reduced | None:
     """Encodes a time zone by its IANA key or its fixed offset, or returns None if it cannot.
 
@@ -90,12 +102,12 @@ _REDUCERS: dict[type, Callable[[Any], Reduced]] = {
     str: _reduce_text,
     complex: lambda value: ("complex", value.real, value.imag),
     bytearray: lambda value: ("bytearray", bytes(value)),
-    memoryview: lambda value: ("memoryview", value.format, value.tobytes()),
+    memoryview: _reduce_memoryview,
     range: lambda value: ("range", value.start, value.stop, value.step),
     slice: lambda value: ("slice", value.start, value.stop, value.step),
     array.array: _reduce_array,
     collections.Counter: lambda value: ("Counter", dict(value)),
-    collections.OrderedDict: lambda value: ("OrderedDict", dict(value)),
+    collections.OrderedDict: _reduce_ordered_dict,
     collections.defaultdict: lambda value: ("defaultdict", dict(value), value.default_factory),
     collections.deque: lambda value: ("deque", list(value), value.maxlen),
     types.SimpleNamespace: lambda value: ("namespace", dict(vars(value))),
@@ -117,6 +129,10 @@ _REDUCERS: dict[type, Callable[[Any], Reduced]] = {
 def reduce_standard(value: Any) -> Reduced | None:
     if reducer := _REDUCERS.get(type(value)):
         return reducer(value)
+    if isinstance(value, (pathlib.PurePath, datetime.tzinfo)) and is_own_module(
+        type(value).__module__
+    ):
+        return None
     if isinstance(value, pathlib.PurePath):
         if isinstance(value, pathlib.Path):
             return "path", value.as_posix(), "Path"
@@ -176,7 +192,13 @@ register("utf-32", lambda data: data.decode("utf-32-le", "surrogatepass"), bytes
 register("floats", lambda data: array.array("d", data).tolist(), bytes)
 register("complex", complex, float, float)
 register("bytearray", bytearray, bytes)
-register("memoryview", lambda code, data: memoryview(data).cast(code), str, bytes)
+register(
+    "memoryview",
+    lambda code, data, *shape: memoryview(data).cast(code, *shape),
+    str,
+    (bytes, "bytearray"),
+    optional=INTEGER_TUPLE,
+)
 register("range", range, *[(int, bool)] * 3)
 register("slice", slice, OPAQUE, OPAQUE, OPAQUE)
 register("array", array.array, str, (bytes, str, Elements(LIST, int)))
