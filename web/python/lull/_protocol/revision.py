@@ -8,10 +8,10 @@ revisions, so those must stay.
 """
 
 REVISION_CHECK = f"""\
-if (_revision := __import__("lull_worker").REVISION) < {REVISION}:
+if __import__("lull_worker").REVISION < {REVISION}:
     raise RuntimeError(
-        f"This job needs revision {REVISION} of Lull's worker, and this donor has {{_revision}}. "
-        "Upgrade the site, and reload the donor's page."
+        "This job needs revision {REVISION} of Lull's worker, and this donor has %d. Upgrade the "
+        "site, and reload the donor's page." % __import__("lull_worker").REVISION
     )
 """
 
