@@ -17,6 +17,7 @@ const args = process.argv.slice(2);
 const isForServer =
   args[args[0] === 'start' ? 1 : 0] === 'operator' &&
   !args.some((arg) => arg === '--help' || arg === '-h');
+const commandLine = args[0] === '--version' ? 'terminal/print-version' : 'terminal/main';
 await import(
-  new URL(`../../dist/${isForServer ? 'server' : 'terminal'}/main.js`, import.meta.url).href
+  new URL(`../../dist/${isForServer ? 'server/main' : commandLine}.js`, import.meta.url).href
 );

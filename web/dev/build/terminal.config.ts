@@ -48,6 +48,7 @@ export default defineConfig({
     rollupOptions: {
       input: {
         main: 'web/terminal/main.ts',
+        'print-version': 'web/terminal/print-version.ts',
         index: inNode('index.ts'),
         store: inNode('store/store-main.ts'),
         thread: inNode('peer/thread.ts'),

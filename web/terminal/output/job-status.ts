@@ -17,7 +17,7 @@ export interface JobStatusReport extends Omit<JobSnapshot, 'notes' | 'noteKinds'
 /** Nothing waits longer for advice. The next request finds what has arrived meanwhile. */
 const adviceMsMax = 2_000;
 
-/** The job's largest loss of time and its remedy; '' if there is none, or the site is too old. */
+/** The job's largest loss of time and its remedy; '' if there is none. */
 export const adviceFor = (job: Job): Promise<string> =>
   Promise.race([
     job.timing().then(({ advice }) => advice),

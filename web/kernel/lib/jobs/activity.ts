@@ -93,7 +93,7 @@ export type JobActivity =
   | ({ readonly kind: 'failed' } & FailureCause)
   /** Another tab closed the job before an append of this one counted. */
   | { readonly kind: 'input-lost' }
-  /** `suspended`: by the operator. `unknown`: the connection has ended, or the site is too old. */
+  /** `suspended`: by the operator. `unknown`: the connection has ended. */
   | { readonly kind: 'suspended' | 'removed' | 'unknown'; readonly message: string };
 
 /** A donor's page shows this too. */
