@@ -105,7 +105,8 @@ export type JobContents = Awaited<ReturnType<typeof readJobWith>>;
 export async function readJobWith(lull: Lull, id: string) {
   const job = await lull.find(id);
   const state = await job.done;
-  const results = await job.results();
+  // One job has withdrawn items. Earlier releases ignore the option.
+  const results = await job.results({ partial: true });
   return {
     name: job.name,
     state,
