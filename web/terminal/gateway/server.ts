@@ -174,7 +174,7 @@ function refuseUncheckedClient({ headers }: Request, site: string): void {
   if (headers.accept === `${attachmentsType}, */*;q=0.5` && headers['user-agent'] === undefined)
     throw new LullError(
       'refused',
-      `The gateway is Lull ${version}, but this client is Lull 0.6.0 or earlier. Upgrade it:\n  ${pipUpgradeCommand(site)}`,
+      `The gateway is Lull ${version}, but this client is Lull 0.6.0 or earlier. Upgrade it:\n  ${pipUpgradeCommand(site)}\nIf you use a copy of lull.py, replace it with ${site}/lull.py.`,
     );
 }
 

@@ -80,8 +80,7 @@ export class CallJob {
       const indices = this.#unwanted.splice(0);
       this.job.withdraw({ ranges: union(indices.map((at) => [at, at + 1])) }).then(
         () => indices.forEach((at) => this.receipts.add(at)),
-        // If that fails, the items are computed in vain, as on an older site that cannot withdraw
-        // any.
+        // If that fails, the items are computed in vain.
         () => undefined,
       );
     });
