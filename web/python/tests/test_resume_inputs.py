@@ -81,6 +81,10 @@ USES = [
     ("__import__('nigulp'[::-1]).ALPHA", write_code),
     ("query('SELECT * FROM settings')", write_database),
     ("query('SELECT * FROM settings', 'file:data.db?mode=ro')", write_database),
+    (
+        "sqlite3.connect('').execute('ATTACH \"data.db\" AS d').execute('SELECT * FROM settings').fetchall()",
+        write_database,
+    ),
     ("Path('flag2').exists()", create_file),
     ("glob.glob('flag2')", create_file),
     ("os.path.getsize('plugin.py')", write_code),
@@ -139,6 +143,45 @@ def test_what_a_fork_has_from_the_script_counts(script, monkeypatch, setup, use)
 
     first = run_with(1)
     assert run_with(1) == first and [value for value, _ in run_with(2)] == ["2"] * 2
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        "subprocess.check_output(['cat', 'in.txt'])",
+        "os.popen('cat in.txt').read()",
+        # This stands for any compiled library that is not known to leave its files to Python.
+        "zmq.has('ipc') and item",
+    ],
+)
+def test_an_unwatched_input_counts_only_if_it_is_shared(script, capsys, use):
+    main = script(SOURCE % use + "    import subprocess, zmq", {"in.txt": "1"})
+    assert run(main.work) != run(main.work)
+    assert "whose input it cannot watch" in capsys.readouterr().err
+    first = run(main.work, shared=["in.txt"])
+    assert run(main.work, shared=["in.txt"]) == first
+    pathlib.Path("in.txt").write_text("2")
+    second = run(main.work, shared=["in.txt"])
+    assert first != second != run(main.work)
+
+
+def test_a_library_that_only_the_script_uses_does_not_count(script):
+    main = script(
+        SOURCE % "numpy.sqrt(4), platform.processor()" + "    import numpy, platform, zmq"
+    )
+    assert run(main.work) == run(main.work)
+
+
+def test_the_time_zone_and_cached_lines_count(script):
+    main = script(
+        SOURCE % "linecache.getline('in.txt', 1)" + "    import linecache", {"in.txt": "1"}
+    )
+    main.work(0)
+    first = run(main.work)
+    os.environ["TZ"] = "Pacific/Chatham"
+    assert run(main.work) != first
+    pathlib.Path("in.txt").write_text("2")
+    assert run(main.work)[0][0] == "2\n"
 
 
 def test_a_connection_in_a_cache_keeps_calls_from_being_saved(script, capsys):

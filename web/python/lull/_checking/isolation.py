@@ -14,14 +14,8 @@ import stat
 import sys
 from typing import Any, Callable
 
-from lull._base.modules import is_standard_module, is_standard_path
+from lull._base.audited_modules import is_audited
 
-# Compiled code raises no audit events. These libraries leave opening files to Python.
-_AUDITED_LIBRARY = re.compile(
-    r"(numpy|pandas|scipy(?!\.(io\._fast|odr))|sklearn|statsmodels|skimage|matplotlib|contourpy"
-    r"|kiwisolver|PIL|fontTools|markupsafe|regex|yaml|psutil)\b"
-)
-_UNAUDITED_STANDARD_MODULES = {"_curses", "_dbm", "_gdbm", "_tkinter", "winsound"}
 # Even a database in memory can write files, with ATTACH or VACUUM INTO.
 _FILE_EVENT = re.compile(
     r"os\.(?!add_dll|chdir|fwalk|getxattr|list|putenv|scandir|unsetenv|walk)"
@@ -81,7 +75,7 @@ class Isolation:
             self._observe(path)
         elif event in ("os.listdir", "os.scandir") and not _is_importing():
             self._observe(arguments[0] or ".")
-        elif event == "import" and arguments[1] and not _is_audited(*arguments[:2]):
+        elif event == "import" and arguments[1] and not is_audited(*arguments[:2]):
             raise ImportError(f"{arguments[0]} could write files.")
         elif _SYSTEM_EVENT.match(event):
             _refuse_effect()
@@ -150,10 +144,3 @@ def _refuse_effect(*_: Any, **__: Any) -> None:
 
 def _is_importing() -> bool:
     return "importlib" in sys._getframe(2).f_code.co_filename
-
-
-def _is_audited(module: str, file: str) -> bool:
-    # The path is tested too, because Python 3.9 has no list of its standard modules.
-    if is_standard_module(module) or is_standard_path(file):
-        return module not in _UNAUDITED_STANDARD_MODULES
-    return _AUDITED_LIBRARY.match(module) is not None

@@ -64,6 +64,8 @@ def launch() -> None:
     for name in ("shared", "outputs", "packages"):
         options[name] = [os.path.abspath(path) for path in options[name]]
     options["packages"] += versions
+    if not options["shared"]:
+        del options["shared"]
     pools = _LaunchedPools(options)
     pools.substitute(multiprocessing.pool.Pool, POOL, local_pool_class("multiprocessing"))
     pools.substitute(

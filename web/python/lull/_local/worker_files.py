@@ -8,7 +8,9 @@ in a tight loop.
 from __future__ import annotations
 
 import contextlib
+import functools
 import importlib.util
+import linecache
 import os
 import re
 import sys
@@ -18,20 +20,28 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any, Callable, NamedTuple
 
+from lull._base.audited_modules import is_audited
 from lull._base.errors import is_lull_module
+from lull._base.import_hooks import when_imported
 from lull._base.modules import is_own_module, is_standard_path
 
 _FILE_EVENTS = {
     *("open", "os.listdir", "os.mkdir", "os.remove", "os.rename", "os.scandir", "os.truncate"),
 }
-_PROGRAM_EVENTS = {"os.posix_spawn", "os.system", "subprocess.Popen"}
-_WATCHED_EVENTS = {*_FILE_EVENTS, *_PROGRAM_EVENTS, "ctypes.dlopen", "import", "sqlite3.connect"}
+_PROGRAM_EVENTS = {"os.fork", "os.posix_spawn", "os.spawn", "os.system", "subprocess.Popen"}
+_UNSEEN_EVENTS = {
+    **dict.fromkeys(_PROGRAM_EVENTS, "other programs"),
+    "socket.connect": "the network",
+}
+_WATCHED_EVENTS = {*_FILE_EVENTS, *_UNSEEN_EVENTS, "ctypes.dlopen", "import", "sqlite3.connect"}
+# These start programs only to describe the machine, or connect to the script.
+_HARMLESS_CALLERS = re.compile(
+    r"(ctypes\.util|platform|uuid|multiprocessing\.connection|matplotlib\.font_manager"
+    r"|numpy\.testing|joblib\.externals\.loky\.backend\.context)\b"
+)
+_SQLITE_ATTACH = 24
 _NOT_DATA = re.compile(r"^/(dev/(?!shm/)|proc/|sys/)|[/\\](__pycache__|(site|dist)-packages)\b")
 _LIBRARY_FILE = re.compile(r".*[/\\](?:site|dist)-packages[/\\](\w+)")
-_UNSEEN_READERS = (
-    *("cv2", "duckdb", "fiona", "h5py", "netCDF4", "osgeo", "polars", "pyarrow.parquet", "pyogrio"),
-    *("pysam", "rasterio", "soundfile", "tables", "dbm.gnu", "dbm.ndbm"),
-)
 _CODE_LOADERS = ("importlib._bootstrap", "_frozen_importlib", "zipimport")
 _PATH_MODULES = ("genericpath", "glob", "ntpath", "os", "pathlib", "posixpath")
 _MAPPING_MODULES = ("_collections_abc", "collections.abc", "os")
@@ -50,17 +60,14 @@ class FileUse(NamedTuple):
     `path` is a file's path for "read", "write", "append", "import", "database" (SQLite), "presence"
     (a test such as `os.path.exists`) and "status" (reading metadata, such as the size).
 
-    It is a name for "variable" (an environment variable), "library" (an installed package) and
-    "unseen" (something whose file access Python cannot observe, such as h5py).
+    It is a name for "variable" (an environment variable), "library" (an installed package),
+    "unseen" (something whose input Python cannot observe, such as other programs) and "compiled"
+    (a loaded library of that kind, such as h5py, which the call may or may not use).
 
     It is empty for "environment" (listing all environment variables) and "arguments" (reading
     `sys.argv`).
     """
     path: str
-    """The path of the file, or the name of the environment variable or library, that was used.
-
-    If `kind` is "unseen", it names something whose file access Python cannot observe, such as h5py.
-    """
 
 
 _collected_uses: set[FileUse] = set()
@@ -80,16 +87,27 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
     _watch_environment()
     vars(os).update(stat=_WatchedStat(os.stat), lstat=_WatchedStat(os.lstat))
     sys.argv = _WatchedArguments(sys.argv)
+    when_imported("sqlite3", _watch_attachments)
+    # A forked worker must read these files again, so that they count as its inputs.
+    for name in [name for name, entry in linecache.cache.items() if entry[1:2] != (None,)]:
+        del linecache.cache[name]
 
 
 def take_collected_uses() -> list[FileUse]:
-    """Returns and clears the inputs recorded during the last call, such as environment variables.
-
-    Compiled libraries such as h5py open files without raising audit events, so each known one that
-    has been imported is reported as used.
-    """
+    """Returns and clears the inputs recorded during the last call, such as environment variables."""
     collected = [_collected_uses.pop() for _ in range(len(_collected_uses))]
-    return collected + [FileUse("unseen", name) for name in _UNSEEN_READERS if name in sys.modules]
+    return collected + _compiled_uses(len(sys.modules))
+
+
+@functools.lru_cache(1)
+def _compiled_uses(_module_count: int) -> list[FileUse]:
+    """Lists the loaded libraries that could open files without raising audit events."""
+    modules = ((name, one) for name, one in sys.modules.copy().items() if type(one) is type(sys))
+    files = ((name, vars(module).get("__file__") or "") for name, module in modules)
+    compiled = (pair for pair in files if pair[1].endswith((".so", ".pyd")))
+    with observing_uses(False):
+        names = {name.partition(".")[0] for name, file in compiled if not is_audited(name, file)}
+    return [FileUse("compiled", name) for name in sorted(names)]
 
 
 @contextlib.contextmanager
@@ -109,17 +127,28 @@ def _module_of_frame(frame: types.FrameType | None) -> str:
     return str(frame.f_globals.get("__name__")) if frame else ""
 
 
+def _module_behind(frame: types.FrameType | None, *skipped: str) -> str:
+    while frame and _module_of_frame(frame) in skipped:
+        frame = frame.f_back
+    return _module_of_frame(frame)
+
+
 def _audited_uses(
     event: str, arguments: tuple[Any, ...], caller: types.FrameType | None
 ) -> Iterator[FileUse]:
     first, module = arguments[0], _module_of_frame(caller)
-    if event in _PROGRAM_EVENTS:
-        yield FileUse("unseen", "other programs")
+    if event in _UNSEEN_EVENTS:
+        if not _HARMLESS_CALLERS.match(_module_behind(caller, "os", "socket", "subprocess")):
+            yield FileUse("unseen", _UNSEEN_EVENTS[event])
+            for name in os.environ if event in _PROGRAM_EVENTS else ():
+                _collected_uses.update([FileUse("variable", name), FileUse("environment", "")])
     elif event == "sqlite3.connect":
         yield from _database_uses(os.fsdecode(first))
     elif event in ("import", "ctypes.dlopen"):
         # Only compiled code has its path here.
         path = arguments[1] if event == "import" else first
+        if event != "import" and is_own_module(_module_behind(caller, "ctypes", "numpy.ctypeslib")):
+            yield FileUse("unseen", "ctypes")
         if isinstance(path, (str, os.PathLike)) and os.path.dirname(path):
             yield from _code_uses(os.path.abspath(path), "import" if event == "import" else "read")
     elif isinstance(first, int) or module.startswith("importlib.metadata"):
@@ -167,6 +196,25 @@ def _database_uses(name: str) -> Iterator[FileUse]:
         name = "" if "mode=memory" in uri.query else url2pathname(uri.path)
     if name not in ("", ":memory:") and not _LIBRARY_FILE.match(path := os.path.abspath(name)):
         yield FileUse("database", path)
+
+
+def _watch_attachments(sqlite3: Any) -> None:
+    """Reports the databases that SQLite attaches to a connection, which raise no audit event."""
+    connect = sqlite3.connect
+
+    def authorize(action: int, name: str | None, *_: object) -> int:
+        if action == _SQLITE_ATTACH:
+            # SQLite does not tell a name that is a parameter of the statement.
+            unseen = [FileUse("unseen", "an attached database")]
+            _collected_uses.update(unseen if name is None else _database_uses(name))
+        return 0
+
+    @functools.wraps(connect)
+    def watched_connect(*arguments: Any, **options: Any) -> Any:
+        (connection := connect(*arguments, **options)).set_authorizer(authorize)
+        return connection
+
+    sqlite3.connect = sqlite3.dbapi2.connect = watched_connect
 
 
 def _file_uses(event: str, path: Any, *details: Any) -> Iterator[tuple[str, Any]]:
@@ -278,7 +326,10 @@ def _note_test(path: Any, frame: types.FrameType | None) -> None:
     function = "stat"
     while frame and _module_of_frame(frame).partition(".")[0] in _PATH_MODULES:
         function, frame = frame.f_code.co_name, frame.f_back
-    if is_own_module(_module_of_frame(frame)) and "\0" not in (name := os.fsdecode(path)):
+    if _module_of_frame(frame) == "pandas.io.parquet" and os.path.isdir(path):
+        # pandas opens a single file itself, but leaves a folder to pyarrow.
+        _collected_uses.add(FileUse("unseen", "a Parquet folder"))
+    elif is_own_module(_module_of_frame(frame)) and "\0" not in (name := os.fsdecode(path)):
         kind = "status" if function in _DETAILED_TESTS else "presence"
         if not _NOT_DATA.search(name := os.path.abspath(name)):
             _collected_uses.add(FileUse(kind, name))

@@ -55,6 +55,8 @@ class Options:
         self.packages, self.accepted_versions = _split_packages(raw.get("packages", ()))
         """The wheels in `packages=`, and its requirements, such as "pandas==3.*"."""
         self.resume: str | os.PathLike[str] | None = raw.get("resume")
+        self.names_inputs = "shared" in raw
+        """Whether `resume=` may take the shared files for all input that it cannot watch."""
         self.seed = None if raw.get("seed") is None else str(raw["seed"])
         self.has_streams: bool = raw.get("streams", True)
         """Whether Lull reseeds the random generators for each call. This is `streams=`."""

@@ -212,10 +212,7 @@ class SavedCall:
         kind, name = use
         try:
             with self._folder.lock:
-                if kind == "unseen":
-                    self._folder.history.note_unseen(self._call.name, name)
-                    self._inputs.assume_shared_inputs(self._workspace)
-                elif kind in ("write", "append"):
+                if kind in ("write", "append"):
                     self._note_write(name, kind == "append")
                 else:
                     self._inputs.note(kind, name)
@@ -352,6 +349,13 @@ class SavedCall:
             updates = (one.file for one in changes if one.is_lasting and one.start is None)
             if not self._trace.contended.isdisjoint(updates):
                 history.note_unsaved(name, "update one file at the same time")
+                pickled = None
+            if reader := self._inputs.unseen_reader:
+                history.note_unsaved(
+                    name,
+                    f"use {reader}, whose input it cannot watch. Name those files in shared= or "
+                    "--shared, or pass shared=[] if there are none",
+                )
                 pickled = None
             ids = {change.file: change.id for change in changes}
             record = ResultRecord(changes=ids, pickled=pickled, printed=self.printed)

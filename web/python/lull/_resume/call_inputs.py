@@ -11,13 +11,16 @@ import functools
 import os
 import re
 import sys
+import time
 from collections.abc import Iterable, Mapping, Sequence
+from typing import Callable
 
 from lull._base.digests import digest_of, without_working_folder
 from lull._files.file_effects import real_paths_of
 from lull._files.workspace import Workspace
 from lull._protocol.effects import Effects
 from lull._protocol.use_chain import CHAIN_START, link_digest
+from lull._resume.compiled_readers import can_reach
 from lull._resume.file_changes import CallTrace
 from lull._resume.file_copies import ABSENT
 from lull._resume.file_state import FOLDER_ENTRY, FileState
@@ -32,8 +35,10 @@ _INPUT_LABELS = {
     "library": "the package of {}",
     "link": "the target of {}",
     "presence": "the existence of {}",
+    "shared": "the list of files in shared=",
     "status": "the size or date of {}",
     "variable": "the environment variable {}",
+    "zone": "the time zone",
 }
 _FILE_TESTS = ("presence", "status")
 _TESTS_LOG_SUFFIX = "-tests"
@@ -57,7 +62,10 @@ class CallInputs:
         trace: CallTrace,
         environments: Sequence[Mapping[str, str]],
         files: FileState | None,
+        declared: Callable[[], list[str] | None],
     ) -> None:
+        # `declared` lists the inputs that `shared=` names, or is None without that option.
+        self._declared = declared
         self._folder, self._ledger, self._trace = folder, folder.ledger, trace
         # `environments` has `os.environ` from the pool's creation and from the time of the call,
         # since a local worker may have started at either. `files` is None with `local=True`.
@@ -74,6 +82,8 @@ class CallInputs:
             self._add("database", file)
         for module in self._trace.call.libraries:
             self._add("library", module)
+        # Compiled code reads the time zone.
+        self._add("zone", "")
 
     def note(self, kind: str, name: str) -> None:
         """Records an input that a local call has used, such as a file if `kind` is "read"."""
@@ -89,16 +99,25 @@ class CallInputs:
             if kind == "database":
                 self._note_link(name)
                 self._folder.databases.note_opened(self._process, file)
+        elif kind in ("unseen", "compiled"):
+            call = self._trace.call
+            if kind == "unseen" or can_reach((*call.code.libraries, *call.libraries), name):
+                self._note_unseen(name)
         elif kind != "variable" or self._is_input_variable(name):
             self._add(kind, name)
 
-    def assume_shared_inputs(self, workspace: Workspace) -> None:
-        """Records every shared file outside `outputs=` as read by the call's worker process.
+    @property
+    def unseen_reader(self) -> str:
+        """What the call's worker has used that may have read unknown inputs, or ""."""
+        return self._folder.unseen_readers.get(self._process, "")
 
-        This is the fallback for a process that reads files in a way that Lull cannot observe.
-        """
-        paths = (path for path in workspace.versions if not workspace.is_output(path))
-        self._assume(self._process, self._file_states(paths))
+    def _note_unseen(self, reader: str) -> None:
+        """Takes the files in `shared=` for the input of a reader that Lull cannot observe."""
+        if (paths := self._declared()) is None:
+            self._folder.unseen_readers.setdefault(self._process, reader)
+        else:
+            self._add("shared", "")
+            self._assume(self._process, self._file_states(paths))
 
     def note_donated(self, job: str, effects: Effects, workspace: Workspace) -> None:
         """Records the files that a donor has read while running a call of a `local=True` pool.
@@ -235,6 +254,12 @@ class CallInputs:
             return digest_of(
                 [without_working_folder(str(one), os.getcwd()) for one in sys.argv[1:]]
             )
+        if kind == "shared":
+            paths = self._declared()
+            return "" if paths is None else digest_of(sorted(map(self._ledger.name_of, paths)))
+        if kind == "zone":
+            zones = (one.get("TZ") for one in self._environments)
+            return digest_of(time.tzname, time.timezone, *zones)
         if kind == "link":
             return self._ledger.name_of(self._ledger.path_of(name))
         if kind == "library":

@@ -155,12 +155,6 @@ class RunHistory:
     def note_unsaved(self, name: str, reason: str) -> None:
         self._notify_once(f"warning: resume= does not save calls of {name}() that {reason}.")
 
-    def note_unseen(self, name: str, reader: str) -> None:
-        self._notify_once(
-            f"warning: resume= does not see the files that {name}() may use through {reader}. It "
-            "notices changed inputs only in shared=, and cannot undo an interrupted call's writes."
-        )
-
     def note_database(self, name: str, file: str) -> None:
         self._notify_once(
             f"warning: tables of {file} change while {name}() runs. resume= takes them for output: "

@@ -38,7 +38,9 @@ class JournalEntry:
         self.call, self.files, self.setting = call, files, saved.setting_of(call.code, files)
         place = digest_of(call.arguments, call.occurrences[""])
         self.trace = CallTrace(call, self.setting.contexts, place, is_cancelled, files is None)
-        self.inputs = CallInputs(saved.folder, self.trace, saved.environments(), files)
+        self.inputs = CallInputs(
+            saved.folder, self.trace, saved.environments(), files, saved.declared_inputs
+        )
         self.key = ""
         """The storage key of the call's result, as set by the last `find` or `choose_key`."""
         self._drawn: Collection[str] = ()

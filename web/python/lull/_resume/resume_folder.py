@@ -46,6 +46,8 @@ class ResumeFolder:
 
         It does so if it cannot observe which files they really read.
         """
+        self.unseen_readers: dict[str, str] = {}
+        """The local workers whose results are not saved, each with what it has used, as "h5py"."""
         self.links: dict[str, set[str]] = collections.defaultdict(set)
         """For each job, the digests of the reports in which donors list the files that they used.
 

@@ -102,6 +102,10 @@ class SavedResults:
                 run_undo_steps(call.undo)
                 run_undo_steps(call.seed_undo)
 
+    def declared_inputs(self) -> list[str] | None:
+        """Returns the files in `shared=` outside the outputs, or None without that option."""
+        return _inputs_of(self.workspace) if self.session.options.names_inputs else None
+
     def setting_of(self, code: CodeVersion, files: FileState | None) -> Setting:
         """Returns the digests under which the results of `code` are saved and looked up.
 
@@ -182,6 +186,11 @@ class SavedResults:
             notify("these calls count as new ones, because a failed call equals a finished one.")
         else:
             self.rewind()
+
+
+@functools.lru_cache(1)
+def _inputs_of(workspace: Workspace) -> list[str]:
+    return [path for path in workspace.versions if not workspace.is_output(path)]
 
 
 def _local_versions(libraries: tuple[str, ...]) -> list[tuple[str, str]]:

@@ -70,6 +70,9 @@ class LocalPackage:
         """Returns the package's requirements, with those of `extras`, for all platforms."""
         return [one for one in self._requirements if not one.only_for or one.only_for & extras]
 
+    def optional_names(self) -> set[str]:
+        return {one.name for one in self._requirements if one.only_for}
+
     def wheel(self, lacking: frozenset[str] = frozenset()) -> tuple[str, bytes] | None:
         """Returns the file name and content of a wheel for donors, or None if there is none.
 
