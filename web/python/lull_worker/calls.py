@@ -10,11 +10,9 @@ import pickle
 import types
 from typing import Any, Callable
 
-from lull._base.generators import default_generators, generator_state
 from lull._protocol.call_context import lacks_task, with_item_task
 from lull._protocol.report import RAISED, Report
 from lull._random.entropy import task_random
-from lull._random.states import same_state
 from lull._shipping.loader import Loader
 from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue
@@ -29,10 +27,6 @@ from lull_worker.tracebacks import format_traceback
 
 _TRACEBACK_FRAMES_MAX = 50
 _TRACEBACK_CHARS_MAX = 20_000
-_INITIALIZER_SEED_NOTICE = (
-    "Lull: the initializer's seed has no effect, because each call has its own random stream. "
-    "Seed in the script, or pass seed=, for repeatable numbers. streams=False keeps that seed."
-)
 _CHANGED_ARGUMENT_NOTICE = (
     "Lull: {} changed its object or an argument, but that is a copy, unlike in Dask's threads. "
     "Return it, and pass it to the tasks that need it."
@@ -71,7 +65,6 @@ class CallRunner:
         self._watches_arguments, self._randomness = watches_arguments, randomness
         self._loader, self._recorder, self._overflows = loader, recorder, overflows
         self._failure: dict[str, Any] | None = None
-        self._has_lost_seed = False
         self._calls = 0
         if initializer is not None:
             recorder.begin()
@@ -97,8 +90,6 @@ class CallRunner:
     def _call(
         self, function: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any] | None
     ) -> Any:
-        if self._has_lost_seed and self._randomness.has_streams:
-            log_once(_INITIALIZER_SEED_NOTICE)
         if self._failure is not None:
             return self._failure
         self._calls += 1
@@ -133,12 +124,10 @@ class CallRunner:
         return value
 
     def _initialize(self, initializer: Callable[[], Any]) -> None:
-        before = [(one, generator_state(one)) for one in default_generators().values()]
         try:
-            self._checked(initializer())
+            self._checked(self._randomness.run_initializer(initializer))
         except Exception as error:
             self._failure = self._report(error, in_initializer=True)
-        self._has_lost_seed = not all(same_state(generator_state(one), was) for one, was in before)
 
     def _report(self, error: Exception, in_initializer: bool) -> dict[str, Any]:
         if self._overflows is not None:

@@ -5,38 +5,32 @@ from __future__ import annotations
 import sys
 import types
 from collections.abc import Set
-from typing import Any
+from typing import Any, Callable
 
 from lull._base.errors import is_lull_module
 from lull._base.generators import (
     RandomGenerator,
     default_generators,
-    generator_digest,
     generator_state,
     set_generator_state,
 )
 from lull._protocol.call_context import UNKNOWN_REPETITION, CallContext, row_keys
 from lull._protocol.default_states import unpack_default_state
-from lull._random.call_streams import REPLACEMENT_NOTICE, CallStreams, seed_from_key
+from lull._protocol.effects import TraceError
+from lull._random.ambiguous_draws import AMBIGUOUS_IN_MAP, AMBIGUOUS_IN_POOL
+from lull._random.call_streams import CallStreams, seed_from_key
 from lull._random.discovery import find_generators
 from lull._random.entropy import Entropy
+from lull._random.indexed import SHARED_INDEXED_ERROR
 from lull._random.seeding_hooks import hook_numpy_generators, hook_standard_generators
 from lull._shipping.loader import Loader
 from lull_worker.default_uses import DefaultUse
 from lull_worker.diagnostics.kept_generators import KeptGenerators
 from lull_worker.diagnostics.one_time_seeds import OneTimeSeeds
 from lull_worker.index_streams import IndexStreams
-from lull_worker.notices import log_once, note_difference
+from lull_worker.notices import note_difference
 from lull_worker.seedings import Seedings
 
-_STREAMS_NOTICE = (
-    "Lull: a random generator created outside the function has a separate stream for each item, "
-    "so its numbers differ from those of a loop."
-)
-_SHARED_INDEXED_ERROR = (
-    "Several items draw from one random generator in a list or dictionary, so donors would repeat "
-    "its numbers. Create it inside the function, or give it a variable."
-)
 _ENTROPY_DIFFERENCE = "It uses os.urandom, secrets or uuid4, whose values no donor should know."
 
 
@@ -53,9 +47,9 @@ class ItemRandomness:
         self.entropy.salt = b""
         self.entropy.replace_urandom()
         self._seedings = Seedings()
-        self._calls = CallStreams(self.entropy, lambda: log_once(f"Lull: {REPLACEMENT_NOTICE}"))
+        self._calls = CallStreams(self.entropy)
         self.has_streams, self._is_for_local_workers = True, False
-        self._has_keys = self._is_in_call = self._previous_failed = False
+        self._has_keys = self._is_in_call = self._previous_failed = self._is_ambiguous = False
         self._root_count, self._begun = 0, set[int]()
         self._found: list[RandomGenerator] = []
         self._saved: list[RandomGenerator] = []
@@ -80,7 +74,7 @@ class ItemRandomness:
         `inherited` has the encoded states of "random" and "numpy.random", if the script seeded
         them.
         """
-        self.has_streams, self._calls.announce = False, None
+        self.has_streams = False
         self._seeded_by_user = set()
         for source, generator in default_generators().items():
             if source in inherited:
@@ -89,11 +83,13 @@ class ItemRandomness:
 
     def match_local_workers(self, has_streams: bool, has_seed: bool) -> None:
         self.has_streams, self._is_for_local_workers = has_streams, True
-        self._calls.announce = None
         self.entropy.only_seeds, self.entropy.salt = not has_seed, None
         self.entropy.on_system_draw = self._on_system_draw
         if not (has_streams or self._uses):
             self._uses = {id(one): DefaultUse(name) for name, one in default_generators().items()}
+
+    def run_initializer(self, initializer: Callable[[], object]) -> object:
+        return self._calls.initializer.run(initializer) if self.has_streams else initializer()
 
     def discover(self, roots: list[Any], engine: dict[str, Any]) -> None:
         """Finds the random generators that `roots`, the job's loaded objects, can reach.
@@ -131,6 +127,7 @@ class ItemRandomness:
     def begin_item(self, index: int, context: CallContext | None) -> None:
         """Seeds the random generators for an item, from the keys in `context` or else its index."""
         calls, self._has_keys, self._is_in_call = self._calls, context is not None, False
+        self._is_ambiguous = False
         calls.end_call()
         calls.draws.take()
         self.entropy.begin(None)
@@ -153,6 +150,7 @@ class ItemRandomness:
     def begin_row(self, row: int) -> None:
         """Seeds the random generators for call number `row` of a chunk, if it has its own keys."""
         if self._checks and 0 < row < self._calls.rows:
+            self._is_ambiguous |= self._calls.ambiguous.take()
             self._checks[0].end_item()
             self._is_in_call = False
             self._calls.begin_row(row)
@@ -166,17 +164,19 @@ class ItemRandomness:
         """
         calls, self._is_in_call, self._previous_failed = self._calls, False, False
         calls.end_call()
+        if calls.ambiguous.take() or self._is_ambiguous:
+            raise TraceError(AMBIGUOUS_IN_POOL if self._has_keys else AMBIGUOUS_IN_MAP)
         used, is_shared = calls.indexed.end_item(index, rewinds=True)
         if is_shared:
-            raise RuntimeError(_SHARED_INDEXED_ERROR)
+            raise TraceError(SHARED_INDEXED_ERROR)
         for check in self._checks or ():
             check.end_item()
         drawn = calls.draws.take() if calls.notes_draws else []
         uses = [(use.source, *use.end()) for use in self._uses.values()]
         drawn += [source for source, has_used, _ in uses if has_used and source not in drawn]
         # Only the client can tell that calls on different donors share an indexed generator.
-        if self._has_keys and (self._is_for_local_workers or not self._is_repeatable):
-            drawn += [generator_digest(one) for one in used]
+        if used and self._has_keys and (self._is_for_local_workers or not self._is_repeatable):
+            drawn += [label for label, one in calls.indexed.by_label().items() if one in used]
         seeded = [(source, state) for source, _, state in uses if state is not None]
         return {name: value for name, value in (("drawn", drawn), ("seeded", seeded)) if value}
 
@@ -207,6 +207,7 @@ class ItemRandomness:
 
     def after_seeding(self, generator: RandomGenerator, is_explicit: bool) -> None:
         self._seedings.record(generator, is_explicit)
+        self._calls.initializer.note_seeding(generator, is_explicit)
         if not self.has_streams and generator in default_generators().values():
             seeded = self._seeded_by_user
             (seeded.add if is_explicit else seeded.discard)(id(generator))
@@ -217,8 +218,7 @@ class ItemRandomness:
         self._by_index.begin_item(index)
         if self._calls.notes_draws:
             self._calls.draws.watch(default_generators().items())
-        if self._found and index == 0:
-            log_once(_STREAMS_NOTICE)
+        self._calls.watch_copies([] if self._seeded else self._found, set())
 
     def _begin_streams(self, context: CallContext) -> None:
         if context.streams[1] == UNKNOWN_REPETITION:

@@ -92,7 +92,7 @@ def test_the_scripts_seeds_give_the_numbers_of_donors(open_gateway, script, caps
 
     def run(**options):
         work = script(source).work
-        with pool(**options) as map:
+        with pool(streams=True, **options) as map:
             return map(work, range(6))
 
     assert run(local=True, processes=1) == run()

@@ -114,13 +114,6 @@ def test_a_full_job_is_followed_by_one_with_other_random_numbers(open_gateway, s
     assert [job.ended_by for job in open_gateway.jobs] == ["close", "close"]
 
 
-def test_says_that_the_seed_of_an_initializer_has_no_effect(open_gateway, script, capsys):
-    main = script("import random\ndef seed(): random.seed(1)")
-    with lull.Executor(initializer=main.seed) as pool:
-        pool.submit(abs, 1)
-    assert "the initializer's seed has no effect" in capsys.readouterr().err
-
-
 def test_a_call_that_cannot_travel_fails_alone(open_gateway, script):
     main = script("""
         import threading

@@ -215,7 +215,7 @@ def test_a_reloaded_function_gets_its_modules_new_globals(pool, script, tmp_path
     assert pool.apply(importlib.reload(model).size) == -20
 
 
-def test_each_item_has_its_own_stream_from_the_mapped_objects_generator(pool, script):
+def test_each_item_has_its_own_stream_from_the_mapped_objects_generator(open_gateway, script):
     main = script("""
         import random
         class Model:
@@ -223,10 +223,11 @@ def test_each_item_has_its_own_stream_from_the_mapped_objects_generator(pool, sc
             def run(self, _): return self.rng.random()
     """)
     model = main.Model()
-    numbers = pool.map(model.run, range(2))
-    assert len({*numbers, *pool.map(model.run, range(2))}) == 4
-    assert list(pool.imap(main.Model().run, range(2), 2)) == numbers
-    assert pool.apply(model.run, [0]) == model.run(0)
+    with lull.Pool(streams=True) as pool:
+        numbers = pool.map(model.run, range(2))
+        assert len({*numbers, *pool.map(model.run, range(2))}) == 4
+        assert list(pool.imap(main.Model().run, range(2), 2)) == numbers
+        assert pool.apply(model.run, [0]) == model.run(0)
 
 
 def test_a_repeated_map_draws_new_numbers_from_each_items_own_generator(pool, script):
@@ -254,12 +255,17 @@ def test_a_call_sees_a_modules_new_variable_and_an_equal_copy(pool, script):
     assert pool.apply(main.seen) == (1, False)
 
 
-def test_calls_on_different_donors_that_share_a_generator_are_reported(pool, open_gateway, pyodide):
+def test_calls_on_different_donors_that_share_a_generator_fail(pool, open_gateway, pyodide):
     open_gateway.donor = lambda **span: pyodide(**{**span, "interpreter": str(span["items"])})
     generators = [random.Random(seed) for seed in range(2)]
-    with pytest.warns(lull.LullWarning, match="drew the same numbers"):
+    with pytest.raises(lull.LullError, match="Several items draw"):
         for step in range(2):
             pool.apply(lambda _: generators[0].random(), [step])
+
+
+def test_listed_generators_may_have_the_same_seed(pool):
+    generators = [random.Random(1) for _ in range(3)]
+    assert pool.map(lambda n: generators[n].random(), range(3)) == [random.Random(1).random()] * 3
 
 
 def test_a_change_resets_what_an_object_has_cached(pool, script):

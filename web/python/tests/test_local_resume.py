@@ -68,9 +68,8 @@ def test_a_changed_input_is_noticed_behind_a_cache(main):
     assert run(main.cached) == ["b", "b"]
 
 
-def test_what_another_program_reads_counts_if_it_is_shared(main, capsys):
+def test_what_another_program_reads_counts_if_it_is_shared(main):
     first = run(main.through_program, shared=["input"])
-    assert "may use through other programs" in capsys.readouterr().err
     assert run(main.through_program, shared=["input"]) == first
     pathlib.Path("input").write_text("b")
     assert [read for read, _ in run(main.through_program, shared=["input"])] == ["b", "b"]

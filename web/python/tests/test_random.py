@@ -104,11 +104,6 @@ def run(item): return agents[item].rng.random() / item
     assert drawn == [random.Random(seed).random() / seed for seed in (1, 49)]
 
 
-def test_a_shared_generator_gets_a_notice(network, capsys):
-    lull.map(random.Random(1).randrange, [5])
-    assert "a separate stream for each item" in capsys.readouterr().err
-
-
 def test_submitting_leaves_unused_generators_alone(network):
     state = random.getstate()
     lull.submit(lambda seed: random.Random(seed).random(), [1])

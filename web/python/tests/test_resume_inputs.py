@@ -27,6 +27,8 @@ SOURCE = """
     def query(sql, name="data.db"):
         with contextlib.closing(sqlite3.connect(name, uri=True)) as connection, connection:
             return connection.execute(sql).fetchall()
+    def attached(sql):
+        return sqlite3.connect("").execute("ATTACH 'data.db' AS d").execute(sql).fetchall()
     @functools.cache
     def cached(): return os.getenv("ALPHA")
     def work(item): return %s, time.time_ns()
@@ -81,10 +83,7 @@ USES = [
     ("__import__('nigulp'[::-1]).ALPHA", write_code),
     ("query('SELECT * FROM settings')", write_database),
     ("query('SELECT * FROM settings', 'file:data.db?mode=ro')", write_database),
-    (
-        "sqlite3.connect('').execute('ATTACH \"data.db\" AS d').execute('SELECT * FROM settings').fetchall()",
-        write_database,
-    ),
+    ("attached('SELECT * FROM settings')", write_database),
     ("Path('flag2').exists()", create_file),
     ("glob.glob('flag2')", create_file),
     ("os.path.getsize('plugin.py')", write_code),

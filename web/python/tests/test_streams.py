@@ -22,7 +22,6 @@ from lull._receiving.receiver import Receiver
 from lull._shipping.call_bundle import CallBundle
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
-NOTICE = "pass streams=False"
 
 
 @pytest.fixture
@@ -54,7 +53,7 @@ def test_local_streams_have_the_numbers_of_0_5_0(run):
         random.seed(1), np.random.seed(2)
         rng, own = np.random.default_rng(3), [random.Random(n) for n in range(2)]
         if __name__ == "__main__":
-            with lull.Pool(1, local=True) as pool:
+            with lull.Pool(1, local=True, streams=True) as pool:
                 print(*pool.map(functools.partial(draw, random.Random(9)), range(2)), sep="\\n")
             with lull.Pool(1, start, local=True, seed=1) as pool:
                 print(*pool.map(fresh, range(2)), sep="\\n")
@@ -104,23 +103,54 @@ def test_later_maps_draw_new_numbers_from_each_items_generator(open_gateway, scr
     assert numbers(1, 5) == numbers(1, 3, local=True) == numbers(3, 1, local=True) == expected
 
 
-@pytest.mark.parametrize(
-    ("setup", "expression", "is_said"),
-    [
-        ("random.seed(1)", "random.random()", True),
-        ("random.seed(1)", "random.seed(n) or random.random()", False),
-        ("rng = random.Random(1)", "copy.copy(rng).random()", True),
-        ("rng = random.Random()", "rng.random() + random.random()", False),
-    ],
-)
-def test_a_replaced_seed_is_announced_once(
-    open_gateway, script, capsys, setup, expression, is_said
-):
-    random.seed()
-    work = script(f"import copy, random\n{setup}\ndef work(n): return {expression}").work
-    with lull.Pool() as pool:
-        pool.map(work, range(3))
-    assert capsys.readouterr().err.count(NOTICE) == is_said
+@pytest.mark.parametrize("local", [False, True])
+def test_a_seeded_generator_with_two_readings_needs_a_choice(open_gateway, script, local):
+    main = script("""
+        import copy, random
+        rng = random.Random(1)
+        def draw(bound, n): return bound.random()
+        def ignore(bound, n): return n
+        def reseed(bound, n): return bound.seed(n) or bound.random()
+        def from_copy(n): return copy.deepcopy(rng).random()
+        def look_ahead(n): return copy.copy(rng).random() == rng.random()
+    """)
+
+    def bound(function, seed=7):
+        return functools.partial(function, random.Random(seed))
+
+    with lull.Pool(1, local=local) as pool:
+        for function in (bound(main.draw), main.from_copy):
+            with pytest.raises(
+                (lull.LullError, lull.ItemError), match="streams=True .* streams=False"
+            ):
+                list(pool.imap(function, range(4), 2))
+        for function in (bound(main.ignore), bound(main.reseed), main.look_ahead):
+            assert pool.map(function, range(3)) == [*map(function, range(3))]
+        assert len(set(pool.map(bound(main.draw, None), range(3)))) == 3
+    with lull.Pool(1, local=local, streams=True) as pool:
+        assert len(set(pool.map(bound(main.draw), range(3)))) == 3
+    with pytest.raises(lull.ItemError, match="seeded random generator"):
+        lull.map(main.from_copy, range(2), local=local, processes=1)
+
+
+def test_the_streams_derive_from_the_initializers_seed(open_gateway, script):
+    main = script("""
+        import random
+        def start(seed):
+            global rng
+            random.seed(seed)
+            rng = random.Random(seed)
+        def draw(_): return random.random(), rng.random()
+    """)
+
+    def numbers(seed, size=1, **options):
+        with lull.Pool(2, main.start, [seed], **options) as pool:
+            maps = (pool.imap(main.draw, range(4), size) for _ in range(2))
+            return [number for results in maps for pair in results for number in pair]
+
+    first = numbers(1)
+    assert len(set(first)) == 16 and first == numbers(1, 3) == numbers(1, 2, local=True)
+    assert {*first}.isdisjoint(numbers(2)) and {*numbers(None)}.isdisjoint(numbers(None))
 
 
 def test_without_streams_donors_give_a_standard_pools_numbers(open_gateway, script, capsys):
@@ -218,7 +248,7 @@ WORKER = """
     from lull._local.worker_streams import LocalStreams
     from lull._protocol.default_states import pack_default_state
     from lull._protocol.effects import Effects
-    def start(): return LocalStreams(False, print)
+    def start(): return LocalStreams(False)
     def refused(worker):
         worker.begin_call(None, False)
         reasons = {one: worker.refusal(Effects(drawn=[one])) for one in ("random", "numpy.random")}

@@ -7,7 +7,7 @@ import re
 import sys
 from typing import Any
 
-from lull._checking.plain_forms import Fields, Omitted, is_array, plain_label, plain_form
+from lull._checking.plain_forms import Fields, Omitted, is_array, plain_form, plain_label
 
 # The relative tolerance is wide enough for float32.
 _RELATIVE_TOLERANCE, _ABSOLUTE_TOLERANCE = 1e-5, 1e-12

@@ -44,6 +44,8 @@ class CallEncoder:
         self.options, self._session = options, Session(options, current_gateway())
         self.receiver = Receiver(self._session)
         self.seed = None if options.seed is None else Seed(options.seed)
+        self.initializer_seed, self.calls_made = Seed("initializer"), 0
+        """What tells the calls apart whose streams derive from a seed of the initializer."""
 
         self.encoding = threading.RLock()
         """The lock to hold while encoding calls, or reading the code collected for them."""

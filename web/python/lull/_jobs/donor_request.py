@@ -64,10 +64,10 @@ class DonorRequest(Request):
     def copies_generator(self, function: Callable[..., Any]) -> bool:
         """Whether each chunk of a map would get its own copy of a random generator in `function`.
 
-        This happens with `streams=False`, if a partial or a bound method holds a generator.
+        This happens if a partial or a bound method holds several, or one with `streams=False`.
         """
-        is_plain = self._encoder.options.has_streams or type(function) is types.FunctionType
-        return not is_plain and bool(generators_in(function))
+        count = 0 if type(function) is types.FunctionType else len(generators_in(function))
+        return count > (1 if self._encoder.options.has_streams else 0)
 
     def submit_chunks(
         self, function: Callable[..., Any], rows: Iterable[tuple[Any, ...]], size: int

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import array
 import functools
 import hashlib
 import itertools
@@ -15,15 +16,19 @@ from lull._base.occurrences import Undo
 from lull._jobs.call import CallGroup
 from lull._jobs.call_encoder import CallEncoder
 from lull._jobs.pieces import ItemPart
+from lull._options.front_ends import LOCAL_MAP
 from lull._protocol.call_context import (
+    BOUND,
     CAPTURED,
     ENTROPY,
     RANDOM_SOURCES,
     STREAM_KEY_BYTES,
+    UNDECIDED,
     PackedKeys,
     has_item_task,
     lacks_task,
 )
+from lull._random.states import seeded_test
 from lull._receiving.outcomes import OutcomeDecoder
 from lull._resume.identity import (
     CallIdentity,
@@ -75,9 +80,31 @@ class Request:
         counts: list[int] = []
         if prepared and self._repetitions:
             counts = self._repetitions.take(call, prepared.capture, prepared.bundle.variables, undo)
-        if len(counts) > 1:
-            key_list.append(b"".join(one.to_bytes(STREAM_KEY_BYTES, "little") for one in counts))
+        each = b"".join(one.to_bytes(STREAM_KEY_BYTES, "little") for one in counts)
+        key_list += [each if len(counts) > 1 else b"", self._tags(call, position, undo)]
         return StreamKeys((key_list, max(counts, default=0)), keys, undo or [], on_draws)
+
+    def _tags(self, call: Invocation, position: int, undo: Undo | None) -> bytes:
+        """Returns bytes that tell the calls apart, in case the initializer sets a seed."""
+        encoder = self._encoder
+        if not encoder.initializer or encoder.seed or not encoder.options.has_streams:
+            return b""
+        if self._receiver.saved:
+            # With another input, a new call could get the number of a saved one.
+            return _stream_keys(call, position, {"": encoder.initializer_seed}, undo)[""]
+        first = encoder.calls_made
+        encoder.calls_made += len(call.args) if call.kwargs is None else 1
+        return array.array("Q", range(first, encoder.calls_made)).tobytes()
+
+    def _flagged(self, digests: list[str]) -> list[str]:
+        """Adds the flags that make workers refuse a seeded generator with two readings."""
+        options, mapped = self._encoder.options, self._moment.mapped_generators or {}
+        if options.has_chosen_streams or not digests:
+            return digests
+        # `lull.map` stands for a loop, which does not copy the function.
+        is_copied = options.front_end is not LOCAL_MAP
+        is_bound = is_copied and any(seeded_test(one)() for one in mapped.values())
+        return [*digests, UNDECIDED, *[BOUND] * is_bound]
 
     def _identify(
         self, call: Invocation, item: bytes, prepared: Prepared, streams: StreamKeys
@@ -130,7 +157,7 @@ class Request:
                 bundle,
                 capture,
                 seeds,
-                states[:_GENERATORS_NAMED_MAX],
+                self._flagged(states[:_GENERATORS_NAMED_MAX]),
                 self._encoder.splitter.cut(pack(capture.changes), _SHARED_BYTES_MIN),
                 OutcomeDecoder(bundle, session.received_paths, session.trusts_donors),
                 code_version(bundle, capture, {}, session.options.is_local)

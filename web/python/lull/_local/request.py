@@ -101,7 +101,8 @@ class LocalRequest(Request):
         copier = self._copy(calls, pickled.write)
         routing = self._routing(calls, copier.roots)
         # Without keys for each row, nothing needs the rows as tuples.
-        call = (calls if routing.seeds or routing.prepared else calls.part(0, 1)).invocation()
+        has_keys = routing.seeds or routing.prepared or self._encoder.initializer
+        call = (calls if has_keys else calls.part(0, 1)).invocation()
         streams = self._streams(call, position, routing.seeds, routing.prepared)
         keys = streams.for_context if self._options.has_streams else None
         arrays = copier.large_arrays or []
@@ -181,7 +182,7 @@ class LocalRequest(Request):
             digests.update({id(one): generator_digest(one) for one in found})
             seeds = seeds if ENTROPY in seeds else {CAPTURED: captured_seed(found), **seeds}
         streams = StreamScope(
-            prepared.generators if prepared else [*digests.values()],
+            prepared.generators if prepared else self._flagged([*digests.values()]),
             digests,
             bool(prepared and "numpy" in prepared.bundle.job.requirements.libraries),
             self._encoder.seed is not None,

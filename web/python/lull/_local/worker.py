@@ -93,7 +93,7 @@ class PoolWorker:
         script.
         """
         if self._streams is None or has_streams != self._streams.has_streams:
-            self._streams = LocalStreams(has_streams, lambda line: self._script.say(line))
+            self._streams = LocalStreams(has_streams)
         if is_explicit and self._output is None:
             self._output = ForwardedOutput(self._forward)
         if resumes and self._early_uses is None:
@@ -103,9 +103,8 @@ class PoolWorker:
 
     def run_initializer(self, initializer: Callable[[], object]) -> None:
         assert self._streams
-        self._streams.before_initializer(initializer)
         try:
-            initializer()
+            self._streams.run_initializer(initializer)
         except (Exception, SystemExit) as error:
             raise broken_pool(f"The initializer failed: {error!r}") from error
 

@@ -94,7 +94,7 @@ def watch_files(report: Callable[[FileUse], None]) -> None:
 
 
 def take_collected_uses() -> list[FileUse]:
-    """Returns and clears the inputs recorded during the last call, such as environment variables."""
+    """Returns and clears the inputs recorded during the last call, such as variables."""
     collected = [_collected_uses.pop() for _ in range(len(_collected_uses))]
     return collected + _compiled_uses(len(sys.modules))
 

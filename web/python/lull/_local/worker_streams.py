@@ -15,9 +15,9 @@ import sys
 from collections.abc import Iterable, Iterator, Set
 from typing import Any, Callable, NamedTuple
 
+from lull._base.errors import LullError
 from lull._base.generators import (
     default_generators,
-    generator_digest,
     generator_state,
     set_generator_state,
 )
@@ -33,15 +33,13 @@ from lull._protocol.call_context import (
 from lull._protocol.default_states import DEFAULT_SOURCES, unpack_default_state
 from lull._protocol.effects import Effects
 from lull._protocol.revision import worker_call
-from lull._random.call_streams import REPLACEMENT_NOTICE, CallStreams, seed_from_key
+from lull._random.ambiguous_draws import AMBIGUOUS_IN_POOL
+from lull._random.call_streams import CallStreams, seed_from_key
 from lull._random.discovery import find_generators
+from lull._random.indexed import SHARED_INDEXED_ERROR
 from lull._random.seed_watch import seed_watch
 from lull._values.msgpack import pack, unpack
 
-_SHARED_INDEXED_NOTICE = (
-    "several calls draw from one random generator in a list or dictionary, so their numbers depend "
-    "on the process that runs them. Create it inside the function, or give it a variable."
-)
 # Comparing states takes longer than many calls, and sharing shows early.
 _WATCHED_ROWS_MAX = 256
 
@@ -71,25 +69,24 @@ def donor_prelude(has_streams: bool, has_seed: bool) -> str:
     return worker_call("match_local_generators", has_streams, has_seed)
 
 
+def _refuse_sharing(is_shared: bool) -> None:
+    if is_shared:
+        raise LullError(SHARED_INDEXED_ERROR, "refused")
+
+
 class LocalStreams:
-    """Seeds one worker's random generators for each call, and tracks which of them calls use.
+    """Seeds one worker's random generators for each call, and tracks which of them calls use."""
 
-    `say` prints a notice in the script's process, unless it was printed before.
-    """
-
-    def __init__(self, has_streams: bool, say: Callable[[str], None]) -> None:
-        self.has_streams, self._say, self._watch = has_streams, say, seed_watch()
+    def __init__(self, has_streams: bool) -> None:
+        self.has_streams, self._watch = has_streams, seed_watch()
         self._entropy = self._watch.entropy
-        announce = (lambda: say(REPLACEMENT_NOTICE)) if has_streams else None
-        self._calls = CallStreams(self._entropy, announce)
+        self._calls = CallStreams(self._entropy)
+        self._watch.on_seeded = self._calls.initializer.note_seeding
         self._watch.on_seeding = self._calls.on_seeding
         self._watch.on_numpy_import = self._seed_late_numpy
         self._scope, self._managed = StreamScope([], {}), list[object]()
-        self._older: set[int] | None = None
-        self._is_first_call = True
         self._checked_keys: RowKeys | None = None
         self._row_numbers, self._watched_rows = itertools.count(), 0
-        self._shares_indexed = False
         self._drawn: set[str] = set()
         self._row = 0
 
@@ -98,9 +95,8 @@ class LocalStreams:
         """How many calls of the current chunk have their own seeds, or 0 with `streams=False`."""
         return self._calls.rows
 
-    def before_initializer(self, initializer: Callable[[], object]) -> None:
-        if self.has_streams:
-            self._older = {id(one) for one in find_generators([initializer], ())[0]}
+    def run_initializer(self, initializer: Callable[[], object]) -> object:
+        return self._calls.initializer.run(initializer) if self.has_streams else initializer()
 
     def enter(self, scope: StreamScope, roots: dict[int, object], others: Iterable[object]) -> None:
         """Finds the random generators that the user's code can reach, to seed them for each call.
@@ -114,14 +110,14 @@ class LocalStreams:
         self._scope = scope
         if scope.has_seed:
             self._entropy.replace_urandom()
-        shared: list[object] = []
+        shared, older = list[Any](), self._calls.initializer.older
         # A fork has all of the script's data, which takes long to search.
-        if scope.generators or self._older is not None:
+        if scope.generators or older is not None:
             defaults = {id(one) for one in default_generators().values()}
             shared, indexed = find_generators([*roots.values(), *others], defaults)
             self._calls.indexed.load(indexed)
         # Donors lack generators that the code does not name, so those must not shift any positions.
-        shared.sort(key=lambda one: id(one) in (self._older or ()))
+        shared.sort(key=lambda one: id(one) in (older or ()))
         digests = {id(roots[key]) if key < 0 else key: one for key, one in scope.digests.items()}
         self._calls.load(shared, digests)
         self._calls.select(scope.generators)
@@ -134,9 +130,6 @@ class LocalStreams:
         `notes_draws` is true, the generators that the calls use are recorded for `drawn()`.
         """
         calls = self._calls
-        if self._is_first_call:
-            self._watch.catch_up()
-            self._is_first_call, calls.seeded_tests = False, dict(self._watch.tests)
         calls.notes_draws = notes_draws
         calls.seeds_entropy = streams is not None and self._scope.has_seed
         self._entropy.only_seeds = not calls.seeds_entropy
@@ -172,9 +165,11 @@ class LocalStreams:
 
     def end_call(self) -> None:
         if self.rows:
-            self._end_row()
-            self._calls.end_call()
-            self._entropy.key = None
+            try:
+                self._end_row()
+            finally:
+                self._calls.end_call()
+                self._entropy.key = None
 
     def managed_ids(self) -> Set[int]:
         """Returns the ids of the random generators to ignore when comparing a worker's variables.
@@ -195,6 +190,7 @@ class LocalStreams:
         """
         # The seeds are valid only if the donor also gets a fresh copy of this worker's variables.
         end, indexed = end or start + 1, self._calls.indexed
+        streams = streams and self._calls.initializer.apply(streams)
         part = slice(start * STREAM_KEY_BYTES, end * STREAM_KEY_BYTES)
         keys = {s: own[part] for s, own in zip(RANDOM_SOURCES, streams[0])} if streams else {}
         if not (streams and self._scope.has_seed):
@@ -216,7 +212,7 @@ class LocalStreams:
         """
         if self.rows:
             digests = set(effects.drawn).difference(RANDOM_SOURCES)
-            if digests and (self._shares_indexed or not digests <= self._indexed().keys()):
+            if digests and not digests <= self._calls.indexed.by_label().keys():
                 return "Several calls draw from the same generator in a list or dictionary."
             return ""
         self._watch.catch_up()
@@ -238,8 +234,12 @@ class LocalStreams:
         """
         if self.rows:
             if digests := set(effects.drawn).difference(RANDOM_SOURCES):
-                used = [one for digest, one in self._indexed().items() if digest in digests]
-                self._note_sharing(self._calls.indexed.claim(used, next(self._row_numbers)))
+                used = [
+                    one
+                    for digest, one in self._calls.indexed.by_label().items()
+                    if digest in digests
+                ]
+                _refuse_sharing(self._calls.indexed.claim(used, next(self._row_numbers)))
             return
         for source, data in effects.seeded:
             generator = default_generators()[source]
@@ -293,16 +293,9 @@ class LocalStreams:
         self._calls.add_numpy()
 
     def _end_row(self) -> None:
+        if self._calls.ambiguous.take():
+            raise LullError(AMBIGUOUS_IN_POOL, "refused")
         indexed = self._calls.indexed
         if indexed.origins and self._watched_rows < _WATCHED_ROWS_MAX:
             self._watched_rows += 1
-            # As in a standard pool, a generator that several calls share goes on advancing.
-            self._note_sharing(indexed.end_item(next(self._row_numbers), rewinds=False)[1])
-
-    def _note_sharing(self, is_shared: bool) -> None:
-        if is_shared and not self._shares_indexed:
-            self._shares_indexed = True
-            self._say(_SHARED_INDEXED_NOTICE)
-
-    def _indexed(self) -> dict[str, Any]:
-        return {generator_digest(one): one for one in self._calls.indexed.watched()}
+            _refuse_sharing(indexed.end_item(next(self._row_numbers), rewinds=False)[1])

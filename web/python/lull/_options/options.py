@@ -60,6 +60,8 @@ class Options:
         self.seed = None if raw.get("seed") is None else str(raw["seed"])
         self.has_streams: bool = raw.get("streams", True)
         """Whether Lull reseeds the random generators for each call. This is `streams=`."""
+        self.has_chosen_streams = "streams" in raw or self.seed is not None
+        """Whether a seeded generator with two readings may be used, as one in a `partial`."""
         self.unpickles = bool(raw.get("unpickle"))
         self.has_bar = bool(raw.get("progress"))
         self.shows_links = self.has_bar or raw.get("progress") is None

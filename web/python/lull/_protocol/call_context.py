@@ -23,6 +23,11 @@ UNNAMED_FOLLOW = "unnamed"
 Those before it get the call's seed for the script's generators (`CAPTURED`), those after it get the
 seed for unseeded ones (`ENTROPY`), and unlisted ones are not reseeded.
 """
+UNDECIDED, BOUND = "undecided", "bound"
+"""Flags that follow the digests of a call's generators, if the user has not chosen `streams`.
+
+`BOUND` says that the first generator is seeded, and belongs to the mapped function itself.
+"""
 UNKNOWN_REPETITION = -1
 """A value of `RowKeys.repetition` that makes a donor refuse the call, so that it runs locally.
 
@@ -37,7 +42,8 @@ The real object is built from the placeholder, which is `{ITEM_TASK: (index, arg
 
 # The list has an entry for each of `RANDOM_SOURCES`, with the calls' seeds concatenated. An empty
 # entry means that the seeds of `ENTROPY` apply. The number is the `RowKeys.repetition` of all the
-# calls, unless an extra entry at the end of the list gives one for each call.
+# calls, unless a further entry gives one for each call. If the pool has an initializer, a last
+# entry has a tag for each call, which `InitializerSeeds` replaces.
 PackedKeys = tuple[list[bytes], int]
 """The random seeds of a chunk of calls, in the compact form that is sent to donors."""
 
@@ -77,8 +83,8 @@ def row_keys(packed: PackedKeys, row: int) -> RowKeys:
     lists, repetition = packed
     parts = [keys[row * STREAM_KEY_BYTES : (row + 1) * STREAM_KEY_BYTES] for keys in lists]
     own = {source: key for source, key in zip(RANDOM_SOURCES, parts) if key}
-    if len(parts) > len(RANDOM_SOURCES):
-        repetition = int.from_bytes(parts[-1], "little")
+    if len(parts) > len(RANDOM_SOURCES) and (count := parts[len(RANDOM_SOURCES)]):
+        repetition = int.from_bytes(count, "little")
     entropy = own.pop(ENTROPY, b"")
     return RowKeys(own, entropy, repetition)
 

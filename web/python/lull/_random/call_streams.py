@@ -16,56 +16,43 @@ from lull._base.generators import (
     seed_generator,
 )
 from lull._protocol.call_context import (
+    BOUND,
     CAPTURED,
     ENTROPY,
+    UNDECIDED,
     UNNAMED_FOLLOW,
     PackedKeys,
     RowKeys,
     keyed_rows,
     row_keys,
 )
-from lull._protocol.default_states import DEFAULT_SOURCES
+from lull._random.ambiguous_draws import AmbiguousDraws
 from lull._random.draws import Draws
 from lull._random.entropy import Entropy
 from lull._random.indexed import IndexedGenerators
+from lull._random.initializer_seeds import InitializerSeeds
 from lull._random.states import seeded_test
-
-REPLACEMENT_NOTICE = (
-    "each call gets its own random stream in place of a generator that the program has seeded or "
-    "used. For a standard pool's numbers, pass streams=False, or leave out --seed and --resume."
-)
 
 
 class CallStreams:
-    """Reseeds every random generator that a call can reach, so that each call has its own numbers.
+    """Reseeds every random generator that a call can reach, so that each has its own numbers."""
 
-    `announce` tells the user that a seed which their program chose has been overridden. It is
-    called at most once.
-    """
-
-    def __init__(self, entropy: Entropy, announce: Callable[[], None] | None) -> None:
-        self._entropy, self.announce = entropy, announce
+    def __init__(self, entropy: Entropy) -> None:
+        self._entropy, self._flags = entropy, list[str]()
         self.indexed, self.draws = IndexedGenerators(), Draws(entropy)
+        self.initializer, self.ambiguous = InitializerSeeds(), AmbiguousDraws()
         self.notes_draws = False
         self.seeds_entropy = True
         """Whether the seed sent with a call also seeds new generators, such as `default_rng()`.
 
         If it is false, a generator that is created without a seed uses the system's entropy.
         """
-        # Only seeding before this worker's first call is considered.
-        self.seeded_tests: dict[str, Callable[[], bool]] = {}
-        """Maps "random" and "numpy.random" to tests of whether the program has seeded them."""
         self._shared: list[RandomGenerator] = []
         self._loaded: dict[int, tuple[RandomGenerator, str, Callable[[], bool]]] = {}
         """Remembers each generator that calls share, such as a global `rng`, by its id.
 
         The tuple also has the digest of its initial state, and a function that tells whether the
         program had seeded it.
-        """
-        self._possibly_seeded = Draws(Entropy())
-        """Detects draws from generators that the program may have seeded itself.
-
-        The user is then told that Lull has overridden the seed.
         """
         self._chunk: PackedKeys = [], 0
         self.rows = 0
@@ -102,9 +89,14 @@ class CallStreams:
             {one: at for at, both in places for one in both.split()},
             digests[end + 1 :],
         )
+        self._flags = [flag for flag in (UNDECIDED, BOUND) if flag in named]
+        seeded = {id(one): at for at, one in enumerate(self.initializer.generators)}
         captured, others = [], list[tuple[str, int, RandomGenerator]]()
         for generator in self._shared:
-            if (digest := self._loaded[id(generator)][1]) in named:
+            digest = self._loaded[id(generator)][1]
+            if id(generator) in seeded:
+                captured.append((CAPTURED, end + seeded[id(generator)], generator))
+            elif digest in named:
                 captured.append((CAPTURED, named[digest], generator))
             elif digest in unnamed:
                 others.append((ENTROPY, unnamed.index(digest), generator))
@@ -126,15 +118,13 @@ class CallStreams:
                 digests += [""] * (position + 1 - len(digests))
                 # A generator and its copy share a position, but a call may have drawn from one.
                 digests[position] = f"{digests[position]} {generator_digest(generator)}".strip()
-        return [*places[CAPTURED], UNNAMED_FOLLOW, *places[ENTROPY]]
+        return [*places[CAPTURED], *self._flags, UNNAMED_FOLLOW, *places[ENTROPY]]
 
     def begin_call(self, digests: list[str], chunk: PackedKeys) -> None:
         self.end_call()
+        self._chunk = self.initializer.apply(chunk)
         self.select(digests)
-        self._chunk, self.rows = chunk, keyed_rows(chunk)
-        # A call may copy a captured generator, or read its state, and never draw from it.
-        if self.announce and any(self._was_seeded(*e) for e in self.generators if e[0] == CAPTURED):
-            self._announce()
+        self.rows = keyed_rows(self._chunk)
         self.begin_row(0)
 
     def begin_row(self, row: int) -> None:
@@ -154,12 +144,15 @@ class CallStreams:
 
     def watch(self) -> None:
         if self.notes_draws:
-            self.draws.watch((source, one) for source, _, one in self.generators)
-        if self.announce and self.keys:
-            entries = enumerate(self.generators)
-            self._possibly_seeded.watch(
-                (str(at), e[2]) for at, e in entries if self._may_be_seeded(*e)
-            )
+            # The initializer's seed may differ from run to run, as entropy does.
+            own = self.initializer.generators
+            self.draws.watch((ENTROPY if one in own else s, one) for s, _, one in self.generators)
+        captured = [(at, one) for source, at, one in self.generators if source == CAPTURED]
+        bound = {id(one) for at, one in captured if at == 0 and BOUND in self._flags}
+        self.watch_copies([one for _, one in captured if self._flags], bound)
+
+    def watch_copies(self, generators: list[RandomGenerator], bound: set[int]) -> None:
+        self.ambiguous.watch([(one, self._loaded[id(one)][2]) for one in generators], bound)
 
     def add_numpy(self) -> None:
         """Appends NumPy's global generator to `generators` when a call first imports it.
@@ -175,7 +168,7 @@ class CallStreams:
     def on_seeding(self, generator: RandomGenerator) -> None:
         """Stops watching for draws from a generator, as the user's code is about to reseed it."""
         self.draws.release(generator)
-        self._possibly_seeded.release(generator)
+        self.ambiguous.release(generator)
 
     def end_call(self) -> None:
         self.end_row()
@@ -184,29 +177,6 @@ class CallStreams:
     def end_row(self) -> None:
         if self.notes_draws:
             self.draws.release_all()
-        for at in self._possibly_seeded.take():
-            if self._was_seeded(*(entry := self.generators[int(at)])):
-                self._announce()
-            else:
-                self.seeded_tests.pop(entry[0], None)
-
-    def _may_be_seeded(self, source: str, _: int, generator: RandomGenerator) -> bool:
-        if source in DEFAULT_SOURCES:
-            return source in self.seeded_tests or self._has_script_seed(source)
-        return source == ENTROPY
-
-    def _was_seeded(self, source: str, _: int, generator: RandomGenerator) -> bool:
-        if source in DEFAULT_SOURCES:
-            return self._has_script_seed(source) or self.seeded_tests[source]()
-        return self._loaded[id(generator)][2]()
-
-    def _has_script_seed(self, source: str) -> bool:
-        return self.keys is not None and source in self.keys.own
-
-    def _announce(self) -> None:
-        announce, self.announce = self.announce, None
-        if announce:
-            announce()
 
 
 def seed_from_key(generator: RandomGenerator, source: str, position: int, key: bytes) -> None:

@@ -12,6 +12,7 @@ import hashlib
 from lull._base.generators import (
     GeneratorState,
     RandomGenerator,
+    generator_digest,
     generator_state,
     seed_generator,
     set_generator_state,
@@ -20,6 +21,10 @@ from lull._random.entropy import seed_bytes
 from lull._random.states import same_state
 from lull._values.encoder import Encoder
 
+SHARED_INDEXED_ERROR = (
+    "Several items draw from one random generator in a list or dictionary, so workers would repeat "
+    "its numbers. Create it inside the function, or give it a variable."
+)
 # Comparing states after every item is slow, so only this many generators are watched.
 _WATCHED = 32
 
@@ -54,8 +59,16 @@ class IndexedGenerators:
             self._starts = [(one, generator_state(one)) for one, _ in self._starts]
             self.repetition, self._owners = count, {}
 
-    def watched(self) -> list[RandomGenerator]:
-        return [generator for generator, _ in self._starts[:_WATCHED]]
+    def by_label(self) -> dict[str, RandomGenerator]:
+        """Returns the watched generators, by names that another worker gives its copies too."""
+        found: dict[str, RandomGenerator] = {}
+        for generator, _ in self._starts[:_WATCHED]:
+            # Several may have the same seed on purpose.
+            label = generator_digest(generator)
+            while label in found:
+                label += "+"
+            found[label] = generator
+        return found
 
     def rewind(self) -> None:
         for generator, start in self._starts:

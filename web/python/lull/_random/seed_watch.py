@@ -28,6 +28,7 @@ class SeedWatch:
     def __init__(self) -> None:
         self.entropy = Entropy()
         self.on_seeding: Callable[[RandomGenerator], None] = lambda _: None
+        self.on_seeded: Callable[[RandomGenerator, bool], None] = lambda *_: None
         self.on_numpy_import: Callable[[], None] = lambda: None
         self.tests = {"random": seeded_test(default_generators()["random"])}
         """Maps "random" and "numpy.random" to functions that tell whether the program seeded them.
@@ -44,6 +45,7 @@ class SeedWatch:
         self.on_seeding(generator)
 
     def after_seeding(self, generator: RandomGenerator, is_explicit: bool) -> None:
+        self.on_seeded(generator, is_explicit)
         if generator is vars(random)["_inst"]:
             self.tests["random"] = lambda: is_explicit
         elif not isinstance(generator, random.Random):

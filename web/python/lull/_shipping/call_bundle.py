@@ -65,7 +65,7 @@ class Moment:
 
         A lazy map such as `imap` uses them for all its calls, although it reads its input later.
         """
-        self.mapped_generators: dict[int, object] | None = None if is_map else {}
+        self.mapped_generators: dict[int, Any] | None = None if is_map else {}
         """`{id(rng): rng}` if the mapped function holds exactly one random generator, or else {}.
 
         An example is `pool.map(rng.normal, means)`. Copies of `rng` would all draw the same

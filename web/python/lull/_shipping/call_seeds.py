@@ -19,7 +19,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from lull._base.digests import digest_of
-from lull._base.errors import LullError, warn
+from lull._base.errors import LullError
 from lull._base.generators import (
     default_generators,
     generator_digest,
@@ -29,6 +29,7 @@ from lull._base.generators import (
 from lull._base.occurrences import Occurrences, Undo
 from lull._protocol.call_context import RANDOM_SOURCES, STREAM_KEY_BYTES
 from lull._protocol.default_states import pack_default_state
+from lull._random.indexed import SHARED_INDEXED_ERROR
 from lull._random.states import seeded_test
 from lull._shipping.unseeded import is_unseeded
 from lull._values.instances import attributes_of
@@ -50,16 +51,13 @@ class Seed:
         self._owners: dict[str, bytes] = {}
 
     def note_draws(self, key: bytes, drawn: Sequence[str]) -> None:
-        """Warns if two calls drew the same numbers from a random generator in a list or dict.
+        """Raises if two calls drew the same numbers from a random generator in a list or dict.
 
         `key` identifies one call, and `drawn` has a digest of each generator that the call used.
         """
         generators = set(drawn[:_LABELLED_ELEMENTS_MAX]).difference(RANDOM_SOURCES)
         if [state for state in generators if self._owners.setdefault(state, key) != key]:
-            warn(
-                "Several calls drew the same numbers from one random generator in a list or "
-                "dictionary. Create it inside the function, or give it a variable."
-            )
+            raise LullError(SHARED_INDEXED_ERROR, "refused")
 
     def repetition(self, label: str, undo: Undo | None) -> int:
         """Counts a call, and returns how many equal ones came before, so that repeats differ.
