@@ -27,8 +27,6 @@ export interface CommandContext {
   readonly env: Environment;
   /** Aborted by SIGINT, SIGTERM or SIGHUP; its reason is the exit code. */
   readonly signal: AbortSignal;
-  /** Asks the user a yes-or-no question. Undefined if nobody can be asked. */
-  confirm?(question: string): Promise<boolean | undefined>;
   /** @throws LullError */
   connect(url: string | undefined, options: NodeConnectOptions): Promise<NodeNet>;
 }

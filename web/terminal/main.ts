@@ -11,7 +11,6 @@ import { watchNpmShell } from './npm-shell.ts';
 import { parseArguments, type Command } from './parse-arguments.ts';
 import { excludeWorkingFolder } from './program-search.ts';
 import { UsageError } from './commands/definition.ts';
-import { confirm } from './input/confirm.ts';
 import { StdoutWriter, OutputError } from './output/stdout-writer.ts';
 import { exitCodes, stderrReporter, type CommandContext } from './command-context.ts';
 
@@ -94,7 +93,6 @@ async function main(): Promise<number> {
         stderr,
         env,
         signal: shutdown.signal,
-        confirm: (question) => confirm(question, shutdown.signal),
         connect,
       })) ?? exitCodes.success
     );

@@ -122,7 +122,7 @@ test('a misspelt variable gets a warning, or an error if it would expose somethi
   parseArguments(['jobs'], env, (message) => warnings.push(message));
   expect(warnings).toEqual(['Unknown variable "LULL_IDENTTY". Did you mean "LULL_IDENTITY"?']);
   expect(() => parseArguments(['jobs'], { LULL_URL_2: 'a' })).not.toThrow();
-  expect(() => parseArguments(['jobs'], { LULL_HIDEN_FILES: 'skip' })).toThrow(
-    '"LULL_HIDDEN_FILES"?',
+  expect(() => parseArguments(['jobs'], { LULL_ULR: 'https://lull.example/#join=0' })).toThrow(
+    '"LULL_URL"?',
   );
 });

@@ -6,12 +6,8 @@ import { basename, isAbsolute, join, posix, relative, resolve, sep } from 'node:
 import { isHiddenPath } from '../../kernel/lib/jobs/validate-shared-path.ts';
 import { sharedFilesMax } from '../../kernel/limits.ts';
 import { badInput, LullError } from '../sdk/errors.ts';
-import {
-  listOf,
-  screenHiddenFiles,
-  skipsHiddenFiles,
-  type SharingContext,
-} from './hidden-files.ts';
+
+const linksShownMax = 20;
 
 /** A file or folder on disk, and the name that the user has given it, if any. */
 export type SharedRoot = readonly [path: string, name?: string | undefined];
@@ -27,14 +23,11 @@ export async function sharedFiles(
 ): Promise<Record<string, Blob>> {
   // An ignored option that was meant to hold files back would let them be sent.
   const [option] = Object.keys(options ?? {});
-  if (option !== undefined)
-    throw badInput(
-      `Unknown option "${option}": sharedFiles() has none. To leave out hidden files, set LULL_HIDDEN_FILES=skip.`,
-    );
+  if (option !== undefined) throw badInput(`Unknown option "${option}": sharedFiles() has none.`);
   if (typeof paths === 'string') return sharedFiles([paths]);
   const sources = await findSharedFiles(
     Object.entries(paths).map(([name, path]) => (Array.isArray(paths) ? [path] : [path, name])),
-    { env: process.env, hiddenDefault: 'skip', warn: (text) => console.warn(`Lull: ${text}`) },
+    (text) => console.warn(`Lull: ${text}`),
   );
   const files: [string, Blob][] = [];
   for (const [name, file] of sources) files.push([name, await blobOf(file)]);
@@ -44,12 +37,12 @@ export async function sharedFiles(
 /** Each file's absolute path, by its path in the job. Throws as `sharedFiles` does. */
 export async function findSharedFiles(
   roots: readonly SharedRoot[],
-  context: SharingContext,
+  warn: (message: string) => void,
 ): Promise<Map<string, string>> {
   const sources = new Map<string, string>();
   for (const [root, name = defaultName(root)] of roots) {
     const isFolder = (await stat(resolve(root))).isDirectory();
-    for (const inner of isFolder ? await filesIn(root, context) : ['']) {
+    for (const inner of isFolder ? await filesIn(root, warn) : ['']) {
       const [path, file] = [join(name, inner).replaceAll(sep, '/'), resolve(root, inner)];
       if ((sources.get(path) ?? file) !== file)
         throw badInput(`Two shared files are named ${path}. Give ${root} another name.`);
@@ -66,13 +59,12 @@ function defaultName(path: string): string {
   return name.startsWith('..') || isAbsolute(name) ? basename(resolve(path)) : name;
 }
 
-async function filesIn(root: string, context: SharingContext): Promise<readonly string[]> {
-  const skipsHidden = skipsHiddenFiles(context);
+async function filesIn(root: string, warn: (message: string) => void): Promise<readonly string[]> {
   const [folders, files, links]: [string[], string[], string[]] = [[''], [], []];
   for (const folder of folders)
     for (const entry of await readdir(resolve(root, folder), { withFileTypes: true })) {
       const path = posix.join(folder, entry.name);
-      if (skipsHidden && isHiddenPath(path)) continue;
+      if (isHiddenPath(path)) continue;
       // It holds the results that the Python client saves for `resume=`.
       if (entry.name === 'lull-journal') continue;
       if (entry.isDirectory()) folders.push(path);
@@ -80,11 +72,12 @@ async function filesIn(root: string, context: SharingContext): Promise<readonly 
       else if (entry.isSymbolicLink()) links.push(path);
     }
   // A link may lead out of the folder.
-  if (links.length > 0)
-    context.warn(
-      `the links in ${root} are left out: ${listOf(links.toSorted())}. To share one, name it.`,
-    );
-  return screenHiddenFiles(root, files.toSorted(), context);
+  if (links.length > 0) {
+    const more = links.length > linksShownMax ? ` and ${links.length - linksShownMax} more` : '';
+    const names = links.toSorted().slice(0, linksShownMax).join(', ');
+    warn(`the links in ${root} are left out: ${names}${more}. To share one, name it.`);
+  }
+  return files.toSorted();
 }
 
 /** The file is read only when the Blob is. */

@@ -2,11 +2,11 @@ import type { NameRules } from '../../kernel/lib/unknown-names.ts';
 
 /** The environment variables of Node programs and the command line. */
 export const variableNames: NameRules = {
-  known: 'CERTIFICATE CREDENTIAL DEBUG GATEWAY HIDDEN_FILES IDENTITY NO_SANDBOX PEER URL'
+  known: 'CERTIFICATE CREDENTIAL DEBUG GATEWAY IDENTITY NO_SANDBOX PEER URL'
     .split(' ')
     .map((name) => `LULL_${name}`),
   // The URL may be an invitation, without which jobs go to a public network.
-  protective: ['LULL_HIDDEN_FILES', 'LULL_URL'],
+  protective: ['LULL_URL'],
   noun: 'variable',
   isShared: true,
 };

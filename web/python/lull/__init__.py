@@ -81,7 +81,7 @@ def map(
     shared     files or folders that the function opens by name: paths, or {name: path}
     outputs    folders or files that the function writes, which come back with its results
     mirror     gives donors your working folder's path, so that absolute paths work
-    strict     fails an item that would have seen other files here; the default with `outputs`
+    strict     False accepts an item that would have gone otherwise in your own Python
     packages   paths of wheels, and major versions of the site's to accept, such as "pandas==3.*"
     resume     a folder that saves results, so that another run computes only the missing ones
     seed       makes the job's random numbers repeatable
@@ -152,7 +152,7 @@ def _without_resume(options: dict[str, Any]) -> Options:
 
 def job(id: str, *, outputs: Any = None, strict: bool = True, unpickle: bool = False) -> Job:
     """Returns a job that was submitted earlier. Pass the options that it was submitted with."""
-    files = {} if outputs is None else {"outputs": outputs, "strict": strict}
+    files = {"strict": strict} if outputs is None else {"outputs": outputs, "strict": strict}
     session = Session(Options(MAP, {**files, "unpickle": unpickle}), current_gateway())
     found = Job(id, receiver=Receiver(session))
     show_expiry(found.status())

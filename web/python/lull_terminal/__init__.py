@@ -74,11 +74,12 @@ def _describe_platform(_: Send, folder: str, mirrors: bool) -> dict[str, Any]:
 
 
 class _Outputs:
-    def open(self, _: Send, options: dict[str, Any]) -> None:
+    def open(self, _: Send, options: dict[str, Any], is_submitter: bool) -> None:
         # After these, the command still has files to write. It then closes standard input.
         for name in {"SIGINT", "SIGTERM", "SIGHUP"} & vars(signal).keys():
             signal.signal(getattr(signal, name), signal.SIG_IGN)
         self._outputs = JobOutputs(FileSession(FileRules(options)))
+        self._outputs.is_submitter = is_submitter
 
     def share(self, _: Send, folder: str) -> dict[str, Any]:
         files = self._outputs.shared_files()

@@ -19,17 +19,21 @@ from typing import Any, Callable
 
 from lull._base.modules import is_installed
 from lull._protocol.call_context import CallContext
-from lull._protocol.effects import SKIPPED, WORKSPACE_FILE
+from lull._protocol.effects import SKIPPED, WITH_EFFECTS, WORKSPACE_FILE, TraceError, has_only
+from lull._protocol.guard_rules import GuardRules, declared_rules
 from lull._protocol.increments import split_code
 from lull._protocol.job_args import JobArgs
 from lull._protocol.revision import REVISION
 from lull._protocol.use_chain import UseChain
 from lull._protocol.warning_filters import ignore_pyodide_warnings, import_filters
 from lull._shipping.changed_variables import ChangedVariables
+from lull._traces.buffers import ATOM_TYPES
+from lull._traces.ownership import is_own_module_object
 from lull._values.msgpack import unpack
 from lull._values.registry import Reduced
 from lull_worker.blocking_loop import run_blocking
 from lull_worker.call_files import CallFiles
+from lull_worker.call_guard import CallGuard
 from lull_worker.caller_emulation import emulate_caller, take_job_file
 from lull_worker.calls import CallRunner, CallTask
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
@@ -41,6 +45,7 @@ from lull_worker.diagnostics.process_traits import (
     watch_process,
 )
 from lull_worker.effect_recorder import (
+    LOOKUPS,
     EffectLogger,
     EffectRecorder,
     ItemRecorder,
@@ -55,10 +60,9 @@ from lull_worker.loaded_code import LoadedCode
 from lull_worker.local_time import read_time_zone
 from lull_worker.missing_features import (
     name_missing_features,
-    refuse_programs,
     watch_missing_features,
 )
-from lull_worker.notices import log_once, raise_difference
+from lull_worker.notices import differences, log_once
 from lull_worker.numerics.adaptation import adapt_numpy
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.placeholders import (
@@ -68,18 +72,19 @@ from lull_worker.placeholders import (
     raise_swallowed_use,
     refuse_use,
 )
-from lull_worker.platform_errors import watch_platform_errors
+from lull_worker.platform_errors import check_float_errors, watch_platform_errors
 from lull_worker.preloading import import_for_reuse, renew_authentication_key
 from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.strftime import portable_strftime
 from lull_worker.trace_guard import TraceGuard
+from lull_worker.wide_hash import refused_hash, wide_hash
 from lull_worker.withheld_libraries import withhold_libraries
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
 __all__ += ["skip_items", "take_contexts", "take_increments", "track_draws", "track_uses"]
-__all__ += ["job_args_of", "refuse_differences", "read_time_zone"]
-__all__ += ["keep_generators", "match_local_generators", "refuse_traces"]
+__all__ += ["job_args_of", "read_time_zone"]
+__all__ += ["keep_generators", "match_local_generators"]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
@@ -94,12 +99,13 @@ _CHECKPOINT_NOTICE = (
 _loader = DonorLoader()
 _call_files: CallFiles | None = None
 _overflows: OverflowReports | None = None
-_takes_increments = _takes_contexts = _refuses_differences = False
+_takes_increments = _takes_contexts = False
 _changes = ChangedVariables(_loader)
 _output: OutputRecorder | None = None
 _worker: Worker
 _code: LoadedCode | None = None
-_guard: TraceGuard | None = None
+_guard: CallGuard | TraceGuard | None = None
+_runner: CallRunner | None = None
 
 
 def load(
@@ -120,7 +126,15 @@ def load(
         return None
     _loader.sources, _loader.first_lines = sources, lines
     _loader.unpickle(base64.b64decode(data) if file is None else pathlib.Path(file).read_bytes())
-    return _loader.entry_point
+    if (guard := _guard) is None:
+        return _loader.entry_point
+
+    def run(item: Any, task: Any) -> Any:
+        if type(item) not in ATOM_TYPES:
+            guard.begin(None, ((item,), {}))
+        return _loader.entry_point(item, task)
+
+    return run
 
 
 def take_increments() -> None:
@@ -135,31 +149,11 @@ def take_contexts() -> None:
     _takes_increments = _takes_contexts = True
 
 
-def record_effects(**settings: Any) -> EffectRecorder:
+def record_effects(**settings: Any) -> None:
     """Called before `load`, so that modules find their files in place."""
     global _output
     _arrange_files(**settings)
-    _output = OutputRecorder(_call_files, _worker.is_checked)
-    return _output
-
-
-def refuse_differences() -> None:
-    """For `local=True`: a call that may have gone otherwise here fails, and then runs there."""
-    global _refuses_differences
-    _refuses_differences = True
-    watch_missing_features()
-
-
-def refuse_traces() -> None:
-    """Follows `refuse_differences`, in a job whose items are single calls.
-
-    A call then also fails if it leaves anything but its result, its printed text and its outputs.
-    """
-    global _guard
-    _guard = TraceGuard(_call_files, _worker.randomness.managed_ids)
-    watch_platform_errors()
-    if _output is not None:
-        _output.remember_inputs()
+    _worker.use_recorder(_output := OutputRecorder(_call_files, _worker.is_checked))
 
 
 def unsent_handler(message: str) -> object:
@@ -201,24 +195,23 @@ def match_local_generators(has_streams: bool, has_seed: bool) -> None:
     _worker.randomness.match_local_workers(has_streams, has_seed)
 
 
-def call_runner(
-    initializer: int | None, recorder: EffectRecorder | None = None, watches_arguments: bool = False
-) -> Any:
-    """The `run` of a job whose items are calls. `initializer` is the number of a loaded object."""
-    recorder = recorder or _output
-    _loader.uses_getstate = recorder is not None
+def refuse_programs() -> None:
+    """The code of stored jobs calls this. Programs are now refused in every job."""
+
+
+def call_runner(initializer: int | None, *_stored: object, **_also_stored: object) -> Any:
+    """The `run` of a job whose items are calls. `initializer` is the number of a loaded object.
+
+    The code of stored jobs passes further arguments.
+    """
+    global _runner
+    _loader.uses_getstate = _output is not None
     start = None if initializer is None else _loader.objects[initializer]
     if start is not None and _takes_contexts:
         start = functools.partial(_changes.initialize, start)
-    recorder = recorder or EffectRecorder(None)
-    runner = CallRunner(
-        _loader,
-        start,
-        recorder,
-        _overflows,
-        watches_arguments,
-        _worker.randomness,
-    )
+    if _call_files is not None:
+        _call_files.begin()
+    runner = _runner = CallRunner(_loader, start, _overflows, _worker.randomness)
 
     def run(call: tuple[Any, ...], task: Any) -> Any:
         if _guard is not None:
@@ -254,13 +247,46 @@ def _seed_default_generators() -> None:
         sys.modules["numpy.random"].seed()
 
 
-def _item_recorder(inputs: InputFiles) -> EffectRecorder:
-    if (description := take_job_file(WORKSPACE_FILE)) is None:
-        return EffectLogger(_call_files, inputs.folders)
-    settings = json.loads(description)
-    _arrange_files(**settings)
-    refuse_programs()
-    return ItemRecorder(_call_files, settings["outputs"])
+def _item_recorder(rules: GuardRules | None) -> EffectRecorder:
+    description = take_job_file(WORKSPACE_FILE)
+    settings = json.loads(description) if description else rules and rules.layout
+    if settings:
+        _arrange_files(**settings)
+    elif rules is None:
+        return EffectLogger(_call_files)
+    return ItemRecorder(_call_files, settings["outputs"] if settings else [])
+
+
+def _start_guard(rules: GuardRules, retire: Callable[[], None]) -> None:
+    global _guard
+    differences.are_refused, has_local_worker = True, rules.counterpart == "local worker"
+    if has_local_worker:
+        _guard = TraceGuard(_call_files, _worker.randomness.managed_ids)
+    else:
+        _guard = CallGuard(rules, _loader, retire)
+    if _overflows is not None:
+        _overflows.refuses_wraps = has_local_worker
+    _loader.hash = vars(sys.modules["job"])["hash"] = (
+        refused_hash if has_local_worker else wide_hash
+    )
+    watch_missing_features()
+    watch_platform_errors()
+    _watch_imports()
+
+
+def _watch_imports() -> None:
+    """Libraries look for their settings and write their caches when they load, which is no loss."""
+    bootstrap = vars(importlib)["_bootstrap"]
+    load_module = bootstrap._load_unlocked
+    load_library = _call_files.unrecorded(load_module) if _call_files else load_module
+
+    def load_watched(spec: Any) -> Any:
+        module = (load_library if str(spec.origin).startswith("/lib/") else load_module)(spec)
+        if is_own_module_object(module):
+            vars(module).setdefault("hash", _loader.hash)
+        return module
+
+    bootstrap._load_unlocked = load_watched
 
 
 def job_args_of(args: Any) -> JobArgs:
@@ -291,7 +317,7 @@ class Worker:
             _call_files = CallFiles(journal, emulate_caller(sandbox.windowsPaths))
         self._files = InputFiles(_call_files)
         self._decode_input = InputDecoder(_loader, self._files).decode
-        self.decode_untrusted = PeerDecoder(_loader.objects).decode
+        self._decode_untrusted = PeerDecoder(_loader.objects).decode
         self.encode_result = ResultEncoder(_loader, reduce_foreign).encode
         self._encode_checkpoint = CheckpointEncoder(_loader, reduce_foreign).encode
         self._restored: list[Any] = [None]
@@ -318,10 +344,26 @@ class Worker:
         _seed_default_generators()
         renew_authentication_key()
 
-    def begin_job(self) -> None:
+    def begin_job(self, code: str, retire: Callable[[], None]) -> None:
+        """`retire` has the interpreter replaced before the next item."""
         withhold_libraries()
-        self._recorder = _item_recorder(self._files)
+        if rules := declared_rules(code):
+            _start_guard(rules, retire)
+        self.use_recorder(_item_recorder(rules))
         self._recorder.begin()
+
+    def use_recorder(self, recorder: EffectRecorder) -> None:
+        self._recorder = recorder
+        if isinstance(_guard, TraceGuard):
+            recorder.remember_inputs((*LOOKUPS, "read"), _guard.may_have_cached)
+        elif _guard is not None and not self.is_checked:
+            # Donors whose results are compared must not report what their earlier calls did.
+            recorder.remember_inputs(LOOKUPS, _guard.may_have_cached)
+
+    def decode_untrusted(self, data: bytes) -> Any:
+        """A reduce step gets an item's value without its effects."""
+        value = self._decode_untrusted(data)
+        return value[WITH_EFFECTS][0] if has_only(value, WITH_EFFECTS) else value
 
     def prepare(self, module: Any, args: Any) -> None:
         self._files.keep()
@@ -337,7 +379,7 @@ class Worker:
         context = CallContext(*unpack(code)) if _takes_contexts else None
         code, changes = (context.code, context.changes) if context else (code, [])
         if (
-            _guard
+            isinstance(_guard, TraceGuard)
             and _guard.mutation
             and not (_code.is_current(code) and _changes.is_applied(changes))
         ):
@@ -356,6 +398,7 @@ class Worker:
 
     def _on_load(self) -> None:
         if _guard is not None:
+            check_float_errors(includes_general_filters=False)
             _guard.on_load()
         self.randomness.discover(
             [self._module, self._args, *_loader.objects.values()], self._engine
@@ -397,13 +440,18 @@ class Worker:
         self._restored = [self.decode_untrusted(part) for part in self._checkpoint or ()] or [None]
         return self._restored[0]
 
-    def abandon_item(self) -> None:
+    def abandon_item(self, error: BaseException) -> BaseException:
+        """Returns the error to report: a refusal, if a limit of donors may have caused it."""
         forget_swallowed_use()
         if _overflows is not None:
             _overflows.abandon_call()
         self._recorder.abandon_call()
-        if _guard is not None:
-            _guard.abandon()
+        try:
+            if _guard is not None and not isinstance(error, TraceError):
+                _guard.end(None, error)
+        except TraceError as refusal:
+            return refusal
+        return error
 
     def end_item(self, index: int, value: Any) -> Any:
         """Returns the item's result."""
@@ -413,9 +461,9 @@ class Worker:
         self._local_generators.report_draws()
         fields, result = self.randomness.end_item(index), self._recorder.end_call(value)
         if _guard is not None:
-            fields.update(_guard.end())
-        if _refuses_differences:
-            raise_difference()
+            if _call_files is not None:
+                _call_files.check_result(value)
+            fields.update(_guard.end(value, _runner.raised if _runner else None))
         if fields:
             result = result if type(result) is ResultWithEffects else ResultWithEffects(result, {})
             result.effects.update(fields)

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import builtins
+import collections
 import contextlib
+import functools
 import importlib.machinery
 import io
 import json
 import linecache
 import os
+import re
+import reprlib
 import sys
 import tempfile
 import types
@@ -16,12 +20,13 @@ import weakref
 from collections.abc import Iterator
 from typing import Any, Callable
 
+from lull._base.import_hooks import when_imported
 from lull._base.paths import is_within
 from lull._protocol.effects import NO_EFFECTS, PATH_CHARS_MAX, Effects
 from lull._protocol.use_chain import UseChain
 from lull_worker.memory_maps import replace_mmap, save_mappings
 from lull_worker.name_rules import name_rules
-from lull_worker.notices import log_difference
+from lull_worker.notices import log_difference, note_difference
 
 # In the sandbox. Not all of /tmp, because the user's folders may be mirrored there.
 _SCRATCH = "/tmp/lull-scratch"
@@ -29,7 +34,13 @@ _MATPLOTLIB_FOLDER = "lull-matplotlib"
 _SHARED_MEMORY = "/dev/shm"
 # Libraries look for optional settings here.
 UNREPORTED_FOLDERS = ("/bin", "/dev", "/etc", "/lib", "/proc", "/sbin", "/sys", "/usr")
+_RESULT_OUTLINE = reprlib.Repr()
+_RESULT_OUTLINE.maxstring = _RESULT_OUTLINE.maxother = PATH_CHARS_MAX
+_RESULT_OUTLINE.maxdict = _RESULT_OUTLINE.maxtuple = 20
 _EMPTY_FOLDER_NOTICE = "Lull: an empty folder stays on the donor, unless it is in outputs=."
+_TEMPORARY_FILE_DIFFERENCE = (
+    "A call returns the path of a temporary file, which stays on the donor. Return its content."
+)
 _EXECUTABLE_NOTICE = "Lull: outputs are never executable. Call os.chmod in your script instead."
 
 
@@ -40,6 +51,9 @@ class CallFiles:
         name_rules.fold_file_system = journal.foldNames
         self.use_chain: UseChain | None = None
         self._trace = ""
+        self._listed: list[str] = []
+        self._globbed: set[str] = set()
+        self._left_in_scratch: list[str] = []
         self.configure([], reports_reads=False)
         scratch = self._scratch
         os.makedirs(scratch, exist_ok=True)
@@ -48,6 +62,8 @@ class CallFiles:
         os.environ["MPLCONFIGDIR"] = os.path.join(scratch, _MATPLOTLIB_FOLDER)
         tempfile.tempdir, sys.dont_write_bytecode = scratch, True
         self._ignore_own_lookups()
+        when_imported("glob", self._watch_glob)
+        when_imported("pathlib", self._watch_path_glob)
         replace_mmap()
 
     def configure(self, outputs: list[str], reports_reads: bool) -> None:
@@ -83,13 +99,16 @@ class CallFiles:
 
     def end(self) -> Effects:
         save_mappings()
-        if not (text := self._take_entries()):
+        if not ((text := self._take_entries()) or self._listed or self._globbed):
             return NO_EFFECTS
-        entries = json.loads(text)
+        entries = collections.defaultdict(list, json.loads(text or '{"changes": []}'))
+        entries["listed"] += self._listed
+        globbed, self._listed, self._globbed = sorted(self._globbed), [], set()
         changes = sorted(
             (self._as_on_caller(path), *rest) for path, *rest in entries.pop("changes")
         )
-        entries = {kind: [self._as_on_caller(p) for p in paths] for kind, paths in entries.items()}
+        for paths in entries.values():
+            paths[:] = map(self._as_on_caller, paths)
         missing = [path for path in entries["missing"] if not _is_present(path)]
         removed = [path for path in entries["removed"] if not os.path.lexists(path)]
         written, left_behind = [], []
@@ -101,16 +120,19 @@ class CallFiles:
             elif not os.listdir(path) and self._reported([path]):
                 log_difference(_EMPTY_FOLDER_NOTICE)
         self._trace = self._unreported_use(entries, [path for path, *_ in changes])
+        self._left_in_scratch = [path for path in left_behind if is_within(path, self._scratch)]
         if self.use_chain is not None:
             created = {path for path, *_ in changes}
             absent = [path for path in missing if os.path.realpath(path) not in created]
-            uses = {"read": entries["read"], "listed": entries["listed"], "missing": absent}
+            listed = [*entries["listed"], *(one.rstrip("/").rpartition("/")[0] for one in globbed)]
+            uses = {"read": entries["read"], "listed": listed, "missing": absent}
             self.use_chain.add(self._uses_in_outputs(uses))
         return Effects(
             written=written,
             missing=self._reported(missing),
             unwritable=self._reported(entries["unwritable"]),
             listed=self._reported(entries["listed"]),
+            globbed=globbed,
             read=self._reported(
                 [
                     p
@@ -121,6 +143,12 @@ class CallFiles:
             left_behind=self._reported(left_behind),
             removed=self._reported(removed),
         )
+
+    def check_result(self, value: object) -> None:
+        """Notes if a call has returned the path of a temporary file, which stays on the donor."""
+        if self._left_in_scratch and os.path.basename(_SCRATCH) in _shown(value):
+            note_difference(_TEMPORARY_FILE_DIFFERENCE)
+        self._left_in_scratch = []
 
     def take_trace(self) -> str:
         """Returns a phrase for a use of files that the last call's `Effects` do not show."""
@@ -148,6 +176,38 @@ class CallFiles:
             real = (os.path.realpath(path) for path in paths if path)
             for path in self._reported([p for p in real if self._output_of(p) is not None]):
                 yield f"{kind}:{path}"[:PATH_CHARS_MAX]
+
+    def _watch_glob(self, glob: Any) -> None:
+        search = glob.iglob
+
+        @functools.wraps(search)
+        def iglob(pathname: Any, **options: Any) -> Iterator[Any]:
+            found = search(pathname, **options)
+            return self._globbing(pathname, found, options.get("include_hidden", False))
+
+        glob.iglob = iglob
+
+    def _watch_path_glob(self, pathlib: Any) -> None:
+        search = pathlib.Path.glob
+
+        @functools.wraps(search)
+        def glob(path: Any, pattern: Any, **options: Any) -> Iterator[Any]:
+            # `Path.glob` lists the first folder at once.
+            found = (one for _ in [0] for one in search(path, pattern, **options))
+            return self._globbing(pattern, found, includes_hidden=True)
+
+        pathlib.Path.glob = glob
+
+    def _globbing(self, pattern: Any, found: Iterator[Any], includes_hidden: bool) -> Iterator[Any]:
+        """Records a search's folders with its wildcards, since other names do not matter."""
+        self._listed += self._journal.takeListed()
+        paths = list(found)
+        *parents, last = re.split(r"[/\\]+", os.fsdecode(pattern).rstrip("/\\"))
+        wildcards = [last, *(f"{one}/" for one in parents if re.search(r"[*?[]", one))]
+        wildcards += [f".{one}" for one in wildcards if includes_hidden and one.startswith("*")]
+        for folder in self._reported([*map(self._as_on_caller, self._journal.takeListed())]):
+            self._globbed.update(f"{folder}/{one}"[:PATH_CHARS_MAX] for one in wildcards)
+        return iter(paths)
 
     def _ignore_own_lookups(self) -> None:
         """Python searches the working folder for modules, their versions and their sources."""
@@ -181,6 +241,12 @@ class CallFiles:
             if 0 < len(path) <= PATH_CHARS_MAX
             and not any(is_within(path, folder) for folder in ignored)
         )
+
+
+def _shown(value: object) -> str:
+    with contextlib.suppress(Exception):
+        return _RESULT_OUTLINE.repr(value)
+    return ""
 
 
 def _relative_to(folder: str, path: str) -> str:

@@ -4,10 +4,6 @@ from __future__ import annotations
 
 import errno
 import functools
-import inspect
-import io
-import pickle
-import types
 from typing import Any, Callable
 
 from lull._protocol.call_context import lacks_task, with_item_task
@@ -18,19 +14,13 @@ from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue
 from lull_worker.codecs import ResultEncoder
 from lull_worker.diagnostics.error_notes import add_error_notes
-from lull_worker.effect_recorder import EffectRecorder
 from lull_worker.item_randomness import ItemRandomness
-from lull_worker.notices import log_once
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.out_of_memory import is_out_of_memory
 from lull_worker.tracebacks import format_traceback
 
 _TRACEBACK_FRAMES_MAX = 50
 _TRACEBACK_CHARS_MAX = 20_000
-_CHANGED_ARGUMENT_NOTICE = (
-    "Lull: {} changed its object or an argument, but that is a copy, unlike in Dask's threads. "
-    "Return it, and pass it to the tasks that need it."
-)
 
 
 class CallTask:
@@ -57,19 +47,17 @@ class CallRunner:
         self,
         loader: Loader,
         initializer: Callable[[], Any] | None,
-        recorder: EffectRecorder,
         overflows: OverflowReports | None,
-        watches_arguments: bool,
         randomness: ItemRandomness,
     ) -> None:
-        self._watches_arguments, self._randomness = watches_arguments, randomness
-        self._loader, self._recorder, self._overflows = loader, recorder, overflows
+        self._randomness = randomness
+        self._loader, self._overflows = loader, overflows
+        self.raised: Exception | None = None
+        """The exception that the last call's result stands for, if any."""
         self._failure: dict[str, Any] | None = None
         self._calls = 0
         if initializer is not None:
-            recorder.begin()
             self._initialize(initializer)
-            recorder.end_initializer()
 
     def run(self, call: tuple[Any, ...], task: CallTask) -> Any:
         function, args, kwargs = call
@@ -77,15 +65,8 @@ class CallRunner:
         if lacks_task(function, first_args, kwargs or ()):
             function = functools.partial(function, task=task)
         function = with_item_task(function, first_args, task.for_item)
-        self._recorder.begin()
-        try:
-            value = self._call(function, args, kwargs)
-        except BaseException:
-            self._recorder.abandon_call()
-            raise
-        if inspect.isawaitable(value):
-            return _ended_later(value, self._recorder)
-        return self._recorder.end_call(value)
+        self.raised = None
+        return self._call(function, args, kwargs)
 
     def _call(
         self, function: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any] | None
@@ -100,27 +81,16 @@ class CallRunner:
                     self._randomness.begin_row(len(values))
                     values.append(self._checked(function(*row)))
                 return values
-            if self._watches_arguments:
-                return self._checked(self._call_watching_arguments(function, args, kwargs))
             return self._checked(function(*args, **kwargs))
         except Exception as error:
             if self._calls > 1 and is_out_of_memory(error):
                 raise  # The engine has the call retried in a fresh interpreter.
+            self.raised = error
             return self._report(error, in_initializer=False)
 
     def _checked(self, value: Any) -> Any:
         if self._overflows is not None:
             self._overflows.end_call()
-        return value
-
-    def _call_watching_arguments(
-        self, function: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any]
-    ) -> Any:
-        given = [getattr(function, "__self__", function), *args, *kwargs.values()]
-        before = [_fingerprint(one) for one in given]
-        value = function(*args, **kwargs)
-        if any(one is not value and _fingerprint(one) != was for one, was in zip(given, before)):
-            log_once(_CHANGED_ARGUMENT_NOTICE.format(getattr(function, "__name__", "a task")))
         return value
 
     def _initialize(self, initializer: Callable[[], Any]) -> None:
@@ -132,7 +102,7 @@ class CallRunner:
     def _report(self, error: Exception, in_initializer: bool) -> dict[str, Any]:
         if self._overflows is not None:
             self._overflows.abandon_call()
-        add_error_notes(error)
+        add_error_notes(error, is_call=True)
         assert error.__traceback__ is not None
         frames = error.__traceback__.tb_next
         report = Report(
@@ -157,27 +127,3 @@ class CallRunner:
         except UnsupportedValue:
             return repr(value)
         return value
-
-
-class _StatePickler(pickle.Pickler):
-    def reducer_override(self, value: Any) -> Any:
-        """The job's functions and classes cannot all be found by name."""
-        is_definition = isinstance(value, (type, types.FunctionType))
-        return (int, (id(value),)) if is_definition and value is not int else NotImplemented
-
-
-def _fingerprint(value: Any) -> int | None:
-    output = io.BytesIO()
-    try:
-        _StatePickler(output).dump(value)
-    except Exception:
-        return None
-    return hash(output.getvalue())
-
-
-async def _ended_later(pending: Any, recorder: EffectRecorder) -> Any:
-    try:
-        return recorder.end_call(await pending)
-    except BaseException:
-        recorder.abandon_call()
-        raise

@@ -6,17 +6,19 @@ import io
 import itertools
 import os
 import sys
-from collections.abc import Container
 from io import TextIOWrapper
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple
 
 from lull._protocol.effects import NO_EFFECTS, Effects
-from lull._protocol.notices import LEFT_NOTICE, LISTED_NOTICE, MISSING_NOTICE
 from lull_worker.call_files import CallFiles
+from lull_worker.notices import differences, log_once
 
-# For each interpreter, since a part's log has room for only so much.
-_NOTICES_MAX = {MISSING_NOTICE: 20, LISTED_NOTICE: 1, LEFT_NOTICE: 1}
+LOOKUPS = ("missing", "listed", "globbed", "variables")
+"""The fields of `Effects` that say what a call has asked about the machine."""
 _REMEMBERED_PATHS_MAX = 64
+_LEFT_BEHIND_NOTICE = (
+    "Lull: the files that the code writes stay on the donor. Return their content."
+)
 
 
 class ResultWithEffects(NamedTuple):
@@ -30,20 +32,20 @@ class _Printed(io.BytesIO):
 
 
 class EffectRecorder:
-    """`files` is None outside the sandbox. `input_folders` have only the current item's files."""
+    """`files` is None outside the sandbox."""
 
-    def __init__(self, files: CallFiles | None, input_folders: Container[str] = ()) -> None:
-        self._files, self._input_folders = files, input_folders
+    def __init__(self, files: CallFiles | None) -> None:
+        self._files = files
         self._of_initializer = NO_EFFECTS
-        self._inputs: dict[str, dict[str, None]] | None = None
-        self._noticed: dict[str, set[str]] = {notice: set() for notice in _NOTICES_MAX}
+        self._inputs: dict[str, dict[str, None]] = {}
+        self._may_have_cached: Callable[[], bool] = bool
 
-    def remember_inputs(self) -> None:
-        """Each call then reports the first files that any has used, since it may have cached them.
+    def remember_inputs(self, fields: tuple[str, ...], may_have_cached: Callable[[], bool]) -> None:
+        """Later calls then repeat what one has reported in `fields`, if it may have cached that.
 
-        A local worker judges each result by itself, and in another order than they were computed.
+        The client judges each result by itself, and in another order than they were computed.
         """
-        self._inputs = {field: {} for field in ("missing", "listed", "read")}
+        self._inputs, self._may_have_cached = {field: {} for field in fields}, may_have_cached
 
     def begin(self) -> None:
         if self._files is not None:
@@ -58,48 +60,34 @@ class EffectRecorder:
             own = own._replace(uses=self._files.use_chain.take_link())
         if earlier == own == NO_EFFECTS:
             return value
-        # A file that the initializer lacked may spoil every call.
-        self._of_initializer = Effects(missing=earlier.missing)
+        # What the initializer has lacked may spoil every call.
+        self._of_initializer = Effects(**{field: getattr(earlier, field) for field in LOOKUPS})
         pairs: Any = zip(Effects._fields, earlier, own)
         effects = {name: a + b if a and b else a or b for name, a, b in pairs if a or b}
         return ResultWithEffects(value, effects) if effects else value
 
     def abandon_call(self) -> None:
         """It has no result to carry its effects."""
-        self._log(self._take())
+        sys.stderr.write(self._take().stdout.decode(errors="replace"))
 
     def _take(self) -> Effects:
         if self._files is None:
             return NO_EFFECTS
         effects = self._files.end()
-        for field, known in (self._inputs or {}).items():
-            own = getattr(effects, field)
-            inputs = (path for path in own if not self._files.is_output(path))
-            known.update(
-                dict.fromkeys(itertools.islice(inputs, _REMEMBERED_PATHS_MAX - len(known)))
-            )
+        if differences.variables:
+            effects = effects._replace(variables=sorted(differences.variables))
+            differences.variables.clear()
+        if effects is NO_EFFECTS and not any(self._inputs.values()):
+            return effects
+        for field, known in self._inputs.items():
+            if (own := getattr(effects, field)) and self._may_have_cached():
+                inputs = (path for path in own if not self._files.is_output(path))
+                room = _REMEMBERED_PATHS_MAX - len(known)
+                known.update(dict.fromkeys(itertools.islice(inputs, room)))
             if known:
                 paths: Any = [*{**known, **dict.fromkeys(own)}]
                 effects = effects._replace(**{field: paths})
         return effects
-
-    def _log(self, effects: Effects) -> None:
-        if effects is NO_EFFECTS:
-            return
-        sys.stderr.write(effects.stdout.decode(errors="replace"))
-        found = {
-            MISSING_NOTICE: effects.missing,
-            # Any other folder that exists was shared.
-            LISTED_NOTICE: [
-                f"{p}/" for p in effects.listed if p == "." or p in self._input_folders
-            ],
-            LEFT_NOTICE: [*effects.left_behind, *effects.unwritable],
-        }
-        for notice, noticed in self._noticed.items():
-            for path in found[notice]:
-                if path not in noticed and len(noticed) < _NOTICES_MAX[notice]:
-                    noticed.add(path)
-                    print(notice + path, file=sys.stderr)
 
 
 class ItemRecorder(EffectRecorder):
@@ -109,19 +97,20 @@ class ItemRecorder(EffectRecorder):
 
     def end_call(self, value: Any) -> Any:
         result = super().end_call(value)
-        if result is not value:
+        if result is not value and self._names:
             result.effects["outputs"] = self._names
         return result
 
 
 class EffectLogger(EffectRecorder):
-    """Leaves results as they are, for pages, reduce steps and donors that compare them."""
+    """Leaves results as they are, for a job whose submitter has no files to compare with."""
 
     def end_initializer(self) -> None:
         """The first item's log reports it."""
 
     def end_call(self, value: Any) -> Any:
-        self._log(self._take())
+        if self._take().left_behind:
+            log_once(_LEFT_BEHIND_NOTICE)
         return value
 
 

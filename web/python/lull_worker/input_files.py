@@ -44,7 +44,6 @@ def input_path(text: str) -> InputPath:
 class InputFiles:
     def __init__(self, watched: CallFiles | None) -> None:
         self._created: list[InputPath] = []
-        self.folders: set[str] = set()
         self.add = watched.unrecorded(self._add) if watched else self._add
 
     def _add(self, text: str, data: bytes) -> InputPath:
@@ -53,7 +52,6 @@ class InputFiles:
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(data)
             self._created.append(path)
-            self.folders.add(str(path.parent))
         elif path.read_bytes() != data:
             raise FileExistsError(f"{text} is also a shared file, with other content")
         return path

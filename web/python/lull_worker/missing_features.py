@@ -5,51 +5,68 @@ from __future__ import annotations
 import errno
 import hashlib
 import hmac
+import importlib.util
 import os
 import signal
 import subprocess
 import sys
 from typing import Any
 
-from lull_worker.notices import is_called_by_user, log_difference, note_difference
+from lull._base.import_hooks import when_imported
+from lull._traces.ownership import is_importing_library
+from lull_worker.notices import is_called_by_user, note_difference
 
 _NO_PROGRAMS = "os.system() cannot start programs on donors. Use lull.run for a compiled program."
 _NO_SUBPROCESSES = "Donors cannot start subprocesses. Use lull.run for a compiled program."
 _NO_NETWORK = "Donors have no network access."
+_NO_MODULE = "A call looks for a module, and donors have other ones."
+_NO_LIBRARY = "A call looks for a compiled library, and donors have none."
 _TIMERS = ("alarm", "getitimer", "pause", "setitimer")
 
 
 def name_missing_features() -> None:
-    _replace_system(_system_with_notice)
+    _replace_system(_refused_system)
     vars(signal)["__getattr__"] = _missing_signal_attribute
     vars(hashlib).setdefault("pbkdf2_hmac", _pbkdf2_hmac)
     if sys.platform == "emscripten":
         subprocess.Popen.__init__ = _refused_subprocess
 
 
-def refuse_programs() -> None:
-    _replace_system(_refused_system)
-
-
 def watch_missing_features() -> None:
     """Code may catch the errors of these, or look before it tries, and go on without them."""
-    import shutil
-    import socket
+    when_imported("socket", _watch_network)
+    when_imported("shutil", lambda module: _note_if_not_found(module, "which", _NO_SUBPROCESSES))
+    when_imported(
+        "ctypes.util", lambda module: _note_if_not_found(module, "find_library", _NO_LIBRARY)
+    )
+    _note_if_not_found(importlib.util, "find_spec", _NO_MODULE)
+
+
+def _watch_network(socket: Any) -> None:
+    def noting(function: Any) -> Any:
+        def call(*args: Any, **kwargs: Any) -> Any:
+            # urllib3, for one, tests for IPv6 when it is imported.
+            if not is_importing_library(sys._getframe(1)):
+                note_difference(_NO_NETWORK)
+            return function(*args, **kwargs)
+
+        return call
 
     for name in ("bind", "connect", "connect_ex", "sendto"):
-        setattr(socket.socket, name, _noting(getattr(socket.socket, name), _NO_NETWORK))
+        setattr(socket.socket, name, noting(getattr(socket.socket, name)))
     for name in ("getaddrinfo", "gethostbyname"):
-        setattr(socket, name, _noting(getattr(socket, name), _NO_NETWORK))
-    vars(shutil)["which"] = _noting(shutil.which, _NO_SUBPROCESSES, includes_libraries=False)
+        setattr(socket, name, noting(getattr(socket, name)))
 
 
-def _noting(function: Any, description: str, includes_libraries: bool = True) -> Any:
-    def call(*args: Any, **kwargs: Any) -> Any:
-        if includes_libraries or is_called_by_user():
+def _note_if_not_found(module: object, name: str, description: str) -> None:
+    find = getattr(module, name)
+
+    def noting_find(*args: Any, **kwargs: Any) -> Any:
+        if (found := find(*args, **kwargs)) is None and is_called_by_user():
             note_difference(description)
-        return function(*args, **kwargs)
+        return found
 
-    return call
+    setattr(module, name, noting_find)
 
 
 def _replace_system(function: Any) -> None:
@@ -57,21 +74,17 @@ def _replace_system(function: Any) -> None:
         vars(os)["system"] = vars(sys.modules["posix"])["system"] = function
 
 
-def _system_with_notice(command: Any) -> int:
-    print(f"Lull: {_NO_PROGRAMS}", file=sys.stderr)
-    return -1
-
-
 def _refused_system(command: Any) -> int:
-    note_difference(_NO_PROGRAMS)
-    raise OSError(errno.ENOTSUP, _NO_PROGRAMS)
+    note_difference(_NO_PROGRAMS, error := OSError(errno.ENOTSUP, _NO_PROGRAMS))
+    raise error
 
 
 def _refused_subprocess(*args: Any, **kwargs: Any) -> None:
     # The code may catch the error, and take it for a missing program.
-    if is_called_by_user(through="subprocess"):
-        log_difference(f"Lull: {_NO_SUBPROCESSES}")
-    raise OSError(errno.ENOTSUP, _NO_SUBPROCESSES)
+    error = OSError(errno.ENOTSUP, _NO_SUBPROCESSES)
+    if is_called_by_user("subprocess"):
+        note_difference(_NO_SUBPROCESSES, error)
+    raise error
 
 
 def _missing_signal_attribute(name: str) -> Any:

@@ -1,12 +1,26 @@
-"""Lines that Lull adds to an item's log."""
+"""Collects the ways in which a call has gone otherwise here than on the submitter's machine."""
 
 from __future__ import annotations
 
 import sys
 from types import CodeType, FrameType
 
+
+class Differences:
+    """Belongs to the interpreter, because the hooks that report to it do."""
+
+    def __init__(self) -> None:
+        self.are_refused = False
+        """Whether the job has a guard. Otherwise no Python is there to compare with."""
+        self.found: list[tuple[str, BaseException | None]] = []
+        """Each has a sentence for the user, and the exception that revealed it, if any."""
+        self.variables: set[str] = set()
+        """The environment variables that the user's code has read. The client checks those."""
+
+
+_DIFFERENCES_MAX = 10
+differences = Differences()
 _logged_notices: set[str] = set()
-_differences: list[str] = []
 
 
 def log_once(notice: str) -> None:
@@ -16,26 +30,23 @@ def log_once(notice: str) -> None:
 
 
 def log_difference(notice: str) -> None:
-    """For something that would have gone otherwise on the submitter's machine."""
-    log_once(notice)
-    note_difference(notice.removeprefix("Lull: "))
+    """Fails the call, or logs the notice if the job has no guard."""
+    if differences.are_refused:
+        note_difference(notice.removeprefix("Lull: "))
+    else:
+        log_once(notice)
 
 
-def note_difference(description: str) -> None:
-    if not _differences:
-        _differences.append(description)
+def note_difference(description: str, error: BaseException | None = None) -> None:
+    """Fails the call when it ends, if the job has a guard. The code could catch an exception."""
+    if differences.are_refused and len(differences.found) < _DIFFERENCES_MAX:
+        differences.found.append((description, error))
 
 
-def raise_difference(kind: type[Exception] = RuntimeError) -> None:
-    """For every later call too, since the code may have cached what it got instead."""
-    if _differences:
-        raise kind(_differences[0])
-
-
-def is_called_by_user(through: str = "") -> bool:
-    """Libraries are prepared for this platform. Skips the frames of the module `through`."""
+def is_called_by_user(*through: str) -> bool:
+    """Libraries are prepared for this platform. Skips the frames of the modules `through`."""
     frame = sys._getframe(2)
-    while frame.f_back and frame.f_globals.get("__name__") == through:
+    while frame.f_back and frame.f_globals.get("__name__") in through:
         frame = frame.f_back
     return is_user_frame(frame)
 

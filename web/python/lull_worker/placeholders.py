@@ -7,10 +7,11 @@ import os
 import sys
 import types
 from collections.abc import Iterator, Sequence
-from typing import Any, NoReturn
+from typing import Any, Callable, NoReturn
 
 from lull._base.import_hooks import when_imported
 from lull._shipping.loader import Loader
+from lull_worker.wide_hash import uses_hash_values
 
 _BINARY_OPERATORS = "add sub mul matmul truediv floordiv mod divmod pow lshift rshift and xor or"
 _OTHER_OPERATORS = (
@@ -113,6 +114,13 @@ class DonorLoader(Loader):
     def __init__(self) -> None:
         super().__init__()
         when_imported("joblib.parallel", _stand_in_for_backend)
+        self.hash: Callable[[object], int] | None = None
+        """Replaces the built-in function for code that uses its values."""
+
+    def function(self, code: types.CodeType, variables: dict[str, Any], *rest: Any) -> Any:
+        if self.hash and uses_hash_values(code):
+            variables.setdefault("hash", self.hash)
+        return super().function(code, variables, *rest)
 
     def extend(self, sources: Sequence[str], data: bytes, first_lines: Sequence[int]) -> None:
         with _while_unpickling():
@@ -126,6 +134,7 @@ class DonorLoader(Loader):
         return (_CallablePlaceholder if is_callable else _Placeholder)(message)
 
     def withhold(self, name: str, message: str) -> None:
+        """Only stored jobs have this step."""
         if name == "sys.argv":
             sys.argv = self.placeholder(message, False)
         elif os.fsencode(name) not in withheld_variables:

@@ -12,7 +12,7 @@ import re
 import sys
 import warnings
 from collections.abc import Mapping
-from types import BuiltinFunctionType, CodeType, FrameType, FunctionType, ModuleType
+from types import CodeType, FrameType, ModuleType
 from typing import Any, Callable
 
 from lull._base.import_hooks import when_imported
@@ -34,12 +34,6 @@ _FLOAT_OVERFLOW = re.compile(r"range error|out of range|not representable|float"
 _PLATFORM_MODULES = ("os", "signal", "time", "select", "socket", "threading", "mmap", "hashlib")
 # Lull's own hooks have names such as `missing_attribute`.
 _MODULE_GETATTR = re.compile(r"__getattr__|\w*attribute")
-# These functions give other answers on donors, without any exception.
-_PLATFORM_DEPENDENT_CALLS = {
-    ("builtins", "hash"): "hash() gives other numbers on donors.",
-    ("importlib.util", "find_spec"): "A call looks for a module, and donors have other ones.",
-    ("ctypes.util", "find_library"): "A call looks for a library, and donors have none.",
-}
 _FLOAT_WARNINGS = [
     f"{one} encountered in" for one in ("overflow", "divide by zero", "invalid value")
 ]
@@ -54,8 +48,7 @@ def watch_platform_errors() -> None:
     monitoring = vars(sys)["monitoring"]
     monitoring.use_tool_id(_PLATFORM_TOOL_ID, "lull")
     monitoring.register_callback(_PLATFORM_TOOL_ID, monitoring.events.RAISE, _on_raise)
-    monitoring.register_callback(_PLATFORM_TOOL_ID, monitoring.events.CALL, _on_call)
-    monitoring.set_events(_PLATFORM_TOOL_ID, monitoring.events.RAISE | monitoring.events.CALL)
+    monitoring.set_events(_PLATFORM_TOOL_ID, monitoring.events.RAISE)
     for name in _PLATFORM_MODULES:
         when_imported(name, _raise_for_missing_attributes)
     when_imported("numpy._core._ufunc_config", _watch_error_state)
@@ -63,16 +56,18 @@ def watch_platform_errors() -> None:
         setattr(warnings, name, _checking_float_errors(getattr(warnings, name)))
 
 
-def check_float_errors() -> None:
+def check_float_errors(includes_general_filters: bool = True) -> None:
     """Notes that the call may act differently on donors, if NumPy is to raise on float errors.
 
-    WebAssembly has no floating-point flags, so NumPy neither raises nor warns.
+    WebAssembly has no floating-point flags, so NumPy neither raises nor warns. A script that
+    turns all warnings into errors wants to be told of them, and hardly depends on catching these.
     """
     if "numpy" not in sys.modules:
         return
     is_warning_an_error = any(
         action == "error"
         and issubclass(RuntimeWarning, category)
+        and (includes_general_filters or category is RuntimeWarning)
         and any(re.match(message or "", text) for text in _FLOAT_WARNINGS)
         for action, message, category, *_ in warnings.filters
     )
@@ -94,7 +89,7 @@ def _on_raise(code: CodeType, _offset: int, error: BaseException) -> None:
         is_platform_error = is_user_code(code) and _may_come_from_platform(code, error)
     if is_platform_error:
         summary = f"{type(error).__name__}: {_text_of(error):.200}".removesuffix(": ")
-        note_difference(f"A call met an error that only donors may have ({summary}).")
+        note_difference(f"A call met an error that only donors may have ({summary}).", error)
 
 
 def _may_come_from_platform(code: CodeType, error: BaseException) -> bool:
@@ -112,11 +107,18 @@ def _may_come_from_platform(code: CodeType, error: BaseException) -> bool:
         return is_standard or "." in name or not is_named or name in sys.modules
     if isinstance(error, OverflowError):
         return not _FLOAT_OVERFLOW.search(_text_of(error))
-    if isinstance(error, (OSError, SystemError)) or _PLATFORM_WORDS.search(_text_of(error)):
+    text = _text_of(error)
+    if isinstance(error, SystemError) or _PLATFORM_WORDS.search(text):
         return True
-    # A library's RuntimeError usually means that a solver has not converged.
+    # Libraries use these classes for bad data, and for a solver that has not converged.
     is_from_library = "site-packages" in source.co_filename or source.co_filename.endswith(".pyx")
-    return type(error) in (RuntimeError, NotImplementedError) and not is_from_library
+    if isinstance(error, OSError):
+        is_from_system = vars(OSError)["errno"].__get__(error) is not None
+        return is_from_system or (type(error) is OSError and not is_from_library)
+    is_missing = type(error) is NotImplementedError or (
+        type(error) is RuntimeError and "thread" in text
+    )
+    return is_missing and not is_from_library
 
 
 def _is_raise_statement(code: CodeType, offset: int) -> bool:
@@ -157,22 +159,6 @@ def _text_of(error: BaseException) -> str:
     path = vars(OSError)["filename"].__get__(error) if isinstance(error, OSError) else None
     parts = (*vars(BaseException)["args"].__get__(error), path)
     return ": ".join(one for one in parts if type(one) is str)
-
-
-def _on_call(code: CodeType, _offset: int, function: Any, first_argument: Any) -> Any:
-    """Notes if the user's code calls a function that answers otherwise on donors, like `hash`.
-
-    It runs once for each call site. `__hash__` and `__eq__` are exempt, since the hash of an object
-    affects only the order of sets.
-    """
-    if is_user_code(code) and code.co_name not in ("__hash__", "__eq__"):
-        for one in (function, first_argument):
-            is_function = type(one) in (BuiltinFunctionType, FunctionType)
-            if is_function and (
-                description := _PLATFORM_DEPENDENT_CALLS.get((one.__module__, one.__name__))
-            ):
-                note_difference(description)
-    return vars(sys)["monitoring"].DISABLE
 
 
 def _raise_for_missing_attributes(module: ModuleType) -> None:

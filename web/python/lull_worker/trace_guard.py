@@ -1,11 +1,11 @@
-"""Fails a call on a donor if it has a side effect, which the submitter's worker would miss."""
+"""Fails a call on a donor if it has any side effect, so that a local worker runs it instead."""
 
 from __future__ import annotations
 
 import contextlib
 import importlib
-from collections.abc import Iterable, Mapping, Set
-from typing import Any, Callable, Optional
+from collections.abc import Set
+from typing import Any, Callable
 
 from lull._protocol.effects import TraceError
 from lull._traces.ownership import is_own_module_object
@@ -16,17 +16,17 @@ from lull._traces.registrations import (
 )
 from lull._traces.state import State, StateReader, argument_parts, changed_name
 from lull_worker.call_files import CallFiles
-from lull_worker.notices import note_difference, raise_difference
+from lull_worker.call_guard import GuardedArguments
+from lull_worker.notices import differences, note_difference
 from lull_worker.platform_errors import check_float_errors
-
-_CallArguments = tuple[Iterable[object], Optional[Mapping[str, object]]]
-"""The `args` and `kwargs` of a call, or for a chunk the arguments of all its calls, and None."""
 
 
 class TraceGuard:
     """Compares the state before and after each call on a donor, and fails a call that changed it.
 
-    `managed_ids` returns the ids of the random generators that Lull seeds for each call.
+    It is stricter than `CallGuard`, because a refusal costs only time, and because the worker's
+    later calls must find the state that the call would have left. `managed_ids` returns the ids of
+    the random generators that Lull seeds for each call.
 
     A changed variable fails all calls until the code has been loaded anew. A changed setting, or a
     thread or handler that is left behind, cannot be undone, and fails all later calls of the
@@ -38,7 +38,7 @@ class TraceGuard:
         self._ignored: set[int] = set()
         self._reader = StateReader(self._ignored)
         self._hooks = contextlib.ExitStack()
-        self._call: tuple[object, _CallArguments, State] | None = None
+        self._call: tuple[object, GuardedArguments, State] | None = None
         self._part_digests: list[bytes] = []
         self._imported: list[tuple[object, dict[str, bytes]]] = []
         self.mutation = ""
@@ -48,7 +48,7 @@ class TraceGuard:
         """Forgets the cached digests. It must be called when code or variables have been loaded."""
         self._reader.forget()
 
-    def begin(self, function: object, arguments: _CallArguments) -> None:
+    def begin(self, function: object, arguments: GuardedArguments) -> None:
         self._raise_earlier_failure()
         if (ignored := self._managed_ids()) != self._ignored:
             self._ignored.clear()
@@ -61,16 +61,19 @@ class TraceGuard:
         self._hooks.enter_context(watching_log_records(_note_trace))
         self._watch_imports()
 
-    def end(self) -> dict[str, Any]:
+    def may_have_cached(self) -> bool:
+        return True
+
+    def end(self, value: object, raised: BaseException | None) -> dict[str, Any]:
         """Ends the watch on a call, and raises if the call had a side effect.
 
         Otherwise it returns which arguments were changed, as a field of the call's `Effects`.
         """
-        changed = self.abandon()
+        changed = self._stop()
         self._raise_earlier_failure()
         return {"changed_arguments": changed} if changed else {}
 
-    def abandon(self) -> list[int]:
+    def _stop(self) -> list[int]:
         """Ends the watch on a call, and records its side effects without raising.
 
         Returns the positions of the arguments that it has changed.
@@ -123,7 +126,8 @@ class TraceGuard:
     def _raise_earlier_failure(self) -> None:
         if self.mutation:
             raise TraceError(self.mutation)
-        raise_difference(TraceError)
+        for description, _ in differences.found:
+            raise TraceError(description)
 
 
 def _note_trace(phrase: str) -> None:

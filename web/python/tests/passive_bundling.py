@@ -9,7 +9,7 @@ from lull._base.errors import held_warnings
 from lull._local.worker_loader import NativeLoader
 from lull._options.front_ends import POOL
 from lull._options.options import Options
-from lull._protocol.revision import worker_call
+from lull._protocol.guard_rules import GuardRules
 from lull._shipping.call_bundle import CallBundle, Invocation, Moment
 from lull._shipping.local_limits import LocalLimits
 from lull._shipping.session import Session
@@ -31,7 +31,7 @@ def job_for(function, *args):
     """Describes a job for the call in JSON, with the result that the call has in this process."""
     bundle, item, imported = passive_bundle(function, *args)
     job = {
-        "code": worker_call("refuse_differences") + bundle.code,
+        "code": GuardRules().declaration() + bundle.code,
         "item": base64.b64encode(item).decode(),
         "obstacle": bundle.obstacle,
         "imported": imported,

@@ -15,10 +15,7 @@ from front_ends import (
     FRONT_ENDS,
     STANDARD_POOLS,
     dask_graphs,
-    executor,
-    joblib_loops,
     lull_map,
-    pool,
     restart,
 )
 from open_gateway import sent
@@ -30,13 +27,9 @@ pytestmark = pytest.mark.parametrize("front_end", FRONT_ENDS)
 on_each_side = pytest.mark.parametrize("local", [False, True])
 
 RELEASED_DEFAULTS = {
-    # The columns say what becomes of an exception, printed text, hidden files and an undeclared
-    # output.
-    lull_map: (lull.ItemError, "", "sent", "passes"),
-    pool: (KeyError, "hello\n", "omitted", "fails"),
-    executor: (KeyError, "hello\n", "sent", "passes"),
-    joblib_loops: (KeyError, "hello\n", "sent", "passes"),
-    dask_graphs: (KeyError, "hello\n", "sent", "passes"),
+    # The columns say what becomes of an exception and of printed text.
+    **dict.fromkeys(FRONT_ENDS, (KeyError, "hello\n")),
+    lull_map: (lull.ItemError, ""),
 }
 
 
@@ -61,12 +54,9 @@ def test_released_defaults(front_end, open_gateway, script, capsys, monkeypatch)
     with front_end(shared=["data"]) as map:
         raised = error_of(map, lambda _: print("hello") or {}[0])
         stray = error_of(map, lambda _: pathlib.Path("stray").write_text(""))
-    assert RELEASED_DEFAULTS[front_end] == (
-        type(raised),
-        capsys.readouterr().out,
-        "sent" if ("data/.hidden", b"") in open_gateway.objects else "omitted",
-        "fails" if stray else "passes",
-    )
+    assert RELEASED_DEFAULTS[front_end] == (type(raised), capsys.readouterr().out)
+    assert ("data/.hidden", b"") not in open_gateway.objects
+    assert isinstance(stray, lull.LullError)
 
 
 @on_each_side

@@ -49,7 +49,7 @@ def files_in(folder):
     return {str(p): p.read_bytes() for p in pathlib.Path(folder).rglob("*") if p.is_file()}
 
 
-@pytest.mark.filterwarnings("error::lull.LullWarning", "ignore:Donors do not log")
+@pytest.mark.filterwarnings("error::lull.LullWarning")
 def test_files_are_read_by_their_usual_paths_and_outputs_come_back(open_gateway, main):
     with lull.Pool(shared=["data", "../far"], outputs=["out", "log"]) as pool:
         pool.map(main.convert, [pathlib.Path("data/a"), os.path.abspath("data/b"), "../far/c"])
@@ -86,54 +86,28 @@ def test_what_would_differ_from_a_local_run_is_an_error(open_gateway, main):
     assert files_in("..") == before
 
 
-def test_a_script_without_outputs_still_runs_with_warnings(open_gateway, main):
-    cases = ["os.path.exists('../far')", "open('new', 'w').close()", "glob.glob('*.ini')"]
-    with pytest.warns(lull.LullWarning) as caught, lull.Executor() as pool:
-        assert list(pool.map(main.run, cases)) == [False, None, []]
-    assert sorted(str(one.message).split()[1] for one in caught) == ["listed", "looked", "writes"]
+def test_no_refusal_advises_sharing_credentials(open_gateway, main):
+    os.rename("data/.key", "data/.env")
+    cases = ["os.listdir('data')", "os.path.exists('data/.env')", "os.path.exists('run.ini')"]
+    with lull.Executor(shared=["data"]) as pool:
+        errors = [str(pool.submit(main.run, case).exception()) for case in cases]
+    said = [("data/.env" in error, "shared=" in error) for error in errors]
+    assert said == [(True, False), (True, False), (False, True)]
+
+
+def test_without_mirror_an_absolute_path_has_only_its_last_name(open_gateway, main):
+    far = os.path.abspath("../far")
+    with lull.Executor(shared=[far]) as pool:
+        assert pool.submit(main.run, "os.path.exists('far/c')").result()
+        with pytest.raises(lull.LullError, match="know by another path"):
+            pool.submit(main.run, f"os.path.exists('{far}/c')").result()
     assert os.getcwd() not in open_gateway.jobs[0].spec["code"]
 
 
-@pytest.mark.filterwarnings("error::lull.LullWarning")
-def test_a_hidden_folder_that_was_sent_is_not_reported_as_unseen(open_gateway, main):
-    os.makedirs("data/.git/refs/heads")
-    pathlib.Path("data/.git/refs/heads/main").touch()
-    with lull.Executor(shared=["data"]) as pool:
-        assert pool.submit(main.run, "len(list(os.walk('data')))").result() == 4
-
-
-def test_no_warning_advises_sharing_credentials(open_gateway, main, monkeypatch):
-    monkeypatch.setenv("LULL_HIDDEN_FILES", "skip")
-    os.rename("data/.key", "data/.env")
-    cases = ["os.listdir('data')", "os.path.exists('data/.env')", "os.path.exists('run.ini')"]
-    with pytest.warns(lull.LullWarning) as caught, lull.Executor(shared=["data"]) as pool:
-        list(pool.map(main.run, cases))
-    said = sorted(("data/.env" in str(w.message), "shared=" in str(w.message)) for w in caught)
-    assert said == [(False, True), (True, False), (True, False)]
-
-
-def test_without_outputs_an_absolute_path_has_only_its_last_name(open_gateway, main):
-    far = os.path.abspath("../far")
-    with lull.Executor(shared=[far]) as pool, pytest.warns(match="know by another path"):
-        checks = [f"os.path.exists('{folder}/c')" for folder in (far, "far")]
-        assert list(pool.map(main.run, checks)) == [False, True]
-
-
-def test_mirror_alone_changes_only_the_paths(open_gateway, main):
-    paths = [os.path.abspath("data/.key"), "../far/c", "run.ini"]
-    pool = lull.Executor(shared=["data", "../far"], mirror=True)
-    with pool, pytest.warns(match="looked for run.ini"):
-        checks = [f"os.path.exists('{path}')" for path in paths]
-        assert list(pool.map(main.run, checks)) == [True, True, False]
-
-
-def test_strict_alone_changes_only_the_errors(open_gateway, main):
-    checks = ["os.getcwd()", "os.path.exists('data/.key')", "open('stray', 'w').close()"]
-    with lull.Executor(shared=["data"], strict=True) as pool:
-        results = pool.map(main.run, checks)
-        assert next(results) != os.getcwd() and next(results)
-        with pytest.raises(lull.LullError, match="writes stray"):
-            next(results)
+def test_mirror_alone_gives_donors_the_absolute_paths(open_gateway, main):
+    checks = [f"os.path.exists('{path}')" for path in (os.path.abspath("data/a"), "../far/c")]
+    with lull.Executor(shared=["data", "../far"], mirror=True) as pool:
+        assert list(pool.map(main.run, checks)) == [True, True]
 
 
 def test_an_output_does_not_travel_as_an_argument(open_gateway, main):
@@ -180,15 +154,13 @@ def test_a_call_whose_files_have_changed_runs_again(open_gateway, main):
     assert files_in("out") == {"out/list": b"out/list\n+++"}
 
 
-def test_an_unshared_file_fails_later_calls_and_is_reported_unasked(manual, main, capsys):
+def test_an_unshared_file_is_reported_unasked_and_later_calls_get_a_new_job(manual, main, capsys):
     with lull.Pool() as pool:
         results = deliver_effects(manual, pool, {"missing": ["run.ini"]})
-        results.append(pool.apply_async(abs, [0]))
         results[0].wait()
-        manual.deliver(sent(manual, 2), encoded(1, 0))
-        pool.close()
-        pool.join()
-    assert [result.successful() for result in results] == [False, False]
+        pool.apply_async(abs, [0])
+        manual.until(lambda: len(manual.jobs) == 2)
+    assert not results[0].successful()
     assert capsys.readouterr().err.count("looked for run.ini") == 1
 
 

@@ -18,7 +18,6 @@ from open_gateway import encoded, sent
 import lull
 from lull._jobs import dispatcher, open_job
 from lull._progress import display as _display
-from lull._protocol.notices import LEFT_NOTICE
 from lull._protocol.report import RAISED
 from lull._transport.typed_json import to_typed
 
@@ -75,9 +74,9 @@ def test_joblib_generators_may_overlap_and_an_abandoned_one_is_cancelled(manual)
 def test_a_job_is_not_reused_after_a_shared_file_has_changed(open_gateway, tmp_path):
     file = tmp_path / "dose.txt"
     read = dask.delayed(lambda: pathlib.Path("dose.txt").read_text())
-    for text in ("1", "1", "2"):
+    for text in ("1", "2"):
         file.write_text(text)
-        assert read().compute(scheduler="lull", shared=[file]) == text
+        assert [read().compute(scheduler="lull", shared=[file]) for _ in range(2)] == [text] * 2
     assert len(open_gateway.jobs) == 2
 
 
@@ -244,13 +243,6 @@ def test_a_call_returns_although_standard_error_is_broken(manual, monkeypatch):
         call = pool.apply_async(abs, [1])
         manual.deliver(sent(manual, 1), {"index": 0, "value": 1, "logs": ["a line"]})
         assert call.get(120) == 1
-
-
-def test_a_call_fails_if_its_warning_is_an_error(manual):
-    with lull.Pool() as pool, pytest.raises(lull.LullWarning):
-        call = pool.apply_async(abs, [1])
-        manual.deliver(sent(manual, 1), {"index": 0, "value": 1, "logs": [f"{LEFT_NOTICE}a"]})
-        call.get(120)
 
 
 @pytest.mark.parametrize("error", [MemoryError, SystemExit])

@@ -8,7 +8,6 @@ from lull._local.worker_streams import donor_prelude
 from lull._options.front_ends import POOL
 from lull._options.options import Options
 from lull._protocol.effects import WITH_EFFECTS, split_effects
-from lull._protocol.revision import worker_call
 from lull._receiving.result_decoder import ResultDecoder
 from lull._shipping.call_bundle import CallBundle, Invocation, Moment
 from lull._shipping.session import Session
@@ -17,7 +16,6 @@ from lull._values.msgpack import pack
 
 pytestmark = pytest.mark.filterwarnings("ignore::lull.LullWarning")
 
-PRELUDE = worker_call("refuse_differences") + worker_call("refuse_traces")
 KEYS = [[b"", b"", bytes(8), b""], 0]
 SCRIPT = """
 import atexit, contextlib, ctypes, functools, hashlib, logging.handlers, math, multiprocessing, os
@@ -49,12 +47,14 @@ def run(script):
     def run(donor, statement, setup="", last_context=None):
         work = script(SCRIPT.format(statement=statement, setup=setup)).work
         calls = [Invocation(work, (is_rare, []), {}) for is_rare in (False, True, False)]
-        bundle = CallBundle(calls[0], Session(Options(POOL, {}), None), None, is_passive=True)
+        bundle = CallBundle(
+            calls[0], Session(Options(POOL, {"local": True}), None), None, is_passive=True
+        )
         contexts = [context_with(b""), context_with(b""), last_context or context_with(b"")]
         encoded = [bundle.add(call, Moment(1, is_map=True), None)[0] for call in calls]
         items = [{"lull:python": context + call} for context, call in zip(contexts, encoded)]
         bundle.update_code()
-        code = bundle.prelude(None) + PRELUDE + donor_prelude(False, False) + bundle.code
+        code = bundle.prelude(None) + donor_prelude(False, False) + bundle.code
         semantics = {"version": 3, "seed": "0" * 64, "seeded": False}
         lines = donor(
             code=code, args=None, shared=[], semantics=semantics, items=[*enumerate(items)]

@@ -193,8 +193,8 @@ CASES = {
         DEFAULTS, borg = Params(beta=1), Borg()
         def fn(p):
             p["beta"], DEFAULTS["gamma"], Borg().last = 7, 8, 9
-            return p.beta, DEFAULTS.gamma, borg.last
-        items = [Params(beta=1), Params()]
+            return p.beta, DEFAULTS.gamma, borg.last, DEFAULTS.pop("gamma"), Borg.state.clear(), p.pop("beta")
+        items = [Params(alpha=1), Params()]
     """,
     "virtual subclasses": """
         import abc, collections.abc, numbers
@@ -262,7 +262,7 @@ def test_scientific_functions(scientific, script):
         from numpy import sqrt, float32
         from scipy.special import gamma
         from scipy.stats import norm, ttest_1samp
-        from sklearn import datasets, model_selection, svm
+        from sklearn import base, datasets, model_selection, svm
         search = model_selection.GridSearchCV(svm.SVC(), {"C": [0.1, 10]}, cv=2)
         iris = datasets.load_iris(return_X_y=True)
         table = pd.DataFrame({"kind": ["cat", "dog", "cat"], "x": [1.5, 2.0, 4.0]})
@@ -271,7 +271,7 @@ def test_scientific_functions(scientific, script):
             return (table.groupby("kind").mean(), table.query("x > @limit").describe(), sqrt(v * 2),
                     float32(1), gamma(v), norm.cdf(v), shifted.cdf(v), half(v), np.fft.fft(v),
                     scipy.optimize.minimize(lambda x: (x - 1) @ (x - 1), v).x.round(4),
-                    ttest_1samp(v, 2), search.fit(*iris).cv_results_["mean_test_score"],
+                    ttest_1samp(v, 2), base.clone(search).fit(*iris).cv_results_["mean_test_score"],
                     scipy.sparse.csr_array(np.diag(v)), scipy.sparse.coo_matrix(np.diag(v)))
     """)
     assert_like_loop(main.fn, main.np.array([[1.5, 2.5]]))
@@ -368,12 +368,9 @@ def test_a_function_of_a_test_module_does_not_need_pytest(network):
     assert "pytest" not in network.jobs[0]["code"]
 
 
-def test_diagnostics_give_one_warning_and_never_fail(network, script):
-    source = "".join(f"def f{n}(): seen.append(f{n + 1})\n" for n in range(30))
-    source += "def f30(): import broken\nseen, f1.__signature__, fn = [], 1, lambda x: x or f0()"
-    with pytest.warns(lull.LullWarning, match="(?s)f0 updates seen.*20 more") as caught:
-        lull.submit(script(source, {"broken.py": "1 / 0"}).fn, [1])
-    assert len(caught) == 1
+def test_a_module_that_fails_to_import_stops_no_job(network, script):
+    source = "def unused(): import broken\nfn = lambda x: x or unused()"
+    assert lull.map(script(source, {"broken.py": "1 / 0"}).fn, [1]) == [1]
 
 
 def test_import_module_with_a_literal_name(network, script):
@@ -457,8 +454,7 @@ def test_files_of_items_are_removed_and_those_of_args_stay(network, script):
     """
     main = script(source, {"d/a": "1", "d/b": "22", "d/c": ""})
     a, b, c = sorted(pathlib.Path("d").iterdir())
-    with pytest.warns(lull.LullWarning, match="listed d/"):
-        results = lull.map(main.fn, [a, c, b], args=c)
+    results = lull.map(main.fn, [a, c, b], args=c, strict=False)
     assert results == [(["a", "c"], 1, True), (["c"], 0, True), (["b", "c"], 2, True)]
 
 
@@ -494,26 +490,17 @@ def test_refusals_name_the_cause(network, script, source, message):
 
 
 @pytest.mark.parametrize(
-    "source, message",
+    "source, name",
     [
-        ("total = 0\ndef fn(x):\n global total\n total += x", "fn updates total"),
-        ("import functools\nfn = functools.cache(lambda x: {})\nfn(1)['a'] = 5", "cache of"),
-        ("import os\ndef fn(x): return os.environ.get(x, 1)", "reads your environment"),
-        ("def fn(x): return OSError(2, 'no')", "uses error numbers"),
-        ("def fn(x): return x.unpack('2l', x)", "4 bytes on donors"),
-        ("def fn(x): return x.errno == 2", "uses error numbers"),
-        ("def fn(x): return x.stat().st_mtime", "other times"),
-        ("class C: n = 0\ndef fn(x): C.n += 1", "fn updates C.n"),
-        ("class C:\n def __init__(s): type(s).n += 1\nfn = lambda x: C()", "updates cls.n"),
-        ("def fn(x, seen=[]): seen.append(x)", "fn updates seen"),
-        ("counts = {}\ndef fn(x): counts[x] += 1", "fn updates counts"),
-        ("class C:\n def add(self, x): self.t += x\nfn = C().add", "add updates self.t"),
-        ("def fn(x): return x.parse_args()", "donors have other arguments"),
+        ("class C:\n n = 0\n def __init__(s): type(s).n += 1\nfn = lambda x: C().n", "C.n"),
+        ("def fn(x, seen=[]): seen.append(x)", "seen"),
+        ("def outer(n):\n def fn(x): nonlocal n; n += x\n return fn\nfn = outer(0)", "n"),
+        ("class C:\n def add(self, x): self.t = x\nfn = C().add", ".*t"),
     ],
 )
-def test_dependence_on_this_machine_gets_a_warning(network, script, source, message):
-    with pytest.warns(lull.LullWarning, match=message):
-        lull.submit(script(source).fn, [1])
+def test_a_change_that_would_outlive_its_item_is_refused(network, script, source, name):
+    with pytest.raises(lull.LullError, match=f"changed {name},"):
+        lull.map(script(source).fn, [1])
 
 
 def test_only_the_imports_of_the_function_itself_are_required(network, script):
@@ -572,17 +559,16 @@ def test_an_exit_is_explained(network):
         lull.map(lambda code: sys.exit(code), [0])
 
 
-def test_a_fallback_that_only_donors_take_gets_a_notice(network, script, capsys):
+def test_a_fallback_that_only_donors_take_is_refused(network, script):
     main = script("""
         def fn(x):
-            try: import numpy
-            except ImportError: pass
-            try: import installed_nowhere
+            try:
+                if x: import numpy
+                import installed_nowhere
             except ImportError: pass
     """)
-    lull.map(main.fn, [1])
-    notices = capsys.readouterr().err
-    assert "numpy is installed on your machine" in notices and "nowhere" not in notices
+    passed, refused = lull.map(main.fn, [0, 1], return_exceptions=True)
+    assert passed is None and "numpy is installed on your machine" in str(refused)
 
 
 @pytest.mark.filterwarnings("error")

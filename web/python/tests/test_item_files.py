@@ -54,18 +54,9 @@ def test_with_outputs_a_difference_fails_the_item(network, main):
 
 def test_outputs_need_neither_mirror_nor_strict(network, main):
     items = ["os.getcwd()", "pathlib.Path('out/new').write_text('x')", "os.path.exists('run.ini')"]
-    with pytest.warns(match="looked for run.ini"):
-        cwd, *others = lull.map(main.run, items, outputs=["out"], mirror=False, strict=False)
+    cwd, *others = lull.map(main.run, items, outputs=["out"], mirror=False, strict=False)
     assert cwd != str(pathlib.Path.cwd()) and others == [1, False]
     assert pathlib.Path("out/new").read_text() == "x"
-
-
-def test_without_outputs_a_difference_is_a_warning(network, main):
-    items = ["os.path.exists('nowhere')", "list(os.walk('data'))", "sqlite3.connect('db').close()"]
-    with pytest.warns(lull.LullWarning) as caught:
-        assert lull.map(main.run, items) == [False, [], None]
-    endings = [str(one.message).partition("The code ")[2] for one in caught]
-    assert endings == ["looked for data", "wrote db"]
 
 
 def test_a_checkpoint_that_would_lose_an_output_is_skipped(network, main, capsys):

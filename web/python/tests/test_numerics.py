@@ -48,8 +48,8 @@ np.iinfo(int).max, np.iinfo(np.arange(2).dtype).min, np.iinfo(np.int32).max
 (low := np.iinfo(int).min), {0: np.full(2, low, float)}, np.full(1, low, "q"), np.int32([-(2**31)])
 np.iinfo(int).max, np.array([2**31 - 1])
 min(np.iinfo(int).max, 3 * 10**9), max(-3e9, np.iinfo(int).min)
-np.arange(2).min(initial=np.iinfo(int).max), np.array([np.iinfo(int).max, 4], int).min()
-(a := np.arange(3), a.put(0, np.iinfo(int).max), a.argmin(), a[0] == np.iinfo(int).max)[2:]
+np.iinfo(int).max // 2, np.arange(3).tobytes(), np.frombuffer(np.arange(3).tobytes(), int)
+np.minimum(np.full(1, np.iinfo(int).max), 3 * 10**9)
 np.array(np.arange(3), np.arange(3).dtype.name) * 2**30
 np.full(2, 2**40, int), np.full_like(np.arange(2), 2**40), np.where([0, 1], np.arange(2), 2**40)
 np.min(np.arange(2), initial=2**40), np.array(int32s, int) * 2**30
@@ -182,11 +182,9 @@ def test_what_cannot_be_widened_is_reported_unless_it_is_masked(donor, script, c
     for case, error in enumerate(results[:6]):
         assert "OverflowError" in str(error) and "dtype=np.int64" in str(error)
         assert re.search(rf'main.py"?, line {case + 5}\b', f"{error} {error.__cause__}")
-    assert results[7:] == ["caught", *map(main.wrap, range(10))]
-    logged = capsys.readouterr().err
-    assert "in frombuffer(), NumPy's default integer takes 4 bytes" in logged
-    for line in (13, 31):
-        assert logged.count(f"line {line}: a value does not fit") == 1
+    assert isinstance(results[7], lull.LullError) and "line 13: a value" in str(results[7])
+    assert results[8:] == [*map(main.wrap, range(10))]
+    assert capsys.readouterr().err.count("line 31: a value does not fit") == 1
 
 
 def test_a_mask_excuses_only_the_wrapped_elements(donor, script):
@@ -296,7 +294,7 @@ REPORTED = {
     "np.random.geometric(1e-13, 3)": "geometric() does not fit",
     "np.random.negative_binomial(10, 1e-9)": "negative_binomial() does not fit",
     "np.fromstring('12345678901', int, sep=' ')": "fromstring() does not fit",
-    "np.iinfo(int).max // 2": "np.iinfo(int) has 32 bits",
+    "np.arange(3).put(0, np.iinfo(int).max)": "dtype=np.int64",
     "np.random.zipf(1.1)": "zipf() skips numbers",
     "np.arange(4).view(np.uint64)": "in view(), NumPy's default integer takes 4 bytes",
     "np.arange(4).dtype == 'int64'": "a comparison of dtypes went the other way",

@@ -87,10 +87,9 @@ def test_the_donors_own_temporary_folder_can_become_a_link(network):
     layout = {"cwd": "/private/tmp/work", "outputs": [], "links": [["/tmp", "/private/tmp"]]}
     code = f"""
 import lull_worker, os, tempfile
-effects = lull_worker.record_effects(**{layout})
+lull_worker.record_effects(**{layout})
 def run(_):
-    effects.begin()
     tempfile.mkstemp()
-    return effects.end_call(os.path.samefile("/tmp/work", "."))
+    return os.path.samefile("/tmp/work", ".")
 """
     assert lull.map(code, [0], runtime="python") == [True]

@@ -57,11 +57,11 @@ def test_an_idle_job_is_not_reused_after_its_package_was_edited(open_gateway, in
         assert joblib.Parallel(2, backend="lull")([joblib.delayed(read)()]) == [value]
 
 
-def test_a_change_to_a_librarys_requirement_is_reported(network, install, script):
+def test_a_change_to_a_librarys_requirement_is_refused(network, install, script):
     install("tables", {"tables.py": "import scales"}, ["scales"])
     install("scales", {"scales.py": "UNITS = []"})
     fn = script("import scales, tables\nscales.UNITS.append('m')\ndef fn(_): return dir(tables)").fn
-    with pytest.warns(match="without the effect of `scales.UNITS.append"):
+    with pytest.raises(lull.LullError, match="without the effect of `scales.UNITS.append"):
         lull.submit(fn, [0])
 
 

@@ -91,8 +91,7 @@ def test_only_items_that_read_the_process_state_fail(network, script, monkeypatc
     main = script(
         "import os, sys\nfn = lambda x: x and (os.getenv('PATH') if x > 1 else sys.argv[1:])"
     )
-    with pytest.warns(lull.LullWarning, match="donors do not have"):
-        value, argv, path = lull.map(main.fn, [0, 1, 2], return_exceptions=True)
+    value, argv, path = lull.map(main.fn, [0, 1, 2], return_exceptions=True)
     assert value == 0 and "reads sys.argv" in str(argv) and "variable PATH" in str(path)
 
 
@@ -123,7 +122,7 @@ def test_a_package_that_the_site_lacks_fails_only_the_calls_that_use_it(open_gat
                 import pandas
             return n and numpy.linalg.norm(eye(1) + zeros(1))
     """)
-    with lull.Pool() as pool, pytest.warns(lull.LullWarning, match="site does not have"):
+    with lull.Pool() as pool:
         assert pool.apply(main.work, [0]) == 0
         with pytest.raises(lull.ItemError, match="cannot import numpy"):
             pool.apply(main.work, [1])

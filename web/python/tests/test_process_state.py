@@ -20,43 +20,43 @@ def test_each_interpreter_has_its_own_process_id(network, script, capsys):
     fn = script("from os import getpid\ndef fn(_): return getpid()").fn
     first, second, again = lull.map(fn, range(3))
     assert first == again != second and capsys.readouterr().err == ""
-    assert len(set(lull.map(fn, range(2), seed=1))) == 1
-    assert "os.getpid() is the same" in capsys.readouterr().err
+    with pytest.raises(lull.LullError, match=r"os.getpid\(\) is the same"):
+        lull.map(fn, range(2), seed=1)
 
 
-def test_maxsize_is_reported_when_the_users_code_reads_it(network, script, capsys):
+def test_only_the_users_code_gets_the_wide_maxsize(network, script):
     main = script("""
         import sys as system
         def fn(n):
             import gzip
             return system.maxsize if n else gzip.GzipFile(fileobj=gzip.io.BytesIO()).read()
     """)
-    assert lull.map(main.fn, range(2))[1] == 2**31 - 1
-    assert capsys.readouterr().err.startswith("lull: item 1: Lull: sys.maxsize")
+    assert lull.map(main.fn, range(2)) == [b"", sys.maxsize]
 
 
-def test_a_variable_that_a_library_misses_is_reported(network, script, capsys):
+def test_a_variable_that_a_library_misses_is_refused(network, script):
     with mock.patch.dict("os.environ", LINES="50"):
         fn = script("""
             import os, shutil
             os.environ.update(COLUMNS="200", API_TOKEN="secret")
             def fn(_): return shutil.get_terminal_size().columns
         """).fn
-        lull.map(fn, range(2))
-    (notice,) = capsys.readouterr().err.splitlines()
-    assert "variable COLUMNS" in notice and "API_TOKEN" not in network.jobs[0]["code"]
+        with pytest.raises(lull.LullError, match="variable COLUMNS"):
+            lull.map(fn, range(2))
+    assert "API_TOKEN" not in network.jobs[0]["code"]
 
 
 def test_translations_installed_as_built_ins_are_reported(script):
-    with mock.patch("gettext.install"), pytest.warns(match="effect of `gettext.install"):
-        Bundle(script("import gettext\ngettext.install('x')\ndef fn(x): return _(x)").fn, [])
+    with mock.patch("gettext.install"):
+        fn = script("import gettext\ngettext.install('x')\ndef fn(x): return _(x)").fn
+        assert "effect of `gettext.install" in Bundle(fn, []).obstacle
 
 
-@pytest.mark.filterwarnings("ignore:.*the change to csv.field_size_limit")
-def test_library_settings_are_repeated_or_reported(open_gateway, script, monkeypatch):
+def test_library_settings_are_repeated_or_refused(open_gateway, script, monkeypatch, request):
     for module, name in [(statistics, "mean"), (string, "digits"), (csv.excel, "doublequote")]:
         monkeypatch.setattr(module, name, getattr(module, name))
-    monkeypatch.setattr(csv, "field_size_limit", lambda: 2**63 - 1)
+    limit = csv.field_size_limit(sys.maxsize)
+    request.addfinalizer(lambda: csv.field_size_limit(limit))
     source = """
         import csv, settings, statistics as stats, string
         stats.mean = stats.median
@@ -67,8 +67,8 @@ def test_library_settings_are_repeated_or_reported(open_gateway, script, monkeyp
     main = script(source, {"settings.py": "from csv import excel\nexcel.doublequote = False"})
     with lull.Pool() as pool:
         assert pool.apply(main.fn) == (2, False, 2**31 - 1)
-        with pytest.warns(match="without the effect of `string.digits = .*initializer"):
-            assert pool.apply(main.later) == "0123456789"
+        with pytest.raises(lull.LullError, match="effect of `string.digits = .*initializer"):
+            pool.apply(main.later)
 
 
 GAUGE = """
@@ -102,7 +102,7 @@ def using_gauge(script, tmp_path, monkeypatch):
     del sys.modules["gauge"]
 
 
-def test_a_standard_module_is_reported_if_a_library_uses_it(script, monkeypatch, recwarn):
+def test_a_standard_module_is_reported_if_a_library_uses_it(script, monkeypatch):
     monkeypatch.setattr(fractions.Fraction, "__float__", fractions.Fraction.__float__)
     main = script("""
         import fractions, math, statistics
@@ -110,23 +110,20 @@ def test_a_standard_module_is_reported_if_a_library_uses_it(script, monkeypatch,
         def root(x): return math.sqrt(x)
         def mean(x): return statistics.mean(x)
     """)
-    Bundle(main.root, [])
-    assert recwarn.list == []
-    with pytest.warns(match="import fractions afresh"):
-        Bundle(main.mean, [])
+    assert not Bundle(main.root, []).obstacle
+    assert "fractions.Fraction" in Bundle(main.mean, []).obstacle
 
 
 def test_a_patched_class_of_an_item_is_reported(monkeypatch):
     monkeypatch.setattr(fractions.Fraction, "__str__", lambda _: "a third")
-    with pytest.warns(match="the change to fractions.Fraction"):
-        Bundle(str, [fractions.Fraction(1, 3)])
+    assert "the change to fractions.Fraction" in Bundle(str, [fractions.Fraction(1, 3)]).obstacle
 
 
 @pytest.mark.parametrize("replacement", [mock.Mock(), lambda values: 0])
 def test_an_indirect_patch_is_reported(script, replacement):
     fn = script("import statistics\ndef fn(x): return statistics.mean(x)").fn
-    with mock.patch("statistics.mean", replacement), pytest.warns(match="to statistics.mean"):
-        Bundle(fn, [])
+    with mock.patch("statistics.mean", replacement):
+        assert "to statistics.mean" in Bundle(fn, []).obstacle
 
 
 @pytest.mark.parametrize(
@@ -143,14 +140,13 @@ def test_an_indirect_patch_is_reported(script, replacement):
     ],
 )
 def test_a_change_is_reported_whatever_its_name(using_gauge, line):
-    with pytest.warns(match="import gauge afresh, without the effect of `[^`]*`. If"):
-        using_gauge(line)
+    assert "afresh, without the effect of `" in using_gauge(line).obstacle
 
 
-def test_a_failed_search_for_changes_stops_no_job(using_gauge):
+def test_a_failed_search_for_changes_is_an_obstacle(using_gauge):
     failure = mock.patch("lull._shipping.library_settings._changes_in", side_effect=RecursionError)
-    with failure, pytest.warns(match="failed to find .RecursionError"):
-        using_gauge("")
+    with failure:
+        assert "failed to find (RecursionError" in using_gauge("").obstacle
 
 
 def test_donors_get_the_dialects_that_a_module_has_registered(network, script, request):
@@ -163,20 +159,19 @@ def test_donors_get_the_dialects_that_a_module_has_registered(network, script, r
 
 
 def test_one_change_does_not_hide_another(using_gauge):
-    with pytest.warns(match="`gauge.options.limit = 'a'` and .*ALIASES"):
-        using_gauge("gauge.options.limit = 'a'\ngauge.ALIASES['metre'] = 'm'")
+    bundle = using_gauge("gauge.options.limit = 'a'\ngauge.ALIASES['metre'] = 'm'")
+    assert all(name in str(bundle.unsent_settings()) for name in ("options.limit", "ALIASES"))
 
 
-def test_ordinary_use_and_repeated_settings_are_not_reported(using_gauge, script, recwarn):
-    using_gauge("gauge.show(1)\ngauge.options.limit = 3")
+def test_ordinary_use_and_repeated_settings_are_not_reported(using_gauge, script):
+    assert not using_gauge("gauge.show(1)\ngauge.options.limit = 3").obstacle
     main = script("""
         import numpy as np, matplotlib as mpl
         np.loadtxt(__import__("io").StringIO("1"))
         def style(): mpl.rcParams["font.size"] = 3; mpl.rc("font", size=3)
         def fn(x): return np.sqrt(x), mpl.__name__
     """)
-    Bundle(main.fn, [])
-    assert recwarn.list == []
+    assert not Bundle(main.fn, []).obstacle
 
 
 @pytest.mark.filterwarnings("error::RuntimeWarning")
@@ -186,15 +181,10 @@ def test_map_sends_filters_that_raise(network, script):
         lull.map(fn, [0])
 
 
-def test_a_dask_task_that_changes_its_object_is_reported(open_gateway, script, capsys):
-    tally = script("""
-        class Tally:
-            def add(self, amount): self.count = amount
-            def read(self, values): return len(values)
-    """).Tally()
-    dask.compute(dask.delayed(tally.read)([1]), dask.delayed(tally.add)(1), scheduler="lull")
-    (line,) = [line for line in capsys.readouterr().err.splitlines() if "changed its" in line]
-    assert "Lull: add changed" in line
+def test_a_dask_task_that_changes_its_object_is_refused(open_gateway, script):
+    tally = script("class Tally:\n    def add(self, amount): self.count = amount").Tally()
+    with pytest.raises(lull.LullError, match=r"add\(\) changed its object"):
+        dask.delayed(tally.add)(1).compute(scheduler="lull")
 
 
 def test_deep_recursion_succeeds_or_raises(open_gateway, script):

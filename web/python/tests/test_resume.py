@@ -620,8 +620,7 @@ def test_a_variable_that_donors_found_unset_counts(donor, rerun, script, monkeyp
     results = []
     for name in ("GAMMA", "BETA", "ALPHA"):
         monkeypatch.setenv(name, "1")
-        with pytest.warns(lull.LullWarning, match="environment"):
-            results += rerun(work)
+        results += rerun(work)
     assert results == [1, 1, 2]
 
 

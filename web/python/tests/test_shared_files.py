@@ -37,11 +37,6 @@ def test_a_file_that_shrinks_meanwhile_is_reported(folder):
         list(body)
 
 
-class Terminal(io.StringIO):
-    def isatty(self):
-        return True
-
-
 def in_pool(kind, **options):
     with kind(**options) as pool:
         list(pool.map(abs, [0]))
@@ -57,13 +52,13 @@ TABLE = json.loads(
     (pathlib.Path(__file__).parents[2] / "client/node/testing/shared-folder-cases.json").read_text()
 )
 ENTRY_POINTS = {
-    "map": ("sendsHidden", lambda **o: lull.map(abs, [0], **o)),
-    "submit": ("sendsHidden", lambda **o: lull.submit(abs, [0], **o)),
-    "run": ("sendsHidden", lambda **o: lull.run("cat", [0], **o)),
-    "host": ("sendsHidden", lambda **o: lull.host("", **o)),
-    "Executor": ("sendsHidden", lambda **o: in_pool(lull.Executor, **o)),
-    "joblib": ("sendsHidden", in_joblib),
-    "Dask": ("sendsHidden", lambda **o: dask.delayed(abs)(0).compute(scheduler="lull", **o)),
+    "map": ("", lambda **o: lull.map(abs, [0], **o)),
+    "submit": ("", lambda **o: lull.submit(abs, [0], **o)),
+    "run": ("", lambda **o: lull.run("cat", [0], **o)),
+    "host": ("", lambda **o: lull.host("", **o)),
+    "Executor": ("", lambda **o: in_pool(lull.Executor, **o)),
+    "joblib": ("", in_joblib),
+    "Dask": ("", lambda **o: dask.delayed(abs)(0).compute(scheduler="lull", **o)),
     "Pool": ("mirrors", lambda **o: in_pool(lull.Pool, **o)),
     "map with outputs": ("mirrors", lambda **o: lull.map(abs, [0], outputs=[], **o)),
 }
@@ -94,10 +89,8 @@ def test_the_cases_that_every_client_passes(manual, tmp_path, monkeypatch, trait
         if case.get("if", trait) != trait or case.get("unless") == trait:
             continue
         monkeypatch.chdir(lay_out(tmp_path / case["name"]) / case.get("cwd", ""))
-        monkeypatch.setenv("LULL_HIDDEN_FILES", case.get("setting", ""))
-        monkeypatch.setattr(sys, "stdin", Terminal(case["answer"]) if "answer" in case else None)
-        monkeypatch.setattr(sys, "stderr", stderr := Terminal())
-        # The second submission neither asks nor warns again.
+        monkeypatch.setattr(sys, "stderr", stderr := io.StringIO())
+        # The second submission does not warn again.
         for _ in range(2):
             with pytest.raises(
                 Sent if "sent" in case else LullError, match=case.get("error")

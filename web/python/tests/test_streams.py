@@ -192,7 +192,7 @@ def test_the_option_excludes_a_seed_and_counts_only_if_it_is_off():
 def donated(scientific_gateway, script, monkeypatch):
     """Returns the effects of a statement on a donor that works for local workers."""
     effects, prelude, write = [], CallBundle.prelude, Receiver.write
-    lines = '__import__("lull_worker").refuse_differences()\n' + donor_prelude(False, False)
+    lines = donor_prelude(False, False)
     monkeypatch.setattr(CallBundle, "prelude", lambda *args: prelude(*args) + lines)
     monkeypatch.setattr(Receiver, "write", lambda *a: effects.append(a[2].effects) or write(*a))
     imports = "import os, random, secrets, numpy as np"

@@ -52,8 +52,8 @@ def test_a_misspelt_variable_is_refused_only_if_it_would_expose_something(monkey
     monkeypatch.setattr("os.environ", {"LULL_IDENTTY": "a", "FULL_URL": "b"})
     with pytest.warns(lull.LullWarning, match='Did you mean "LULL_IDENTITY"'):
         current_gateway()
-    monkeypatch.setattr("os.environ", {"LULL_HIDEN_FILES": "skip"})
-    with pytest.raises(lull.LullError, match='Did you mean "LULL_HIDDEN_FILES"'):
+    monkeypatch.setattr("os.environ", {"LULL_ULR": "https://lull.example/#join=0"})
+    with pytest.raises(lull.LullError, match='Did you mean "LULL_URL"'):
         current_gateway()
 
 

@@ -53,7 +53,7 @@ export interface SubmitCommand extends SiteFlagValues, OutputOptions {
 
 export const sharedFlag = {
   '--shared <path>':
-    'Share a file or folder with the code, under the same path; <path>=<name> renames it. Repeatable. LULL_HIDDEN_FILES=skip leaves out hidden files.',
+    'Share a file or folder with the code, under the same path; <path>=<name> renames it. Repeatable. Hidden files in a folder are left out.',
 };
 export const programFlag = {
   '--program <name=file>':

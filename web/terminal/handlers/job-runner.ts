@@ -77,22 +77,26 @@ export async function runJobCommand(
   context: CommandContext,
 ): Promise<number> {
   const files = new InputFiles();
-  let outputs: PythonOutputs | undefined;
+  const reads = 'input' in command && {
+    shared: command.shared,
+    redundancy: command.options.redundancy,
+  };
+  const outputs = new PythonOutputs({ outputs: command.outputs, ...reads }, files, context);
+  const hasOutputs = command.outputs.length > 0;
   let net: NodeNet | undefined;
   try {
-    if (command.outputs.length > 0) {
-      const reads = 'input' in command && {
-        shared: command.shared,
-        redundancy: command.options.redundancy ?? 1,
-      };
-      outputs = await PythonOutputs.open({ outputs: command.outputs, ...reads }, files, context);
-    }
+    if (hasOutputs) await outputs.start();
     if (!('input' in command)) {
       net = await connectFor(command, context);
       return await new JobRunner(net, command, context, outputs).control(command);
     }
     const submission = await Promise.race([
-      prepareSubmission(command, context, files, await outputs?.workspace()).then((prepared) =>
+      prepareSubmission(
+        command,
+        context,
+        files,
+        hasOutputs ? await outputs.workspace() : undefined,
+      ).then((prepared) =>
         command.resume && !command.dryRun
           ? makeResumable(command, prepared, files, context.env)
           : prepared,
@@ -116,7 +120,7 @@ export async function runJobCommand(
   } finally {
     // A job that should continue has been handed over by now.
     await net?.close({ wait: false });
-    await outputs?.close();
+    await outputs.close();
     await files.close();
   }
 }
@@ -143,7 +147,7 @@ class JobRunner {
     private readonly net: NodeNet,
     private readonly command: SubmitCommand | JobCommand,
     private readonly context: CommandContext,
-    private readonly outputs: PythonOutputs | undefined,
+    private readonly outputs: PythonOutputs,
   ) {
     this.#bar = new ProgressBar(context.stderr, context.stderr.isTTY && !command.quiet);
   }
@@ -419,10 +423,10 @@ class JobRunner {
     const inputs = submission?.first.inputs;
     const columns = inputs && 'table' in inputs ? inputs.columns : undefined;
     // A rerun repeats the earlier results, whose appends must not be repeated.
-    const series = this.outputs && (await job.source()).rerun?.origin;
+    const series = this.command.outputs.length > 0 ? (await job.source()).rerun?.origin : undefined;
     const results = new FormattedResultStream(job, form, {
       withFiles: out !== undefined,
-      saveOutputs: this.outputs?.save.bind(this.outputs, series ?? job.id),
+      saveOutputs: this.outputs.save.bind(this.outputs, series ?? job.id),
       formulaGuard,
       columns,
       mapStack: submission?.program.places.mapStack,

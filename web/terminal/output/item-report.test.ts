@@ -41,8 +41,7 @@ test('items without a result are listed', () => {
   expect(reported({ ranges: [[1, 9]] }, 40)).toEqual(['No result for 32 of 40 items: 0, 9-39.']);
 });
 
-test('a file that a donor lacks is reported only if it exists here', () => {
-  const notice = 'Lull: donors see only the files in shared= or --shared. The code looked for';
-  const logs = [`${notice} nowhere`, `${notice} package.json`];
-  expect(reported({ logs: [{ index: 0, logs }] })).toEqual([`Item 0: ${logs[1]}`]);
+test('a notice is shown however much its item has printed', () => {
+  const logs = [...Array.from({ length: 60 }, (_, line) => `line ${line}`), 'Lull: mind this'];
+  expect(reported({ logs: [{ index: 0, logs }] })).toContain('Item 0: Lull: mind this');
 });

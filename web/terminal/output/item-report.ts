@@ -1,7 +1,6 @@
 // Reports on individual items on standard error: failures, logs, renamed folders and missing
 // results. Each kind is bounded.
 import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
-import { appliesHere } from './python-effects.ts';
 import type { FailedItem, ItemLogs, ResultBatch } from './formatted-result-stream.ts';
 import { sanitizeForTerminal } from './sanitize.ts';
 
@@ -14,6 +13,9 @@ const logLinesMax = 50;
 const logLinesPerItemMax = 10;
 const logLineCharsMax = 500;
 const gapsMax = 10;
+
+/** The runtime's own notices are shown however much the items print. */
+const isNotice = (line: string) => line.startsWith('Lull: ');
 
 /** Split so that every line gets its item's prefix, and none can pass for a message of Lull's. */
 export const logLinesOf = ({ logs }: ItemLogs): string[] =>
@@ -103,13 +105,14 @@ export class ItemReport {
   }
 
   #showLogs(item: ItemLogs): void {
-    const lines = logLinesOf(item).filter((line) => !this.#notices.has(line) && appliesHere(line));
-    const shown = lines.slice(0, Math.min(logLinesPerItemMax, logLinesMax - this.#logLines));
-    this.#logLines += shown.length;
+    const lines = logLinesOf(item).filter((line) => !this.#notices.has(line));
+    let room = Math.min(logLinesPerItemMax, logLinesMax - this.#logLines);
+    const shown = lines.filter((line) => isNotice(line) || room-- > 0);
+    this.#logLines += shown.filter((line) => !isNotice(line)).length;
     this.#hasOmittedLogs ||=
       shown.length < lines.length || shown.some((line) => line.length > logLineCharsMax);
     for (const line of shown) {
-      if (line.startsWith('Lull: ')) this.#notices.add(line);
+      if (isNotice(line)) this.#notices.add(line);
       this.#reportItem(item.index, line.slice(0, logLineCharsMax));
     }
   }

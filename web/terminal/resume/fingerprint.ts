@@ -7,7 +7,7 @@ import type { SubmitCommand } from '../commands/submit.ts';
 import { throwReadError, type InputFiles } from '../input/input-files.ts';
 import type { ItemBatch } from '../input/item-source.ts';
 import type { PreparedSubmission } from '../submission/prepare-submission.ts';
-import { withoutOutputFolders } from '../submission/python-outputs.ts';
+import { guardDeclaration, withoutOutputFolders } from '../submission/python-outputs.ts';
 
 /**
  * Reads the input to its end, and returns a submission that replays it. `formerDigest` covers every
@@ -19,7 +19,13 @@ export async function fingerprint(
   submission: PreparedSubmission,
   files: InputFiles,
 ): Promise<{ digest: string; formerDigest: string; submission: PreparedSubmission }> {
-  const { spec, source } = submission;
+  const { source } = submission;
+  // The guard changes no result that it accepts, and recorded jobs may lack it.
+  const code = submission.spec.code;
+  const spec = {
+    ...submission.spec,
+    ...(typeof code === 'string' && { code: code.replace(guardDeclaration, '') }),
+  };
   const [own, former] = [createHash('sha256'), createHash('sha256')];
   const shared = await withoutOutputFolders(submission.program.shared);
   // The name tells independent repeats apart.

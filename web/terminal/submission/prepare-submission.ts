@@ -14,6 +14,7 @@ import type { InputFiles } from '../input/input-files.ts';
 import { batchIntervalMs } from '../input/line-batcher.ts';
 import { bindCommand } from './bind-command.ts';
 import { LocalPython, type Workspace } from './local-python.ts';
+import { guardDeclaration } from './python-outputs.ts';
 import { loadModule, loadProgram, type JobProgram } from './load-program.ts';
 import {
   openItemSource,
@@ -83,7 +84,7 @@ export async function prepareSubmission(
   const code =
     command.kind === 'run'
       ? await bindCommand(program, command.input, first.inputs, source.nameOf(0) ?? '', warn)
-      : program.code;
+      : program.code + (program.runtime === 'python' ? guardDeclaration : '');
   return { program, spec: { ...spec, code }, python, source, first };
 }
 

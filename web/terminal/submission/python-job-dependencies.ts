@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { importsOf } from '../../client/sdk/runtimes/scan-python-imports.ts';
 import type { Job } from '../../client/api/types.ts';
+import { withoutEffects } from '../../data/text/json/without-effects.ts';
 import { pathExists, type InputFiles } from '../input/input-files.ts';
 import {
   LocalPythonError,
@@ -69,7 +70,7 @@ export async function crossCheckSample(
     // The next item replaces one that failed.
     if (result.index < pending.at(-1)! || 'error' in result) continue;
     const [item] = await job.encodedInputs(result.index, 1);
-    cases.push([result.index, item ?? null, result.value ?? null]);
+    cases.push([result.index, item ?? null, withoutEffects(result.value) ?? null]);
     pending.pop();
     if (pending.length === 0) break;
   }

@@ -1,5 +1,5 @@
-// Implements `--outputs` through the user's own Python, so that the command line and lull.py apply
-// the same rules to what donors write.
+// Judges and writes the files of a Python job through the user's own Python, so that the command
+// line and lull.py apply the same rules.
 import type { Result } from '../../client/api/types.ts';
 import type { CommandContext } from '../command-context.ts';
 import { UsageError } from '../commands/definition.ts';
@@ -17,6 +17,9 @@ import { parseSharedFlag } from './shared-flag.ts';
 
 const workspaceFile = '.lull/workspace.json';
 
+/** Has donors refuse an item that meets one of their limits. See guard_rules.py. */
+export const guardDeclaration = `\n_lull_guard = {'remedy': 'Run such items in your own Python.'}\n`;
+
 /** Those of `lull.map`. */
 interface FileOptions {
   readonly outputs: readonly string[];
@@ -25,25 +28,36 @@ interface FileOptions {
 }
 
 export class PythonOutputs {
-  #hasRefused = false;
+  #session: Promise<PythonSession> | undefined;
 
-  private constructor(
-    private readonly python: PythonSession,
+  /** `options` has `shared` only for a job that this process submits. */
+  constructor(
+    private readonly options: FileOptions,
     private readonly files: InputFiles,
+    private readonly context: CommandContext,
   ) {}
 
-  /** @throws UsageError */
-  static async open(
-    options: FileOptions,
-    files: InputFiles,
-    context: CommandContext,
-  ): Promise<PythonOutputs> {
-    const roots = await Promise.all((options.shared ?? []).map(parseSharedFlag));
-    const shared = roots.flatMap(([path, name]) => (name === undefined ? [path] : []));
-    const python = await (await LocalPython.require('--outputs', files, context)).start();
+  /** A job without outputs needs Python only once an item has used files. @throws UsageError */
+  start(): Promise<PythonSession> {
+    return (this.#session ??= this.#open());
+  }
+
+  async #open(): Promise<PythonSession> {
+    const { outputs, shared: flags, redundancy } = this.options;
+    const roots = await Promise.all((flags ?? []).map(parseSharedFlag));
+    const hasOutputs = outputs.length > 0;
+    const shared = hasOutputs
+      ? roots.flatMap(([path, name]) => (name === undefined ? [path] : []))
+      : Object.fromEntries(roots.map(([path]) => [path, path]));
+    const need = hasOutputs ? '--outputs' : 'Checking the files that the code uses';
+    const python = await (await LocalPython.require(need, this.files, this.context)).start();
     try {
-      await python.request({ command: 'open-outputs', options: { ...options, shared } });
-      return new PythonOutputs(python, files);
+      await python.request({
+        command: 'open-outputs',
+        options: { ...(hasOutputs && { outputs }), shared, redundancy: redundancy ?? 1 },
+        is_submitter: flags !== undefined,
+      });
+      return python;
     } catch (error) {
       await python.close();
       throw error instanceof LocalPythonError ? new UsageError(withFlags(error.message)) : error;
@@ -51,7 +65,7 @@ export class PythonOutputs {
   }
 
   async workspace(): Promise<Workspace> {
-    return this.python.request({ command: 'share', folder: await this.files.folder() });
+    return (await this.start()).request({ command: 'share', folder: await this.files.folder() });
   }
 
   /** Writes the item's files. Returns its bare result, or a failure. @throws OutputError */
@@ -59,30 +73,30 @@ export class PythonOutputs {
     if ('error' in result) return result;
     const { value: wrapped, ...details } = result;
     const [value, effects] = splitEffects(wrapped);
-    // Some refusals also hold for later items.
-    if (effects === undefined && !this.#hasRefused) return result;
+    if (effects === undefined) return result;
+    // The stream of results reports what no flag has asked to save.
+    const isUnsaved = ['written', 'stdout'].some((field) => field in Object(effects));
+    if (isUnsaved && this.options.outputs.length === 0) return result;
     try {
-      await this.python.request({
-        command: 'apply-effects',
-        job,
-        index: result.index,
-        effects: effects ?? {},
-      });
+      const python = await this.start();
+      await python.request({ command: 'apply-effects', job, index: result.index, effects });
       return { ...result, value };
     } catch (error) {
       const message = withFlags((error as Error).message);
       if (!(error instanceof PythonRefusal)) throw new OutputError(message);
-      this.#hasRefused = true;
       return { ...details, error: { name: 'FileError', message, stack: '', input: undefined } };
     }
   }
 
-  close(): Promise<void> {
-    return this.python.close();
+  async close(): Promise<void> {
+    await (await this.#session?.catch(() => undefined))?.close();
   }
 }
 
-const withFlags = (message: string) => message.replaceAll(/\b(shared|outputs)=/g, '--$1');
+const withFlags = (message: string) =>
+  message
+    .replaceAll(/\b(shared|outputs)=/g, '--$1')
+    .replace('pass mirror=True', 'name an output with --outputs');
 
 /** Shared files without what a run itself changes: the list of folders in and above its outputs. */
 export async function withoutOutputFolders(

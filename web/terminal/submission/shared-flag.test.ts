@@ -2,7 +2,6 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { screenHiddenFiles } from '../../client/node/hidden-files.ts';
 import { sharedFiles } from '../../client/node/shared-files.ts';
 import {
   casesFor,
@@ -20,35 +19,26 @@ for (const path of table.files) {
 }
 for (const [path, target] of Object.entries(table.links)) await symlink(target, join(folder, path));
 
-type Given = Pick<SharingCase, 'shared' | 'setting' | 'answer'>;
+type Given = Pick<SharingCase, 'shared'>;
 type Say = (text: string) => void;
 
-function commandLine(
-  { shared, setting, answer }: Given,
-  say: Say,
-  mirrored?: Record<string, string>,
-) {
+function commandLine({ shared }: Given, say: Say, mirrored?: Record<string, string>) {
   const flags = Array.isArray(shared)
     ? shared
     : Object.entries(shared).map(([name, path]) => `${path}=${name}`);
   return openSharedFiles(flags, mirrored, new InputFiles(), {
-    env: { LULL_HIDDEN_FILES: setting },
+    env: {},
     stderr: { write: say } as NodeJS.WriteStream,
-    async confirm(question) {
-      if (answer !== undefined) say(question);
-      return answer && answer === 'y';
-    },
   });
 }
 
-async function nodeSdk({ shared, setting }: Given, say: Say) {
+async function nodeSdk({ shared }: Given, say: Say) {
   using _warn = vi.spyOn(console, 'warn').mockImplementation(say);
-  vi.stubEnv('LULL_HIDDEN_FILES', setting);
-  return await sharedFiles(shared).finally(() => vi.unstubAllEnvs());
+  return await sharedFiles(shared);
 }
 
 describe.each([
-  ['the command line', commandLine, casesFor('sendsHidden', 'prefixes')],
+  ['the command line', commandLine, casesFor('prefixes')],
   ['the SDK in Node', nodeSdk, casesFor()],
 ])('%s', (_, share, cases) => {
   test.each(cases)('$name', async ({ cwd = '', sent, says = [], error = '', ...given }) => {
@@ -65,20 +55,13 @@ describe.each([
   });
 });
 
-test('sharedFiles refuses an option, and names the setting for hidden files', async () => {
+test('sharedFiles refuses an option', async () => {
   const sharing = sharedFiles([join(folder, 'plain')], { hiden: 'skip' } as never);
-  await expect(sharing).rejects.toThrow(/^Unknown option "hiden".*LULL_HIDDEN_FILES/);
+  await expect(sharing).rejects.toThrow(/^Unknown option "hiden"/);
 });
 
 test('a renamed folder joins the files that --outputs mirrors', async () => {
   const shared = [join(folder, 'plain'), `${folder}/data=other`];
   const files = await commandLine({ shared }, vi.fn(), { mirrored: join(folder, 'plain/a') });
   expect(Object.keys(files)).toEqual(['mirrored', 'other/a', 'other/b/c']);
-});
-
-test('a long list of hidden files starts with the credentials', async () => {
-  const warn = vi.fn<Say>();
-  const paths = [...Array.from({ length: 30 }, (_, n) => `.${n}`), 'z/.netrc'];
-  await screenHiddenFiles('data', paths, { env: {}, hiddenDefault: 'send', warn });
-  expect(warn).toHaveBeenCalledWith(expect.stringMatching(/data: z\/\.netrc, .* and 11 more\./));
 });

@@ -7,7 +7,7 @@ import { pathExists, throwReadError, type InputFiles } from '../input/input-file
 
 const concurrentOpensMax = 32;
 
-export type SharingTerminal = Pick<CommandContext, 'env' | 'stderr' | 'confirm'>;
+export type SharingTerminal = Pick<CommandContext, 'env' | 'stderr'>;
 
 export async function parseSharedFlag(text: string): Promise<SharedRoot> {
   const [, path = text, name] = (await pathExists(text)) ? [] : (/^(.*)=([^=]+)$/.exec(text) ?? []);
@@ -36,10 +36,7 @@ export async function openSharedFiles(
       );
     roots.push([path, prefix || name]);
   }
-  const hiddenDefault = mirrored === undefined ? 'send' : 'skip';
-  const found = await findSharedFiles(roots, { ...context, hiddenDefault, warn }).catch(
-    throwReadError,
-  );
+  const found = await findSharedFiles(roots, warn).catch(throwReadError);
   const sources = [...Object.entries(mirrored ?? {}), ...found];
   const shared: [string, File][] = [];
   await forEachConcurrently(

@@ -79,6 +79,13 @@ export class FileJournal {
       .map((stream) => this.#fs.getPath(stream!.node));
   }
 
+  /** Returns the folders that have been listed, and forgets them. */
+  takeListed(): string[] {
+    const folders = [...this.#entries.listed];
+    this.#entries.listed.clear();
+    return folders;
+  }
+
   /** Stops recording. Returns the entries as JSON, or '' if there are none. See call_files.py. */
   take(): string {
     this.isRecording = false;

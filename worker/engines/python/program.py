@@ -436,7 +436,7 @@ def tell(error):
     if is_out_of_memory(error):
         outside.outOfMemory()
     printed.end_item()
-    worker.abandon_item()
+    error = worker.abandon_item(error) or error
     if isinstance(error, ResultError):
         return outside.fail("ResultError", str(error), "")
     if isinstance(error, UnsupportedValue):
@@ -522,7 +522,7 @@ def open_job(source, functions, version, checked, seeded, former_integers, secre
         if version >= 5:
             read_time_zone(epoch_ms / 1000)
             worker.randomness.entropy.salt = secret_seed.encode()
-        worker.begin_job()
+        worker.begin_job(source, outside.retire)
         if checked:
             report_sleeps()
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)

@@ -58,7 +58,7 @@ interface ProgramModule extends PyProxy {
 
 /** A job's module in one interpreter. */
 interface LoadedModule extends Pick<Program, 'run'> {
-  /** It has run as many items as its `_calls_max` allows. */
+  /** It has run as many items as its `_calls_max` allows, or one has spoiled it. */
   isRetired(): boolean;
 }
 
@@ -203,6 +203,8 @@ async function programIn(
   const isValid = () => mount === undefined || mount.missed.size === 0;
   let failure: object | undefined;
   let items = 0;
+  /** A refused item may have left something wrong in the interpreter. */
+  let isSpoiled = false;
   /** The item has run out of memory, which is its own fault only if it is the first. */
   const outOfMemory = () => {
     if (items <= 1) return;
@@ -221,6 +223,7 @@ async function programIn(
     fail: (name: string, message: string, stack: string) =>
       void (failure ??= { name, message, stack }),
     outOfMemory,
+    retire: () => void (isSpoiled = true),
     progress: (fraction: number) => task?.progress(fraction),
     log: (line: string) => void (isValid() && context.log(line)),
     checkpoint: (state: unknown) => {
@@ -294,7 +297,7 @@ async function programIn(
   let argsAreSet = false;
   let wasRestored = false;
   return {
-    isRetired: () => typeof itemsMax === 'number' && items >= Math.max(1, itemsMax),
+    isRetired: () => isSpoiled || (typeof itemsMax === 'number' && items >= Math.max(1, itemsMax)),
     run(item, itemTask) {
       items++;
       task = itemTask as Task;

@@ -2,20 +2,16 @@
 import { readFileSync } from 'node:fs';
 
 /** Where clients differ, because their users' programs may depend on it. */
-export type Trait = 'sendsHidden' | 'mirrors' | 'prefixes';
+export type Trait = 'mirrors' | 'prefixes';
 
 export interface SharingCase {
   readonly name: string;
   readonly if?: Trait;
   readonly unless?: Trait;
   readonly cwd?: string;
-  /** LULL_HIDDEN_FILES. */
-  readonly setting?: string;
-  /** What the user would reply. Without it, there is no terminal. */
-  readonly answer?: 'y' | 'n';
   readonly shared: string[] | Record<string, string>;
   readonly sent?: readonly string[];
-  /** A part of each question and warning, in order. */
+  /** A part of each warning, in order. */
   readonly says?: readonly string[];
   readonly error?: string;
 }

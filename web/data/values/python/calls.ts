@@ -27,8 +27,8 @@ export function splitEffects(result: unknown): readonly [value: unknown, effects
   return Array.isArray(pair) ? [pair[0], pair[1]] : [result];
 }
 
-/** Effects that only tell the submitting script how to resume. */
-const bookkeeping = new Set(['drawn', 'outputs', 'read', 'uses']);
+/** Effects that only the submitter needs, to judge the result or to resume. */
+const bookkeeping = new Set('drawn globbed listed missing outputs read uses variables'.split(' '));
 
 /** The bare value, unless the result has effects that its reader could miss. */
 export function withoutBookkeeping(result: unknown): unknown {

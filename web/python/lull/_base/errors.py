@@ -13,6 +13,7 @@ from typing import Any
 from lull._base.secrets import redact
 
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
+_REFUSALS = ("FileError", "TraceError", "UnsentValueError")
 UNPICKLE_REMEDY = "On your own cores or in a private network, unpickle=True accepts more types."
 
 
@@ -33,8 +34,8 @@ class ItemError(Exception):
     """
 
     def __new__(cls, index: int, error: dict[str, Any] | None = None) -> ItemError:
-        is_unsent = cls is ItemError and error is not None and error["name"] == "UnsentValueError"
-        return super().__new__(UnsentValueItemError if is_unsent else cls)
+        is_refusal = cls is ItemError and error is not None and error["name"] in _REFUSALS
+        return super().__new__(UnsentValueItemError if is_refusal else cls)
 
     def __init__(self, index: int, error: dict[str, Any] | None = None) -> None:
         if error is None:
@@ -52,11 +53,13 @@ class ItemError(Exception):
 
 
 class UnsentValueItemError(ItemError, LullError):
-    """An item failed because it used a value that could not be sent to donors.
+    """Lull has refused an item's outcome, because the user's own run would have gone otherwise.
 
-    It is also a LullError, because Lull 0.4.0 and earlier refused such a job with that exception,
-    and programs catch it to compute by other means.
+    For example, it used a value that could not be sent. It is also a LullError, which programs
+    catch to compute by other means. Pickles of results name this class.
     """
+
+    code = "refused"
 
 
 def describe_failure(error: dict[str, Any]) -> str:
@@ -67,7 +70,7 @@ def describe_failure(error: dict[str, Any]) -> str:
     # Stored failures have no code. A message that ends in parentheses suggests a remedy itself.
     elif name == "ResultError" and " is a" in message and not message.endswith(")."):
         message += f" Return plain values or arrays instead. {UNPICKLE_REMEDY}"
-    return f"{name}: {message}"
+    return message if name == "TraceError" else f"{name}: {message}"
 
 
 class RemoteTraceback(Exception):

@@ -1,4 +1,4 @@
-"""Applies the file writes of remote calls, and reports where a local run would have differed.
+"""Applies the file writes of remote calls, unless a local run would have differed.
 
 An untrusted donor supplies the list of paths that a call has used. So they are only looked up on
 this machine, and the donor never learns the answer.
@@ -8,15 +8,25 @@ from __future__ import annotations
 
 import contextlib
 import enum
+import fnmatch
+import functools
 import os
+import re
+import sys
 from collections.abc import Iterator, Sequence
+from typing import Callable
 
-from lull._base.errors import LullError, printable, warn
+from lull._base.errors import LullError, printable
 from lull._base.paths import JOURNAL_FOLDER, is_safe_to_look_up, is_within
-from lull._files.hidden_files import CREDENTIAL_PATH
 from lull._files.output_writer import BeginAppend, OutputWriter
 from lull._files.workspace import Workspace
-from lull._protocol.effects import Effects
+from lull._protocol.effects import ARGV_NAME, Effects
+
+_CREDENTIAL_PATH = re.compile(
+    r"(^|/)\.(aws|azure|config|docker|env(\.[^/]*)?|envrc|git|git-credentials|gnupg|kube|netrc"
+    r"|npmrc|pgpass|pypirc|renviron|s3cfg|ssh)(/|$)",
+    re.IGNORECASE,
+)
 
 
 class _Difference(enum.Enum):
@@ -40,8 +50,10 @@ class _Difference(enum.Enum):
     LINK = "creates the link {}, but donors can return only files and folders."
     REMOVED = "removed or renamed {}, but donors cannot do that to your files. Do it in the script."
     NOT_LISTED = (
-        "listed a folder, but donors do not see {} in it. If it matters, add it to shared=."
+        "listed a folder, but donors do not see {} in it. Add that to shared=, "
+        "or use glob with a pattern that leaves it out."
     )
+    VARIABLE = "reads {}, which is set here but not on donors. Pass its value as an argument."
 
 
 _REMEDIED_BY_SHARING = {
@@ -55,28 +67,18 @@ _REMEDIED_BY_SHARING = {
 class FileEffects:
     def __init__(self) -> None:
         self.writer = OutputWriter()
-        self._warned: set[str] = set()
-        self._lasting_error = ""
 
     def accepts(self, effects: Effects, workspace: Workspace) -> bool:
         """Whether a donor's call can be accepted, as far as its use of files is concerned."""
         try:
-            differences = {difference for difference, _ in _file_differences(effects, workspace)}
-        except ValueError:
+            _refuse_differences(effects, workspace, "")
+        except (LullError, ValueError):
             return False
-        is_refused = workspace.rules.is_strict and differences - {_Difference.NOT_LISTED}
-        return not (is_refused or self._lasting_error)
+        return True
 
     def require_exact(self, effects: Effects, workspace: Workspace, subject: str) -> None:
         """Raises LullError unless a donor's call used files exactly as a local call would."""
-        for difference, path in _file_differences(effects, workspace):
-            text = printable(f"{subject} {_with_safe_advice(difference, path).format(path[:300])}")
-            # The donor may have cached a wrong answer, which later calls would use undetected.
-            if difference in (_Difference.NOT_SHARED, _Difference.NOT_LISTED):
-                self._lasting_error = text
-            raise LullError(text)
-        if self._lasting_error:
-            raise LullError(self._lasting_error)
+        _refuse_differences(effects, workspace, subject)
         for name, _ in self.writer.plan(effects.written, workspace.outputs)[1]:
             raise LullError(f"{subject} writes {name[:200]!r}, which could be run or loaded here.")
 
@@ -87,22 +89,7 @@ class FileEffects:
         subject: str,
         begin_append: BeginAppend | None = None,
     ) -> None:
-        for difference, path in _file_differences(effects, workspace):
-            wording = _with_safe_advice(
-                difference, path.removeprefix(workspace.cwd.replace(os.sep, "/"))
-            )
-            text = printable(f"{subject} {wording.format(path[:300])}")
-            # Code usually filters a folder listing, so a missing entry is only worth a warning.
-            if workspace.rules.is_strict and difference is not _Difference.NOT_LISTED:
-                # The donor may have cached a default, which later calls would use undetected.
-                if difference is _Difference.NOT_SHARED:
-                    self._lasting_error = text
-                raise LullError(text)
-            if wording not in self._warned:
-                self._warned.add(wording)
-                warn(text)
-        if self._lasting_error:
-            raise LullError(self._lasting_error)
+        _refuse_differences(effects, workspace, subject)
         self.write(effects, workspace, begin_append)
 
     def write(
@@ -138,6 +125,15 @@ def writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, byt
             yield path, data, is_appended
 
 
+def _refuse_differences(effects: Effects, workspace: Workspace, subject: str) -> None:
+    if workspace.rules.is_strict:
+        for difference, path in _file_differences(effects, workspace):
+            wording = _with_safe_advice(
+                difference, path.removeprefix(workspace.cwd.replace(os.sep, "/"))
+            )
+            raise LullError(printable(f"{subject} {wording.format(path[:300])}"), "refused")
+
+
 def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[_Difference, str]]:
     other_name = _Difference.OTHER_LINK if workspace.rules.mirrors else _Difference.OTHER_PATH
     for path, real in _resolved(effects.missing, workspace):
@@ -156,20 +152,48 @@ def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[
     for path, real in _resolved(effects.removed, workspace):
         if os.path.exists(real):
             yield _Difference.REMOVED, path
-    for real, path in {real: path for path, real in _resolved(effects.listed, workspace)}.items():
-        with contextlib.suppress(OSError):
-            for name in os.listdir(real):
-                entry = os.path.join(real, name)
-                if name == JOURNAL_FOLDER or entry in workspace.links:
-                    continue
-                is_seen = entry in workspace.versions or entry in workspace.folders
-                if not is_seen or (workspace.is_output(entry) and workspace.has_changed(entry)):
-                    reason = None if name.startswith(".") else _why_unseen(entry, workspace)
-                    yield reason or _Difference.NOT_LISTED, os.path.join(path, name)
+    for folder, matches in _listings(effects):
+        for path, real in _resolved([folder], workspace):
+            with contextlib.suppress(OSError), os.scandir(real) as entries:
+                for entry in filter(matches, entries):
+                    if reason := _why_unlisted(entry, workspace):
+                        yield reason, os.path.join(path, entry.name)
+    for name in effects.variables:
+        if name == ARGV_NAME and len(sys.argv) > 1:
+            yield _Difference.VARIABLE, name
+        elif name in os.environ:
+            yield _Difference.VARIABLE, f"the environment variable {name}"
+
+
+def _listings(effects: Effects) -> Iterator[tuple[str, Callable[[os.DirEntry[str]], bool]]]:
+    """Yields each folder that a call has listed, with a test for the entries that it wanted."""
+    for folder in dict.fromkeys(effects.listed):
+        yield folder, bool
+    for search in dict.fromkeys(effects.globbed):
+        folder, _, wildcard = search.rstrip("/").rpartition("/")
+        yield folder or "/", functools.partial(_matches_wildcard, wildcard, search.endswith("/"))
+
+
+def _matches_wildcard(wildcard: str, only_folders: bool, entry: os.DirEntry[str]) -> bool:
+    is_skipped = entry.name.startswith(".") and not wildcard.startswith(".")
+    is_match = fnmatch.fnmatch(entry.name, wildcard) and not is_skipped
+    return is_match and (entry.is_dir() or not only_folders)
+
+
+def _why_unlisted(entry: os.DirEntry[str], workspace: Workspace) -> _Difference | None:
+    path = entry.path
+    is_current = not (workspace.is_output(path) and workspace.has_changed(path))
+    if entry.name in (JOURNAL_FOLDER, "__pycache__") or path in workspace.links:
+        return None
+    if path in workspace.visible and is_current:
+        return None
+    return (
+        None if entry.name[0] == "." else _why_unseen(path, workspace)
+    ) or _Difference.NOT_LISTED
 
 
 def _with_safe_advice(difference: _Difference, path: str) -> str:
-    if difference in _REMEDIED_BY_SHARING and CREDENTIAL_PATH.search(path.replace(os.sep, "/")):
+    if difference in _REMEDIED_BY_SHARING and _CREDENTIAL_PATH.search(path.replace(os.sep, "/")):
         return f"{difference.value.partition('. ')[0]}. Keep it private if it holds credentials."
     return difference.value
 

@@ -1,7 +1,7 @@
 """Keeps donors' results consistent with the user's files, which may change while calls run.
 
-A call runs against a snapshot of the files. With `strict=True`, its outputs are written only if the
-files that it used have not changed since. This is optimistic concurrency control.
+A call runs against a snapshot of the files. Its outputs are written only if the files that it used
+have not changed since. This is optimistic concurrency control.
 """
 
 from __future__ import annotations
@@ -26,27 +26,26 @@ class FileSession:
         self._needs_scan = False
 
     def announce(self) -> None:
-        if self.is_strict and self.workspace.files:
+        if self.rules.needs_layout and self.workspace.files:
             print(f"lull: {self.workspace.describe()}", file=sys.stderr)
 
     def covers(self, path: pathlib.Path) -> bool:
-        """Whether `path` is within `outputs=` or, with `strict=True`, within `shared=`.
+        """Whether `path` is within `outputs=` or, if the job arranges folders, within `shared=`.
 
         If a call gets such a path as an argument, Lull must not attach a copy of the file, because
         changes to it would then go unnoticed.
         """
         workspace = self.workspace
-        return workspace.would_include(os.path.abspath(path)) or workspace.is_output(
-            workspace.resolve(path)
-        )
+        is_shared = self.rules.needs_layout and workspace.would_include(os.path.abspath(path))
+        return is_shared or workspace.is_output(workspace.resolve(path))
 
     def begin_stage(self) -> None:
         """Starts a new stage: the calls that a pool gets after all its earlier calls have finished.
 
-        They may overwrite the output files of earlier stages without a warning. With `strict=True`,
-        they also see the shared files as they are now.
+        They may overwrite the output files of earlier stages without a warning. They also see
+        the shared files as they are now.
         """
-        self._needs_scan = self.is_strict
+        self._needs_scan = True
         self.effects.writer.written.clear()
 
     def current_workspace(self) -> Workspace:
@@ -59,7 +58,7 @@ class FileSession:
         """Whether a call must run again because the donor's copy of a file that it needed is stale.
 
         That is so if anyone, such as the script or another call, has changed or created the file
-        here since the snapshot `workspace` was taken. It is always False without `strict=True`.
+        here since the snapshot `workspace` was taken.
         """
         try:
             has_conflict = self.is_strict and is_outdated(effects, workspace)

@@ -1,4 +1,4 @@
-"""Implements `outputs=` for `lull.map` and the command `lull map`."""
+"""Judges and writes the files of the items of `lull.map` and of the command `lull map`."""
 
 from __future__ import annotations
 
@@ -10,32 +10,37 @@ from typing import Any
 from lull._base.errors import LullError
 from lull._files.file_session import FileSession
 from lull._files.output_journal import OutputJournal
-from lull._protocol.effects import WORKSPACE_FILE, Effects
+from lull._protocol.effects import NO_EFFECTS, WORKSPACE_FILE, Effects
 
 
 class JobOutputs:
     def __init__(self, session: FileSession) -> None:
         session.announce()
         self.session = session
-        self._is_submitter = False
+        self.is_submitter = False
         self._written: set[int] = set()
         self._journal: OutputJournal | None = None
 
     def shared_files(self) -> dict[str, Any]:
-        self._is_submitter = True
+        self.is_submitter = True
+        if not self.session.rules.needs_layout:
+            return self.session.workspace.files
         settings = json.dumps(self.session.recorder_settings()).encode()
         return {**self.session.workspace.files, WORKSPACE_FILE: settings}
 
     def apply(self, job: str, index: int, effects: Effects) -> None:
-        if index in self._written:
+        if index in self._written or effects == NO_EFFECTS:
             return
         workspace = self.session.workspace
+        if not self.is_submitter:
+            # Only the submitting process knows what was shared.
+            effects = effects._replace(listed=(), globbed=())
+        if not workspace.outputs:
+            return self.session.effects.apply(effects, workspace, "The code")
         journal = self._journal = self._journal or OutputJournal.of_job(job, workspace.outputs)
         try:
-            if not self._is_submitter:
+            if not self.is_submitter:
                 self._check_collection(effects)
-                # Only the submitting process knows what was shared.
-                effects = effects._replace(listed=())
             with journal.locked():
                 if index in journal.items:
                     # The item was checked before. A file that it missed may now be its own output.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
 import os
 import pathlib
@@ -9,45 +10,52 @@ import posixpath
 from collections.abc import Container, Iterator
 from typing import Any, Callable
 
-from lull._base.errors import LullError
+from lull._base.errors import LullError, notify
 from lull._base.paths import JOURNAL_FOLDER, is_link
-from lull._files.hidden_files import report_links, screen_hidden_files, skips_hidden_files
 
 _SHARED_FILES_MAX = 100_000
+_LINKS_SHOWN_MAX = 20
 
 
-def expand_folders(
-    shared: dict[str, Any], hidden_default: str = "send", kept_links: Container[str] = ()
-) -> dict[str, Any]:
-    """Returns a copy of `shared` in which each folder is replaced by the files below it."""
+def expand_folders(shared: dict[str, Any], kept_links: Container[str] = ()) -> dict[str, Any]:
+    """Returns `shared` with each folder replaced by the files below it, except hidden ones."""
     files: dict[str, Any] = {}
     for name, source in shared.items():
         if isinstance(source, bytes) or not os.path.isdir(source):
             files[name] = source
             continue
-        walk = _files_below(source, "", not skips_hidden_files(hidden_default))
-        found = dict(itertools.islice(walk, _SHARED_FILES_MAX + 1))
+        found = dict(itertools.islice(_files_below(source, ""), _SHARED_FILES_MAX + 1))
         # This only cuts the walk short. The gateway checks the total.
         if len(found) > _SHARED_FILES_MAX:
             raise LullError(f"A job may share at most {_SHARED_FILES_MAX} files.", "too-large")
         folder = os.path.abspath(source)
         # A link may lead out of the folder.
         links, real = {p for p in found if is_link_entry(found[p])}, pathlib.Path(folder).resolve()
-        report_links(folder, [p for p in found if p in links and str(real / p) not in kept_links])
-        for path in screen_hidden_files(folder, [p for p in found if p not in links]):
+        if omitted := [p for p in found if p in links and str(real / p) not in kept_links]:
+            _report_links(folder, tuple(omitted))
+        for path in (path for path in found if path not in links):
             files[posixpath.normpath(posixpath.join(name, path))] = found[path].path
     return files
 
 
-def _files_below(
-    folder: str, name: str, with_hidden: bool
-) -> Iterator[tuple[str, os.DirEntry[str]]]:
+@functools.cache
+def _report_links(folder: str, links: tuple[str, ...]) -> None:
+    """Does so once, although joblib and Dask list their folders for each computation."""
+    names = [name if name.isprintable() else repr(name) for name in links[:_LINKS_SHOWN_MAX]]
+    more = f" and {len(links) - len(names)} more" * (len(links) > len(names))
+    notify(
+        f"warning: the links in {folder} are left out: {', '.join(names)}{more}. "
+        "To share one, name it."
+    )
+
+
+def _files_below(folder: str, name: str) -> Iterator[tuple[str, os.DirEntry[str]]]:
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
-        if entry.name == JOURNAL_FOLDER or (entry.name.startswith(".") and not with_hidden):
+        if entry.name == JOURNAL_FOLDER or entry.name.startswith("."):
             continue
         path = posixpath.join(name, entry.name)
         if entry.is_dir(follow_symlinks=False) and not is_link_entry(entry):
-            yield from _files_below(entry.path, path, with_hidden)
+            yield from _files_below(entry.path, path)
         elif is_link_entry(entry) or entry.is_file():
             yield path, entry
 

@@ -72,7 +72,12 @@ class Workspace:
             while folder not in self.folders and any(is_within(folder, top) for top in roots):
                 self.folders.add(folder)
                 folder = os.path.dirname(folder)
-        self.layout = self._layout() if self.rules.needs_layout else {}
+        self.visible = {*self.versions, *self.folders}
+        """The real paths of all files and folders that donors have, under whatever name."""
+        for path in list(self.visible):
+            while (path := os.path.dirname(path)) not in self.visible:
+                self.visible.add(path)
+        self.layout = self._layout()
         """The keyword arguments for `lull_worker.record_effects` that arrange a donor's files."""
 
     def describe(self) -> str:
@@ -95,8 +100,7 @@ class Workspace:
 
     def would_include(self, path: str) -> bool:
         """Whether donors would get the file or folder `path` if the user's files were sent now."""
-        roots = self._real_roots if self.rules.is_strict else ()
-        tops = [*roots, *(self.outputs if os.path.isdir(path) else ())]
+        tops = [*self._real_roots, *(self.outputs if os.path.isdir(path) else ())]
         return _is_visible_in(tops, path) and not os.path.islink(path)
 
     def is_unknown_name(self, path: str) -> bool:
@@ -159,9 +163,7 @@ class Workspace:
         return absolute if self.rules.mirrors else relative_path(absolute, self.cwd)
 
     def _add(self, root: str, source: Any) -> None:
-        for name, file in expand_folders(
-            {root: source}, self.rules.hidden_default, self.links
-        ).items():
+        for name, file in expand_folders({root: source}, self.links).items():
             if not isinstance(file, bytes):
                 self.real_paths[name] = self.resolve(file)
                 is_placed = root in self._places or self._is_in_place(name, file)
@@ -171,7 +173,6 @@ class Workspace:
                     self.versions[self.real_paths[name]] = _version_of(file)
                 except FileNotFoundError:
                     continue
-                file = file if self.rules.is_strict else pathlib.Path(file).read_bytes()
             self.files[name] = file
 
 

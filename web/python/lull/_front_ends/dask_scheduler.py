@@ -6,6 +6,7 @@ Dask.
 
 from __future__ import annotations
 
+import collections
 import concurrent.futures
 import functools
 import operator
@@ -23,11 +24,16 @@ from lull._options.front_ends import DASK
 from lull._options.options import POOL_OPTIONS, Options
 from lull._shipping.call_bundle import Invocation
 from lull._shipping.call_seeds import plain_outline
+from lull._traces.state import argument_parts
 
 # These only rearrange values, which is not worth a round trip.
 _STRUCTURAL_FUNCTIONS = (operator.getitem, tuple, list, set, dict, slice)
 _STRUCTURAL_DASK_MODULES = ("dask.delayed", "dask.graph_manipulation")
 _STRUCTURAL_DASK_NAMES = ("_identity_cast", "identity")
+_LOST_ARGUMENT = (
+    "{}() changed its object or an argument, but donors have only a copy, unlike Dask's threads. "
+    "Return it and pass it to the tasks that need it, or change a copy that the task makes."
+)
 _LOCAL_POOL_OPTIONS = ("num_workers", "chunksize", "pool")
 
 
@@ -49,7 +55,11 @@ def _dask_get(graph: Any, keys: Any, **keywords: Any) -> Any:
     try:
         _declare_functions(request, tasks)
         submit = functools.partial(
-            _submit_task, request, _positions(tasks, keys), dispatcher.options.is_local
+            _submit_task,
+            request,
+            _positions(tasks, keys),
+            _uses(tasks, keys),
+            dispatcher.options.is_local,
         )
         return dask.local.get_async(submit, sys.maxsize, tasks, keys, chunksize=1, **settings)
     finally:
@@ -88,9 +98,17 @@ def _positions(tasks: dict[Any, Any], keys: Any) -> dict[Any, int]:
     return positions
 
 
+def _uses(tasks: dict[Any, Any], keys: Any) -> collections.Counter[Any]:
+    """Counts the tasks that get each result. The script counts as one if it asks for the result."""
+    uses = collections.Counter(sys.modules["dask.core"].flatten([keys]))
+    uses.update(key for task in tasks.values() for key in task.dependencies)
+    return uses
+
+
 def _submit_task(
     request: DonorRequest | LocalSubmitter,
     positions: dict[Any, int],
+    uses: collections.Counter[Any],
     is_local: bool,
     _execute: Any,
     chunk: list[Any],
@@ -105,11 +123,20 @@ def _submit_task(
     def finish(value: Any) -> None:
         outer.set_result([(key, (value, None), False)])
 
+    def is_shared(position: int) -> bool:
+        """Whether anything but this task could see a change to one of its arguments."""
+        parts = dict(enumerate(argument_parts(call.args, call.kwargs)))
+        own = (value for name, value in dependencies.items() if uses[name] == 1)
+        return position not in parts or not any(value is parts[position] for value in own)
+
     def on_done(future: concurrent.futures.Future[Any]) -> None:
         if future.cancelled():
             return
         if (error := future.exception()) is not None:
             outer.set_exception(error)
+        elif any(map(is_shared, getattr(future, "changed_arguments", ()))):
+            message = _LOST_ARGUMENT.format(_name_of(call.function))
+            outer.set_exception(LullError(message, "refused"))
         else:
             finish(future.result())
 

@@ -9,7 +9,6 @@ import zlib
 from typing import Any
 
 from lull._base.function_names import function_name
-from lull._files.shared_files import files_by_name
 from lull._jobs.job import Job
 from lull._options.inputs import Inputs
 from lull._options.options import Options
@@ -36,16 +35,17 @@ def submit_function(function: Any, inputs: Inputs, options: Options, is_detached
         session.files if options.files.needs_layout else None,
         options.resume is not None,
     )
+    if options.files.is_strict:
+        bundle.refuse_obstacle()
     job = Job("", gateway, inputs.items, inputs.labelled, bundle, receiver)
     code = f"{bundle.code}\n{tail}" if (tail := session.result_code()) else bundle.code
     # The user's own text must stay first, because of its line numbers and `__future__` imports.
     code = f"{code}\n{REVISION_CHECK}" if isinstance(function, str) else REVISION_CHECK + code
-    if job.outputs:
-        shared = job.outputs.shared_files()
-    else:
-        shared = (
-            session.files.workspace.files if options.resume else files_by_name(options.files.shared)
-        )
+    # The script has no other reference to the rows of a table, and never sees a module's variables.
+    keeps_items = inputs.description is None and inputs.labelled is None
+    code += session.guard("processes" if isinstance(function, str) else "loop", keeps_items)
+    assert job.outputs
+    shared = job.outputs.shared_files()
     spec = session.spec(
         function_name(function, "map").strip("<>"), JobNeeds.of(bundle), code, shared
     )

@@ -63,6 +63,9 @@ class CallFuture(concurrent.futures.Future[Any]):
     written on this machine.
     """
 
+    changed_arguments: Sequence[int] = ()
+    """See `Effects`."""
+
     def __init__(self, group: CallGroup, on_settled: Callable[[CallFuture], None]) -> None:
         super().__init__()
         self.is_sent, self._on_settled = False, on_settled

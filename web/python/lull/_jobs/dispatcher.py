@@ -208,6 +208,9 @@ class Dispatcher(CallEncoder):
                     call.on_draws(effects.drawn)
             except BaseException as failure:
                 failure.__cause__, error = error, failure
+                # The job's interpreters may have cached what they saw instead of the user's files.
+                job_registry.spoil(job_id)
+            call.future.changed_arguments = effects.changed_arguments
             activity.failed += error is not None
             self._has_failure |= error is not None
         call.future.resolve(value, error)
@@ -223,7 +226,7 @@ class Dispatcher(CallEncoder):
         elif isinstance(future.exception(), (LullError, ItemError)):
             self._has_failure = True
             # A local run would have succeeded, so the script may never ask for the result.
-            if self._files.is_strict and not self._has_reported_failure:
+            if self.options.front_end.inherits_globals and not self._has_reported_failure:
                 notify(str(future.exception()))
             self._has_reported_failure = True
 

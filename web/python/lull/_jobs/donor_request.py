@@ -77,6 +77,10 @@ class DonorRequest(Request):
 
     def _encode(self, invocation: Invocation, position: int, future: CallFuture) -> Call:
         bundle, item, capture = self._dispatcher.encode(invocation, self._moment)
+        if bundle.obstacle and self._encoder.options.files.is_strict:
+            # Later calls must not inherit the function that is refused.
+            self._dispatcher.renew()
+            bundle.refuse_obstacle()
         prepared = self._prepare(bundle, capture)
         streams = self._streams(invocation, position, prepared.seeds, prepared)
         split = self._dispatcher.splitter.split(item, prepared.changes, prepared.pack(streams))

@@ -230,9 +230,9 @@ class Job:
         if self._receiver.saved:
             return "Its results are saved: run it again to continue."
         options = ", unpickle=True" if self._receiver.session.trusts_donors else ""
-        if self.outputs is not None:
-            session = self.outputs.session
-            options += f", outputs={session.workspace.outputs!r}, strict={session.is_strict}"
+        if outputs := self._receiver.session.files.workspace.outputs:
+            options += f", outputs={outputs!r}"
+        options += "" if self._receiver.session.files.is_strict else ", strict=False"
         where = " before this process ends" if self._gateway.is_temporary() else ""
         return (
             f'For what finished, call{where}: lull.job("{self.id}"{options}).results(partial=True)'
@@ -271,11 +271,11 @@ class Job:
         try:
             if outcome.error is not None:
                 raise outcome.error
-            if self.outputs:
-                self.stream.write_files(outcome)
-            elif outcome.effects.written:
+            if outcome.effects.written and not self._receiver.session.files.workspace.outputs:
                 self._has_omissions = True
                 warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
+            elif self.outputs:
+                self.stream.write_files(outcome)
             return outcome.value
         except (ImportError, LookupError, LullError, ValueError) as error:
             self._has_omissions = True

@@ -36,7 +36,7 @@ class JobKey(NamedTuple):
     """Further values that must be equal for a pool to reuse a running job for new calls.
 
     They are the lines that Lull puts before the user's code, the `name` option, the time zone
-    and, with `strict=True`, the versions of the `shared=` files.
+    and the versions of the `shared=` files.
     """
 
     def setup(self) -> object:
@@ -78,9 +78,12 @@ def job_key(session: Session, prelude: str, code: BundleCode, owner: object) -> 
     # Enable checkpoints now, because a function that joins the job later cannot.
     if any(".checkpoint" in source for source in code.snapshot.sources):
         spec["checkpoints"] = True
-    # Only a strict job needs file versions. For other jobs, the contents are in the spec.
-    versions = workspace.versions if session.files.is_strict else None
-    context = prelude, session.options.forwarded.get("name"), session.options.time_zone, versions
+    context = (
+        prelude,
+        session.options.forwarded.get("name"),
+        session.options.time_zone,
+        workspace.versions,
+    )
     return JobKey(session.gateway, owner, spec, code.snapshot, context)
 
 

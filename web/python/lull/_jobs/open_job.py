@@ -58,7 +58,7 @@ class OpenJob:
         # An attached job ends even if this process is killed.
         self.id = post_job(key.gateway, spec, "/jobs?attached=on")
         self.code = JobCode(key, self.id)
-        self._closes_at = time.time() + _OPEN_SECONDS_MAX
+        self.closes_at = time.time() + _OPEN_SECONDS_MAX
         self._is_open, self._has_ended = True, False
         self._pending: dict[int, JobCall] = {}
         self._appending = threading.Lock()
@@ -95,7 +95,7 @@ class OpenJob:
         """
         with self._appending:
             is_full = self._appends >= _APPENDS_MAX or self._size + len(calls) > CALLS_PER_JOB_MAX
-            if not self._is_open or is_full or time.time() > self._closes_at:
+            if not self._is_open or is_full or time.time() > self.closes_at:
                 return False
             if (code := self.code.adopt(key, len(calls), not self.has_pending)) is None:
                 return False
@@ -303,6 +303,12 @@ class _JobRegistry:
     def discard(self, job: OpenJob) -> None:
         with self._lock:
             self._all.discard(job)
+
+    def spoil(self, id: str) -> None:
+        """Makes later calls go to another job."""
+        with self._lock:
+            for job in self._all:
+                job.closes_at = 0 if job.id == id else job.closes_at
 
     def park(self, job: OpenJob) -> None:
         with self._lock:

@@ -40,7 +40,7 @@ class Results(list[Any]):
         bundle = getattr(self.job, "bundle", None)
         if bundle is None:
             raise LullError("Only the process that submitted a function can cross-check it.")
-        if self.job.outputs is not None:
+        if self.job.outputs and self.job.outputs.session.rules.needs_layout:
             raise LullError("A job with outputs=, strict= or mirror= has no cross_check().")
         items = self.job.inputs()
         indices = [finished[at] for at in sorted(sample(len(finished), count))]
@@ -105,7 +105,8 @@ def refuse_if_nothing_could_run(results: Results) -> None:
 
     Such a function cannot run on donors, so this is an error even with `return_exceptions`.
     """
-    unsent = next((one for one in results if isinstance(one, UnsentValueItemError)), None)
+    refused = (one for one in results if isinstance(one, UnsentValueItemError))
+    unsent = next((one for one in refused if one.name == "UnsentValueError"), None)
     if unsent is not None and all(isinstance(one, ItemError) for one in results):
         refusal = LullError(f"No item could be computed. {unsent}")
         refusal.results = results

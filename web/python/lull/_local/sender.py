@@ -33,7 +33,6 @@ from lull._local.worker_streams import donor_prelude
 from lull._local.workload import Workload
 from lull._progress.job_links import show_link
 from lull._protocol.effects import TraceError
-from lull._protocol.revision import worker_call
 from lull._values.decoder import ENCODED_VALUE
 
 # Each report is a signed event, which costs the gateway about as much as a result.
@@ -153,10 +152,10 @@ class Sender:
         session, options = tracker.session, tracker.session.options
         workspace = session.files.current_workspace()
         prelude = donor_prelude(options.has_streams, options.seed is not None)
-        prelude = worker_call("refuse_differences").join([prelude, session.prelude()])
+        prelude = prelude + session.prelude()
         # Warnings are dropped. If a call needs something missing, its donor's error says more.
         with held_warnings([]):
-            key = job_key(session, prelude + worker_call("refuse_traces"), code, None)
+            key = job_key(session, prelude, code, None)
         for batch in _batches([span for span in spans if span.is_awaited]):
             for span in batch:
                 span.workspace, span.on_result = workspace, functools.partial(self._keep, tracker)

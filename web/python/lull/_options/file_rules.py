@@ -11,14 +11,14 @@ FILE_OPTIONS = ("mirror", "outputs", "strict")
 
 class FileRules:
     def __init__(self, options: dict[str, Any]) -> None:
-        # Existing scripts may depend on each of these defaults, with outputs= and without.
         has_outputs = "outputs" in options
-        self.hidden_default = "skip" if has_outputs else "send"
         self.mirrors = bool(options.get("mirror", has_outputs))
         """Whether donors reproduce the user's working folder and the absolute paths of files."""
-        self.is_strict = bool(options.get("strict", has_outputs))
-        """Whether a call must fail if it would see other files than a local process would."""
-        self.needs_layout = has_outputs or self.mirrors or self.is_strict
+        self.is_strict = bool(options.get("strict", True))
+        """Whether a call fails if it would have gone otherwise in the user's own Python."""
+        self.watches_reads = bool(options.get("strict", has_outputs))
+        """Whether an item of a map fails if a shared file changes while it runs, as outputs do."""
+        self.needs_layout = has_outputs or self.mirrors or self.watches_reads
         self.is_checked = options.get("redundancy", 1) != 1
         self.shared, self.outputs = options.get("shared", ()), options.get("outputs", ())
         if self.needs_layout and "reduce" in options:

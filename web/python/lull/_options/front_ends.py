@@ -1,11 +1,10 @@
-"""Describes how `lull.map`, the pools, joblib and Dask differ in their behaviour.
-
-Users' programs rely on each of these differences, so they must not change.
-"""
+"""Describes how `lull.map`, the pools, joblib and Dask differ, as what they replace does."""
 
 from __future__ import annotations
 
 from typing import NamedTuple
+
+from lull._protocol.guard_rules import Counterpart
 
 
 class FrontEnd(NamedTuple):
@@ -18,7 +17,7 @@ class FrontEnd(NamedTuple):
     exceptions, and show a progress bar only on request.
     """
     implies_outputs: bool = False
-    """Whether `strict=` and `mirror=` are on by default, as they otherwise are with `outputs=`."""
+    """Whether `mirror=` is on by default, as it otherwise is with `outputs=`."""
     inherits_globals: bool = False
     """Whether calls see the globals as they were at the first call, as forked workers do."""
     shares_jobs: bool = False
@@ -30,11 +29,8 @@ class FrontEnd(NamedTuple):
     """Whether the script may exit without waiting for the results of its calls."""
     shares_memory_maps: bool = True
     """Whether the script expects to see a call's writes to a memory-mapped array argument."""
-    watches_arguments: bool = False
-    """Whether Lull checks if a call modifies its arguments.
-
-    A script written for threads, as with Dask, may expect to see such changes.
-    """
+    counterpart: Counterpart = "processes"
+    """How the calls would run without Lull, which decides whether their changes would last."""
     catches_errors: bool = False
     """Whether the other calls of a chunk still return their results when one call raises."""
     maps_large_arrays: bool = False
@@ -43,7 +39,7 @@ class FrontEnd(NamedTuple):
     """The advice that `python -m lull` prints when a seeded random generator keeps calls local."""
 
 
-MAP = FrontEnd(is_pool=False)
+MAP = FrontEnd(is_pool=False, counterpart="loop")
 EXECUTOR = FrontEnd(inherits_globals=True, shares_memory_maps=False)
 POOL = EXECUTOR._replace(implies_outputs=True, is_daemon=True)
 JOBLIB = FrontEnd(
@@ -51,5 +47,5 @@ JOBLIB = FrontEnd(
     maps_large_arrays=True,
     seed_remedy=' In parallel_config(backend="lull", local=True), each call has its own numbers.',
 )
-DASK = FrontEnd(shares_jobs=True, watches_arguments=True)
+DASK = FrontEnd(shares_jobs=True, counterpart="threads")
 LOCAL_MAP = FrontEnd(shares_jobs=True, catches_errors=True)

@@ -9,9 +9,8 @@ import threading
 import time
 from typing import Any, Callable
 
-from lull._base.errors import LullError, notify, printable, warn
+from lull._base.errors import LullError, notify, printable
 from lull._progress.bars import progress_bar
-from lull._protocol.notices import FILE_NOTICES, applies_here
 from lull._transport.gateway import Gateway
 
 _LOG_LINES_MAX = 20
@@ -31,24 +30,22 @@ class Display:
         self._closed = threading.Event()
         self._lock = threading.RLock()
         self._shown: set[str] = set()
-        self._warned: set[str] = set()
+        self._printed_lines = 0
         if status is not None:
             threading.Thread(target=self._watch, args=(status,), daemon=True).start()
 
     def log(self, job_id: str, result: dict[str, Any]) -> None:
         """Shows the lines that an item has logged, except for any that were shown before."""
         for line in result.get("logs", ()):
-            if kind := next(filter(line.startswith, FILE_NOTICES), None):
-                if kind not in self._warned and applies_here(line):
-                    self._warned.add(kind)
-                    warn(printable(line.removeprefix("Lull: ")))
+            if line in self._shown:
                 continue
-            if line in self._shown or len(self._shown) > _LOG_LINES_MAX:
-                continue
-            self._shown.add(line)
-            if len(self._shown) <= _LOG_LINES_MAX:
+            # Lull's own notices are shown however much the items print.
+            is_notice = line.startswith("Lull: ")
+            self._printed_lines += not is_notice
+            if is_notice or self._printed_lines <= _LOG_LINES_MAX:
+                self._shown.add(line)
                 self.notify(f"item {result['index']}: {line}")
-            else:
+            elif self._printed_lines == _LOG_LINES_MAX + 1:
                 call = f'lull.job("{job_id}").logs()'
                 self.notify(f"for the rest of the output, call {call}{self.logs_caveat}")
 

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 from lull._protocol.default_states import check_default_states
 from lull._values.registry import require_type
 
+ARGV_NAME = "sys.argv"
 PATH_CHARS_MAX = 1024
 RESULT_BYTES_MAX = 256 * 2**20
 SKIPPED = "lull:skipped"
@@ -25,7 +26,7 @@ If a job has this file, its items return their effects with their results.
 
 
 class TraceError(RuntimeError):
-    """Raised on a donor if a call has a side effect, such as changing a global, that would be lost.
+    """Raised on a donor if a call has met a limit there, or has a side effect that would be lost.
 
     Its message is a sentence for the user.
     """
@@ -48,6 +49,13 @@ class Effects(NamedTuple):
     unwritable: Sequence[str] = ()
     """The paths of files that the call tried to create but could not."""
     listed: Sequence[str] = ()
+    globbed: Sequence[str] = ()
+    """The folders that a search has listed, each followed by one of its wildcards: `data/*.csv`.
+
+    A final slash says that only subfolders can match.
+    """
+    variables: Sequence[str] = ()
+    """The environment variables that the user's code has read, and perhaps `ARGV_NAME`."""
     read: Sequence[str] = ()
     left_behind: Sequence[str] = ()
     removed: Sequence[str] = ()
@@ -71,7 +79,7 @@ class Effects(NamedTuple):
     # This is filled only if the call is for a local worker without per-call random streams.
     seeded: Sequence[tuple[str, bytes]] = ()
     """The name and final state of each global random generator that the call seeded."""
-    # The positions are in `argument_parts`. Only a job that forbids side effects fills this in.
+    # The positions are in `argument_parts`, and -1 stands for the function's own object.
     changed_arguments: Sequence[int] = ()
     """The positions of the arguments that the call modified, a change that stays on the donor."""
 

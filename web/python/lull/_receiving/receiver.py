@@ -65,8 +65,7 @@ class Receiver:
         self.reused = ReusedResults()
         if self.saved is None and not options.is_local:
             resume_suggestion.begin()
-        is_collectable = options.files.needs_layout and not options.front_end.is_pool
-        self.outputs = JobOutputs(session.files) if is_collectable else None
+        self.outputs = None if options.front_end.is_pool else JobOutputs(session.files)
         self.check = CrossCheck(_obstacle(options)) if options.cross_checks else None
 
     def look_up(self, calls: Sequence[Expected], workspace: Workspace) -> None:

@@ -306,11 +306,13 @@ class SavedCall:
 
         missing = real_paths_of(effects.missing, workspace).items()
         listed = real_paths_of(effects.listed, workspace).items()
+        searches = real_paths_of(effects.globbed, workspace).items()
         return effects._replace(
             # Conflicts are found against the snapshot, with which a local call was not compared.
             read=effects.read if self._files else (),
             missing=[path for path, real in missing if not is_written(real)],
             listed=[path for path, real in listed if not workspace.is_output(real)],
+            globbed=[one for one, real in searches if not workspace.is_output(real)],
         )
 
     def _note_write(self, path: str, is_append: bool) -> None:

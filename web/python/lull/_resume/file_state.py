@@ -56,7 +56,7 @@ class FileState:
                 self.in_outputs[workspace.real_paths[name]] = shared_digest(source)
             else:
                 fixed[name] = shared_digest(source)
-        for path in workspace.folders if workspace.layout else ():
+        for path in workspace.folders if workspace.rules.needs_layout else ():
             if workspace.is_output(path):
                 self.in_outputs[path] = FOLDER_ENTRY
             elif not any(is_within(output, path) for output in workspace.outputs):
@@ -64,7 +64,7 @@ class FileState:
         outputs = [relative_path(path, workspace.cwd) for path in workspace.outputs]
         pairs = *workspace.layout.get("moves", ()), *workspace.layout.get("aliases", ())
         moves = [[relative_path(path, workspace.cwd) for path in pair] for pair in pairs]
-        rules = outputs, moves, workspace.rules.mirrors, workspace.rules.is_strict
+        rules = outputs, moves, workspace.rules.mirrors, workspace.rules.watches_reads
         self.ingredients = {"an option for files": digest_of(rules)}
         for name, digest in sorted(fixed.items()):
             label = f"the shared {name}" if len(fixed) <= _FILES_NAMED_MAX else "a shared file"

@@ -119,15 +119,14 @@ class SavedResults:
         return self._settings[key]
 
     def verify(self, workspace: Workspace) -> None:
-        """With `strict=True`, stops saving results if a shared file changed while it was uploaded.
+        """Stops saving results if a shared file changed while it was uploaded.
 
         Donors may then have other contents than `resume=` has recorded.
         """
         files, ledger = self.file_state(workspace), self.ledger
         changed = filter(workspace.has_changed, workspace.versions)
         paths = (path for path in changed if not ledger.has_changes(ledger.name_of(path)))
-        is_at_risk = workspace.rules.is_strict and files.is_exact
-        if is_at_risk and (path := next(paths, None)):
+        if files.is_exact and (path := next(paths, None)):
             files.is_exact = False
             notify(f"warning: results are not saved for resume=, because {path} is changing.")
 

@@ -16,8 +16,7 @@ from lull._shipping.source import nested_code
 from lull._values.instances import content_of, has_type
 
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
-_PROCESS_STATE = {"parse_args", "parse_known_args", "expandvars", "expanduser"}
-_BINARY_FORMATS = {"Struct", "array", "calcsize", "iter_unpack", "pack", "unpack", "unpack_from"}
+_BINARY_FORMATS = {"Struct", "calcsize", "iter_unpack", "pack", "unpack", "unpack_from"}
 _BRANCHES = (ast.BoolOp, ast.If, ast.IfExp, ast.Try)
 _FILE_TIMES = {"st_mtime", "st_mtime_ns", "st_ctime", "getmtime", "getctime"}
 
@@ -82,35 +81,24 @@ class Usage:
         self.has_error_number = self.has_native_long = self.computes_import = False
         self.has_branches = any(isinstance(node, _BRANCHES) for node in ast.walk(tree))
         self.strings: set[str] = set()
-        self.accumulators: set[str] = set()
-        """Outer variables that the code updates in place, as in `global total; total += x`."""
         self._package = package
-        declared: set[str] = set()
         pending = [(tree, False)]
         while pending:
             node, optional = pending.pop()
-            if isinstance(node, (ast.Global, ast.Nonlocal)):
-                declared.update(node.names)
             test = ast.walk(node.test) if isinstance(node, ast.If) else ()
             guard = [getattr(one, "attr", getattr(one, "id", "")) for one in test]
             optional = optional or isinstance(node, ast.Try) or "TYPE_CHECKING" in guard
             pending += [(child, optional) for child in self._visit(node, optional)]
-        self.accumulators &= declared
 
-    def hazards(self, mirrors_folders: bool) -> Iterator[str]:
-        """Describes what the code does that may silently give a different result on a donor."""
-        roots = {chain[0] for chain in self.chains}
-        for name in sorted(self.called & _PROCESS_STATE):
-            yield f"calls {name}(), but donors have other arguments, variables and folders"
+    def obstacles(self, mirrors_folders: bool) -> Iterator[str]:
+        """Describes what would give another result on a donor, which cannot notice that itself."""
         if "getcwd" in self.called and not mirrors_folders:
             yield "calls getcwd(), but donors have another working folder. Pass mirror=True"
         for name in sorted(self.attributes & _FILE_TIMES):
             yield f"reads {name}, but files on donors have other times"
-        if "current_process" in self.called:
-            yield "calls current_process(), whose name is the same on all donors. Use os.getpid()"
         if self.has_native_long:
             yield "uses the format l or L, which has 4 bytes on donors. For 8, use q or Q"
-        if self.has_error_number or ("errno" in self.attributes and "errno" not in roots):
+        if self.has_error_number:
             yield "uses error numbers, which differ on donors. Use subclasses of OSError instead"
 
     def _visit(self, node: ast.AST, optional: bool) -> Iterator[ast.AST]:
@@ -132,8 +120,8 @@ class Usage:
             self._add_call(node, optional)
         elif isinstance(node, ast.Constant) and isinstance(node.value, str):
             self.strings.add(node.value)
-        elif isinstance(node, ast.AugAssign) and isinstance(node.target, ast.Name):
-            self.accumulators.add(node.target.id)
+        elif isinstance(node, ast.Compare) and getattr(node.left, "attr", "") == "errno":
+            self.has_error_number |= bool(re.search(r"\b\d", ast.unparse(node.comparators[0])))
         yield from ast.iter_child_nodes(node)
 
     def _add_call(self, node: ast.Call, optional: bool) -> None:
@@ -141,8 +129,6 @@ class Usage:
         self.called.add(name)
         arguments = [*node.args, *(keyword.value for keyword in node.keywords)]
         texts = [str(one.value) for one in arguments if isinstance(one, ast.Constant)]
-        if name in ("OSError", "IOError") and len(node.args) > 1:
-            self.has_error_number |= isinstance(node.args[0], ast.Constant)
         if name in _BINARY_FORMATS and node.args and isinstance(node.args[0], ast.Constant):
             self.has_native_long |= bool(re.match(r"[^<>=!]*[lL]", texts[0]))
         if name == "import_module" and len(arguments) == 1 and texts and texts[0][:1] != ".":

@@ -19,9 +19,8 @@ from lull._shipping.analysis import imported_modules
 from lull._shipping.captures import SentVariables
 from lull._shipping.items import ItemEncoder
 from lull._shipping.library_settings import LibrarySettings
-from lull._shipping.logging_config import export_logging
+from lull._shipping.logging_config import export_logging, logging_code
 from lull._shipping.map_seeds import MapSeeds
-from lull._shipping.mutations import method_behind
 from lull._shipping.ordering import Variable
 from lull._shipping.pickler import JobPickler
 from lull._shipping.preloads import preload_declaration
@@ -29,6 +28,7 @@ from lull._shipping.steps import Step
 from lull._values.registry import UnsupportedValue
 
 _INLINE_BYTES_MAX = 32 * 1024
+LOCAL_REMEDY = "With local=True, lull.map and pools run such calls on your own machine."
 PICKLE_FILE = ".lull/function.pickle"
 WARNING_FILTERS = "A warning filter"
 
@@ -103,11 +103,22 @@ class Bundle:
         self.objects = job.objects
         self.file_aliases = job.file_aliases
         self.code = self._module(job, function)
+        if function and "logging" in job.requirements.modules:
+            self.code += logging_code(False, files is not None)
         self.libraries = job.requirements.libraries
         if isinstance(function, str):
             names = imported_modules(function)
             self.libraries += ["tzdata" if name == "zoneinfo" else name for name in names]
         self.local_function, self.local_args = function, args
+
+    @property
+    def obstacle(self) -> str:
+        """A sentence about why no call of this code can be trusted on donors, or ""."""
+        return next(iter([*self.job.obstacles, *self._library_settings.obstacles()]), "")
+
+    def refuse_obstacle(self) -> None:
+        if self.obstacle:
+            raise LullError(f"{self.obstacle} {LOCAL_REMEDY}", "refused")
 
     def digest(self) -> str:
         """Returns a hash of the job's code and of the values that the code has captured so far."""
@@ -162,7 +173,6 @@ class Bundle:
 
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
         if not isinstance(function, str):
-            job.entry_method = method_behind(function)
             job.dump(Step("entry", job.entry_variable(function), needs_task(function)))
         encoder = ItemEncoder(job, self.may_send_file)
         self.args = encode_input(encoder, args, "args")

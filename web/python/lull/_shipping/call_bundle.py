@@ -18,7 +18,7 @@ from lull._shipping.captures import Capture, CapturedVariable, Change
 from lull._shipping.fingerprint import Fingerprint, is_sendable
 from lull._shipping.inheritance import Inheritance
 from lull._shipping.items import ItemEncoder
-from lull._shipping.logging_config import export_logging
+from lull._shipping.logging_config import logging_code
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
 from lull._shipping.session import Session
@@ -175,12 +175,6 @@ class CallBundle(Bundle):
             self.initializer_capture = self.variables.capture_initializer(*initializer[:2])
         del self._first
 
-    @property
-    def obstacle(self) -> str:
-        """A sentence about a library setting of the script that donors would lack, or ""."""
-        lost = self._library_settings.lost
-        return f"Donors import libraries afresh, without {lost[0]}." if lost else ""
-
     def add(
         self, call: Invocation, moment: Moment, inheritance: Inheritance | None
     ) -> tuple[bytes, Capture] | None:
@@ -325,13 +319,10 @@ class CallBundle(Bundle):
     def _module(self, job: JobPickler, function: object) -> str:
         """Returns the job's source code, and records in `snapshot` what it was built from."""
         options, pickles, epilogue = self._session.options, job.output.getvalue(), ""
-        has_folders, logs = options.files.needs_layout, b"logging" in pickles
         # A library may log to the root's handlers too.
-        if (logs or logging.root.handlers) if job.is_passive else (logs and has_folders):
-            config = export_logging(job.is_passive, has_folders)
-            epilogue = f'__import__("logging.config").config.dictConfig({config!a})\n'
-        watches = options.front_end.watches_arguments
-        runner = worker_call("call_runner", self.initializer_number, watches_arguments=watches)
+        if b"logging" in pickles or (job.is_passive and logging.root.handlers):
+            epilogue = logging_code(job.is_passive, options.files.needs_layout)
+        runner = worker_call("call_runner", self.initializer_number)
         epilogue += f"{self._filter_code()}run = {runner}"
         self.snapshot = CodeSnapshot(
             pickles,

@@ -159,7 +159,7 @@ def _reduce_path(value: Any) -> Reduced | None:
     path = pathlib.Path(value)
     if path.is_dir():
         raise UnsupportedValue(
-            "is a folder, but only files are sent (use shared= with strict=True)"
+            "is a folder, but only files are sent (use shared= with mirror=True)"
         )
     if type(value) is not type(path):
         warn(f"Each {type(value).__name__} in the input arrives as a pathlib.Path.")

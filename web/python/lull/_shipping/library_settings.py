@@ -1,13 +1,12 @@
 """Finds the settings that a script has changed in libraries, which donors import afresh.
 
 It searches the script's source for assignments and for calls of setters. Donors repeat the changes
-that are safe to repeat, and the others cause a warning.
+that are safe to repeat, and the others keep the job off donors.
 """
 
 from __future__ import annotations
 
 import ast
-import collections
 import contextlib
 import csv
 import functools
@@ -18,7 +17,7 @@ import types
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from lull._base.errors import is_lull_module, warn
+from lull._base.errors import is_lull_module
 from lull._base.modules import is_own_module, is_standard_module
 from lull._shipping.analysis import Usage, callee_of, words_in
 from lull._shipping.library_options import options_step
@@ -28,7 +27,6 @@ from lull._shipping.pickler import JobPickler
 from lull._shipping.source import parsed_source, script_sources
 from lull._shipping.steps import Step
 
-_LOSSES_NAMED_MAX = 6
 _SETTER = re.compile(r"(set|register|enable|disable|config|install)\w*|add_type|pickle")
 # These setters return the previous setting, so scripts often call them in an assignment.
 _EXCHANGER = re.compile(r"seterr\w*|setlocale")
@@ -36,13 +34,15 @@ _SETTING_CONTEXT = re.compile(r"(\w+_)?context|\w*options|evaluate|assuming")
 # These Matplotlib settings concern this machine's screen, programs and folders.
 _LOCAL_PLOT_SETTINGS = re.compile(r"(animation|backend|interactive|webagg)|savefig\.directory")
 _ALWAYS_USED = {"builtins", "codecs", "copyreg", "gettext", "locale"}
+_LOCALE_USE = re.compile(r"locale|str[fp]time|calendar|n}")
 # These settings are sent in another way, or concern only the script's own process.
 _IGNORED_SETTINGS = re.compile(
     r"(asyncio|atexit|dask$|faulthandler|gc|joblib|multiprocessing|signal|sys|threading"
-    r"|logging\.(captureWarnings|config|getLogger|root)|socket|ssl|tqdm"
+    r"|logging|resource|socket|ssl|tqdm"
+    r"|networkx\.set_\w+_attributes|os\.set\w+"
     r"|random\.(seed|gauss)|csv\.register_dialect|(numbers|collections\.abc)\.\w+\.register"
     r"|warnings|decimal\.[gs]etcontext|os\.environ|numpy\.info|uuid\.uuid\d|.*\.set_?state"
-    r"|matplotlib\.(.*\.)?(use|setp|rc(Params|defaults|_file)?|interactive|switch_backend|xkcd))\b"
+    r"|seaborn\.(set\w*|\w+_context)|matplotlib\.(.*\.)?(use|setp|rc(Params|defaults|_file)?|interactive|switch_backend|xkcd))\b"
 )
 
 
@@ -65,7 +65,6 @@ class LibrarySettings:
         self._job, self._cells = job, 0
         self._used: set[str] = set()
         self._assigned: set[str] = set()
-        self._reported: set[str] = set()
         self.sent: dict[str, str] = {}
         self.sent_steps: dict[str, Step] = {}
         self.lost: list[str] = []
@@ -89,11 +88,18 @@ class LibrarySettings:
         if self._cells != _notebook_cells():
             self._search()
         steps = {one: options_step(one) or _assignment_step(one) for one in self._assigned}
-        # If reading the settings fails, `_search` has already warned of it.
+        # If reading the settings fails, `_search` has already recorded that.
         with contextlib.suppress(Exception):
             steps.update(_known_settings(self._job, self._used))
         now = {target: repr(step.call) for target, step in steps.items() if step}
         return sorted({target for target, _ in now.items() ^ self.sent.items()})
+
+    def obstacles(self) -> Iterator[str]:
+        for loss in self.lost:
+            yield (
+                f"Donors import libraries afresh, without {loss}. Make that setting in the "
+                "function or in a pool's initializer."
+            )
 
     def unsent(self) -> list[Any]:
         """Describes the script's changes to libraries that donors cannot repeat.
@@ -109,34 +115,28 @@ class LibrarySettings:
     def _search(self) -> dict[str, Step]:
         """Maps each library setting that the script changed to an instruction for donors to set it.
 
-        It warns of the changes that donors cannot repeat.
+        It records the changes that donors cannot repeat.
         """
         self._cells = _notebook_cells()
         steps: dict[str, Step] = {}
-        losses: dict[str, list[str]] = collections.defaultdict(list)
         try:
             for target, setting in self._settings():
                 if isinstance(setting, Step):
                     steps[target] = setting
-                elif setting not in self._reported:
-                    self._reported.add(setting)
+                elif setting not in self.lost:
                     self._lost_targets.add(target)
-                    losses[target.partition(".")[0]].append(setting)
                     # The effect of `numpy.seterr` is read from NumPy below, not from the source.
                     self.lost += [setting] if target != "numpy.seterr" else []
         except Exception as error:
-            losses["libraries"].append(f"any changes that Lull failed to find ({error!r:.200})")
-            self.lost += losses["libraries"]
+            self.lost.append(f"any changes that Lull failed to find ({error!r:.200})")
         if "numpy" in self._used and _acts_on_float_errors():
             self.lost.append("the effect of numpy.seterr")
-        for library, lost in losses.items():
-            _warn_of_losses(library, lost)
         return steps
 
     def _settings(self) -> Iterator[tuple[str, Step | str]]:
         """Yields the name of each library setting that the script changed, and how donors set it.
 
-        If they cannot, the name comes with text for a warning instead.
+        If they cannot, the name comes with a description instead.
         """
         job = self._job
         sources = list(script_sources(job.file_aliases, job.namespaces.is_own))
@@ -149,9 +149,11 @@ class LibrarySettings:
             is_used = (library := target.partition(".")[0]) in used | _ALWAYS_USED
             if kind == "mention" and not (is_used and changes_its_library(target)):
                 continue
+            if library == "locale" and not any(map(_LOCALE_USE.search, job.sources)):
+                continue
             if any(line in sent for sent in job.sources):
                 reported.add(target)
-            elif is_used and (step := self._repeating_step(target, kind)):
+            elif is_used and (step := _repeating_step(target, kind)):
                 self._assigned.add(target)
                 yield target, step
             elif is_used or (is_standard_module(library) and library in reachable()):
@@ -165,12 +167,9 @@ class LibrarySettings:
             if target not in reported and not _IGNORED_SETTINGS.match(target):
                 yield target, f"the change to {target}"
 
-    def _repeating_step(self, target: str, kind: str) -> Step | None:
-        if kind == "assignment":
-            return _assignment_step(target)
-        # Without `is_passive`, a job only warns of a lost setting. Sending the setting would change
-        # the keys of the job's saved results.
-        return options_step(target) if self._job.is_passive else None
+
+def _repeating_step(target: str, kind: str) -> Step | None:
+    return options_step(target) or (_assignment_step(target) if kind == "assignment" else None)
 
 
 def _acts_on_float_errors() -> bool:
@@ -216,15 +215,6 @@ def _plot_style() -> dict[str, Any]:
         if value is not defaults.get(name)
         if not _LOCAL_PLOT_SETTINGS.match(name) and repr(value) != repr(defaults.get(name))
     }
-
-
-def _warn_of_losses(library: str, losses: list[str]) -> None:
-    if len(losses) > _LOSSES_NAMED_MAX:
-        losses = [*losses[:_LOSSES_NAMED_MAX], f"{len(losses) - _LOSSES_NAMED_MAX} more"]
-    warn(
-        f"Donors import {library} afresh, without {' and '.join(losses)}. If the function needs "
-        "that, move it into the function or a pool's initializer."
-    )
 
 
 def _used_libraries(job: JobPickler, sources: list[str]) -> set[str]:

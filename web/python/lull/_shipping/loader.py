@@ -61,6 +61,7 @@ class Loader(ClassLoader, ViewLoader):
         self.skipped = b""
         """A byte for each item, nonzero if an earlier run has its result and donors skip it."""
         self.entry_point: Any = None
+        self.entry_function: object = None
         self.uses_getstate = False
         """Whether donors call `__getstate__` on the objects that they return as results.
 
@@ -125,7 +126,7 @@ class Loader(ClassLoader, ViewLoader):
         def run(item: Any, task: Any) -> Any:
             return function(item, task) if takes_task else function(item)
 
-        self.entry_point = run
+        self.entry_point, self.entry_function = run, function
 
     def interpreter(self, context: decimal.Context, recursion_limit: int, digits: int) -> None:
         decimal.setcontext(context)

@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 import logging
+import os
 import sys
 from typing import Any
 
-from lull._base.errors import warn
+
+def logging_code(is_passive: bool, has_folders: bool) -> str:
+    config = export_logging(is_passive, has_folders)
+    return f'\n__import__("logging.config").config.dictConfig({config!a})\n'
 
 
 def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[str, object]:
     """Returns the configuration of `logging` in the schema of `logging.config.dictConfig`.
 
     As a side effect, it reopens each exported `FileHandler` for appending, so that the handler does
-    not overwrite what remote calls log. A handler that cannot be sent is left out, with a warning.
+    not overwrite what remote calls log. A call fails if it logs to a handler that cannot be sent,
+    unless that only prints. `has_folders` says that donors have this machine's paths.
 
-    With `is_passive`, nothing is reopened. Instead, a call fails if it logs to a handler that
-    cannot be sent as it is. `has_folders` says that donors have this machine's paths.
+    With `is_passive`, nothing is reopened, and a handler is sent only if it would work the same.
     """
     config: dict[str, Any] = {"formatters": {}, "handlers": {}, "loggers": {}}
     for name, logger in {"": logging.root, **logging.root.manager.loggerDict}.items():
@@ -24,23 +28,35 @@ def export_logging(is_passive: bool = False, has_folders: bool = True) -> dict[s
         if isinstance(logger, logging.Logger) and name != "lull":
             keys = []
             for handler in logger.handlers:
-                if isinstance(handler, logging.NullHandler):
+                is_null = getattr(handler, "baseFilename", "") == os.devnull
+                if is_null or isinstance(handler, logging.NullHandler):
                     continue
-                if is_passive and not _travels_unchanged(handler, has_folders):
-                    keys.append(_add_failing_handler(config, handler))
-                elif key := _add_handler(config, handler):
-                    keys.append(key)
+                can_travel = _travels_unchanged if is_passive else _travels
+                add = _add_handler if can_travel(handler, has_folders) else _add_failing_handler
+                keys.append(add(config, handler))
             if keys or logger.level or not logger.propagate:
                 settings = {"level": logger.level, "propagate": logger.propagate}
                 config["loggers"][name] = {**settings, "handlers": keys}
     return {**config, "version": 1, "disable_existing_loggers": False}
 
 
+def _travels(handler: logging.Handler, has_folders: bool) -> bool:
+    if isinstance(handler, logging.FileHandler):
+        return has_folders and _is_plain_handler(handler) and type(handler) is logging.FileHandler
+    # Rich's handler prints too.
+    return isinstance(handler, logging.StreamHandler) or hasattr(handler, "console")
+
+
+def _is_plain_handler(handler: logging.Handler) -> bool:
+    return (
+        type(handler.formatter or logging.Formatter()) is logging.Formatter and not handler.filters
+    )
+
+
 def _travels_unchanged(handler: logging.Handler, has_folders: bool) -> bool:
     if type(handler) is logging.FileHandler and not (has_folders and "a" in handler.mode):
         return False
-    has_plain_format = type(handler.formatter or logging.Formatter()) is logging.Formatter
-    return has_plain_format and not handler.filters and _target_of(handler) is not None
+    return _is_plain_handler(handler) and _target_of(handler) is not None
 
 
 def _add_failing_handler(config: dict[str, Any], handler: logging.Handler) -> str:
@@ -48,17 +64,16 @@ def _add_failing_handler(config: dict[str, Any], handler: logging.Handler) -> st
     key = str(len(config["handlers"]))
     config["handlers"][key] = {
         "()": "lull_worker.unsent_handler",
-        "message": f"Donors cannot log to your {type(handler).__name__}.",
+        "message": f"Donors cannot log to your {type(handler).__name__}. "
+        "Use a plain FileHandler with its file in outputs=, or local=True.",
         "level": handler.level,
     }
     return key
 
 
-def _add_handler(config: dict[str, Any], handler: logging.Handler) -> str | None:
-    target, formatter = _target_of(handler), handler.formatter or logging.Formatter()
-    if target is None or handler.filters or type(formatter) is not logging.Formatter:
-        warn(f"Donors do not log to your {type(handler).__name__}. Create it in an initializer.")
-        return None
+def _add_handler(config: dict[str, Any], handler: logging.Handler) -> str:
+    target = _target_of(handler) or {"class": "logging.StreamHandler"}
+    formatter = (_is_plain_handler(handler) and handler.formatter) or logging.Formatter()
     key = str(len(config["handlers"]))
     style = {logging.StrFormatStyle: "{", logging.StringTemplateStyle: "$"}.get(
         type(formatter._style), "%"

@@ -32,7 +32,6 @@ _IMPORT_SYSTEM_NAMES = {
     *("__annotate__", "__annotations__", "__builtins__", "__cached__", "__loader__"),
     *("__name__", "__package__", "__path__", "__spec__", "__warningregistry__"),
 }
-_READ_OUTSIDE = "Read it into a variable outside the function."
 _ZONE_KEY = re.compile(r"UTC|[A-Z][a-z]+(/[A-Z][\w+-]{1,30}){1,2}|US/[A-Z][a-z]+")
 
 
@@ -68,8 +67,6 @@ class Namespaces:
         self.own_modules: list[str] = []
         """The names of the user's modules that the code uses."""
         self.reader: object = None
-        self.hazards: list[str] = []
-        """The warnings about the job's code that have not been shown to the user yet."""
         self._requirements = requirements
         self._wheels = {name.partition("-")[0].lower() for name in wheels}
         self._order = order
@@ -167,9 +164,7 @@ class Namespaces:
         ]
         return [*self.bind(vars(module), list(vars(module))), *inner]
 
-    def follow(
-        self, usage: Usage, roots: Mapping[str, Any], user: str, is_entry: bool = False
-    ) -> list[Any]:
+    def follow(self, usage: Usage, roots: Mapping[str, Any], is_entry: bool = False) -> list[Any]:
         """Returns instructions that give donors the modules and their variables that code uses."""
         steps: list[Any] = []
         for name, optional in usage.imports.items():
@@ -206,11 +201,6 @@ class Namespaces:
             if has_type(value, type) and type(value) in copyreg.dispatch_table:
                 # The class was made at run time, so importing its library does not create it.
                 into.append(value)
-            for problem, name in _process_state(value, usage):
-                message = f"{user} reads {problem}, which donors do not have. {_READ_OUTSIDE}"
-                if is_entry and name:
-                    steps.append(Step("withhold", name, message))
-                self.hazards.append(message)
         for text in usage.strings:
             if _ZONE_KEY.fullmatch(text):
                 self._requirements.add_zone(text)
@@ -231,7 +221,7 @@ class Namespaces:
         source = self._requirements.files[path] = file.read_bytes()
         usage = Usage(parse_if_valid(source), path.rpartition("/")[0].replace("/", "."))
         parent = self._import_own(name.rpartition(".")[0]) if "." in name else None
-        return [parent, *self.follow(usage, {}, name)]
+        return [parent, *self.follow(usage, {})]
 
     def _resolve(self, value: Any, path: list[str], steps: list[Any]) -> Any:
         """Looks up a dotted name such as `utils.config.SIZE`, for as long as its parts are modules.
@@ -277,9 +267,7 @@ class Namespaces:
                 self._requirements.withhold_module(name)
                 return None
             return importlib.import_module(name)
-        except (Exception, SystemExit) as error:
-            if not isinstance(error, ImportError):
-                self.hazards.append(f"{name} is not sent, because importing it raised {error!r}.")
+        except (Exception, SystemExit):
             return None
 
     def _add_package_files(self) -> list[Any]:
@@ -313,15 +301,3 @@ def _named_submodules(package: str, usage: Usage) -> list[Step]:
         if (name := f"{package}.{word}") in sys.modules and not is_lull_module(name):
             steps += [Step("library", name), *_named_submodules(name, usage)]
     return steps
-
-
-def _process_state(value: Any, usage: Usage) -> list[tuple[str, str]]:
-    """Lists what the code reads from the environment or `sys.argv`, if `value` exposes either.
-
-    Each entry is a description and the variable's name, which is empty if it is unknown.
-    """
-    if value is os.environ or value is os.getenv:
-        names = sorted(usage.strings & set(os.environ))
-        named = [(f"the environment variable {name}", name) for name in names]
-        return named or [("your environment", "")]
-    return [("sys.argv", "sys.argv")] if value is sys.argv and len(sys.argv) > 1 else []

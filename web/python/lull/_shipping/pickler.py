@@ -36,7 +36,6 @@ from lull._shipping.computed_imports import ComputedImports
 from lull._shipping.definition import parse_definition, parse_if_valid
 from lull._shipping.loader import CLIENT_CLASSES
 from lull._shipping.local_limits import LocalLimits
-from lull._shipping.mutations import lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.parts import walk_parts
@@ -65,7 +64,6 @@ from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 _METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
 _INTROSPECTION = {"__subclasses__", "__import__", "import_module"}
 _SINGLETON_TYPES = (type(None), type(...), type(NotImplemented))
-_HAZARDS_SHOWN_MAX = 10
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__doc__")
 
 
@@ -111,8 +109,8 @@ class JobPickler(pickle.Pickler):
         self.generators: list[Any] = []
         self.library_steps: dict[str, Step] = {}
         """The instructions pickled so far that import a library's module, by the module's name."""
-        self.entry_method: Any = None
-        """The method that the user passed to the map, if any. All items share its `self`."""
+        self.obstacles: list[str] = []
+        """Sentences about code that would silently give other results on donors."""
         self.introspects = False
         """Whether the job's code may find classes or modules by introspection, not by name."""
         self.substitutes: dict[int, Step] = {}
@@ -177,10 +175,7 @@ class JobPickler(pickle.Pickler):
         return self.namespaces.variable(name, function, module)
 
     def finish(self, items: list[Any]) -> None:
-        """Pickles what the items refer to, and what the code finds only by introspection.
-
-        It then shows the warnings that have been collected about the code.
-        """
+        """Pickles what the items refer to, and what the code finds only by introspection."""
         while True:
             steps = self._dynamic_globals(items) + self._dynamic_modules(items)
             if any("__subclasses__" in code.usage.attributes for code in self._code.values()):
@@ -193,11 +188,6 @@ class JobPickler(pickle.Pickler):
             if not steps:
                 break
             self.dump(steps)
-        hazards, self.namespaces.hazards = list(dict.fromkeys(self.namespaces.hazards)), []
-        if omitted := hazards[_HAZARDS_SHOWN_MAX:]:
-            hazards[_HAZARDS_SHOWN_MAX:] = [f"There are {len(omitted)} more such places."]
-        if hazards:
-            warn("\n".join(hazards))
 
     def persistent_id(self, value: Any) -> object:
         """Gives special pickles to NaNs, to keep their identity, and to sets, to fix their order.
@@ -432,9 +422,8 @@ class JobPickler(pickle.Pickler):
                 continue
             contents = {"cell_contents": self.namespaces.variable(name, roots[name])}
             steps.append(self.order.defer(roots[name], Step("set_attributes", cell, contents)))
-        # A diagnostic must not stop the job.
-        with contextlib.suppress(Exception):
-            self._note_hazards(function, code, roots)
+        limits = code.usage.obstacles(self.namespaces.mirrors_folders)
+        self.obstacles += (f"{function.__name__}() {one}." for one in limits)
         reads_modules = ("sys", "modules") in code.usage.chains
         if reads_modules or {"eval", "exec", "globals"} & set(code.global_names):
             self.namespaces.dynamic[id(variables)] = variables
@@ -446,7 +435,7 @@ class JobPickler(pickle.Pickler):
         self.namespaces.reader = function
         steps += self.namespaces.bind(variables, names)
         is_entry = any(variable.value is function for variable in self.order.trail[:1])
-        steps += self.namespaces.follow(code.usage, roots, function.__name__, is_entry)
+        steps += self.namespaces.follow(code.usage, roots, is_entry)
         self.namespaces.reader = None
         if is_entry or id(function) in self._called:
             self._note_call(code, roots)
@@ -461,14 +450,6 @@ class JobPickler(pickle.Pickler):
 
     def _is_library(self, name: str) -> bool:
         return name.partition(".")[0] in self.requirements.libraries
-
-    def _note_hazards(self, function: Any, code: _Code, roots: dict[str, Any]) -> None:
-        name, hazards = function.__name__, self.namespaces.hazards
-        outer = {*code.global_names, *function.__code__.co_freevars}
-        hazards += (f"{name} {one}." for one in code.usage.hazards(self.namespaces.mirrors_folders))
-        updated = sorted(code.usage.accumulators & outer)
-        updated += lasting_updates(function, code.tree, roots, function is self.entry_method)
-        hazards += (f"{name} updates {k}, but every donor has its own copy of it." for k in updated)
 
     def _dynamic_modules(self, items: list[Any]) -> list[Any]:
         if not self._computed_imports.patterns:
@@ -559,10 +540,10 @@ class JobPickler(pickle.Pickler):
             if source not in self.sources:
                 self.sources.append(source)
             usage = Usage(parse_if_valid(source), module.__package__)
-            imports = self.namespaces.follow(usage, {}, holder.name)
+            imports = self.namespaces.follow(usage, {})
             place = self.namespaces.module(module), self.sources.index(source), holder.name
             step = Step("recreate", place, path, type(value).__name__, *step.call[1:])
-            self.namespaces.hazards.append(
+            warn(
                 f"{holder.module}.{holder.name}{''.join(path or ())} cannot be sent, so donors run "
                 f"the source of {holder.module} to create it. They miss later changes to it."
             )

@@ -7,13 +7,14 @@ import os
 import pathlib
 from typing import Any, NamedTuple
 
-from lull._base.errors import LullError, warn
+from lull._base.errors import LullError
 from lull._files.file_session import FileSession
 from lull._files.shared_files import expand_folders, files_by_name
 from lull._options.options import Options
+from lull._protocol.guard_rules import Counterpart, GuardRules
 from lull._protocol.library_versions import withheld_files
 from lull._protocol.revision import worker_call
-from lull._shipping.bundle import Bundle
+from lull._shipping.bundle import LOCAL_REMEDY, Bundle
 from lull._shipping.local_limits import LocalLimits
 from lull._shipping.package_choice import (
     compiled_uses,
@@ -82,10 +83,7 @@ class Session:
 
     @functools.cached_property
     def files(self) -> FileSession:
-        """The `shared=` and `outputs=` files of the pool or map, which are listed on first use.
-
-        A plain `lull.map` never uses this property, and streams its files instead.
-        """
+        """The `shared=` and `outputs=` files of the pool or map, which are listed on first use."""
         return FileSession(self.options.files)
 
     def check_trust(self) -> None:
@@ -130,6 +128,18 @@ class Session:
                 code += worker_call("track_draws")
         return code
 
+    def guard(self, counterpart: Counterpart, keeps_items: bool = True) -> str:
+        """Returns the line that has donors refuse a call that would go otherwise here."""
+        options = self.options
+        if not options.files.is_strict:
+            return ""
+        has_folders = options.files.shared and not options.files.needs_layout
+        layout = (
+            self.files.workspace.layout if has_folders and not options.front_end.is_pool else None
+        )
+        rules = GuardRules(counterpart, keeps_items, LOCAL_REMEDY, layout)
+        return f"\n{rules.declaration()}"
+
     def prelude(self, calls_max: int | None = None) -> str:
         """Returns the source that sets up a donor for a pool's job, before the user's code."""
         # Donors who view the code should know that there may be more.
@@ -137,8 +147,9 @@ class Session:
         code += worker_call("take_contexts") + self.result_code()
         if calls_max is not None:
             code += f"_calls_max = {calls_max:d}\n"
-        if self.files.is_strict:
-            code += worker_call("refuse_programs")
+        code += self.guard(
+            "local worker" if self.options.is_local else self.options.front_end.counterpart
+        )
         if (settings := self.files.recorder_settings()) is not None:
             code += worker_call("record_effects", **settings)
         return code
@@ -152,8 +163,6 @@ class Session:
         wheels, uncertain = self.wheels_for(needs.libraries, names), needs.uncertain
         for library in uncertain - self._is_unavailable.keys():
             self._is_unavailable[library] = is_unavailable(library, wheels, self._site)
-            if self._is_unavailable[library]:
-                warn(f"This site does not have {library}. If calls use it, pass it in packages=.")
         missing = sorted(filter(self._is_unavailable.get, uncertain))
         spec = {"name": name, "runtime": "python", **self.options.forwarded}
         spec["code"] = without_libraries(code, missing)

@@ -13,7 +13,6 @@ import typing
 from collections.abc import Iterator
 from typing import Any
 
-from lull._base.errors import warn
 from lull._base.modules import is_own_module
 from lull._shipping.ordering import CachedFunction
 from lull._shipping.steps import Step
@@ -48,13 +47,6 @@ def reduce_wrapper(value: Any) -> tuple[Any, ...] | None:
     if kind is functools.singledispatchmethod:
         return kind, (value.func,), {"dispatcher": value.dispatcher}
     if kind is CachedFunction:
-        if value.cache_info().currsize:
-            # Python has no interface that reads or fills a cache.
-            name = getattr(value, "__name__", "function")
-            warn(
-                f"The cache of {name} is not sent, so donors compute its values again and miss any "
-                f"changes to them. Keep such values in a variable, or call {name}.cache_clear()."
-            )
         return Step("cached_function", value.__wrapped__, value.cache_parameters()).then()
     if kind is types.FunctionType and _is_single_dispatch(value):
         cases = (Step("dispatch_case", value, *case) for case in value.registry.items())

@@ -11,6 +11,7 @@ import functools
 import gc
 import io
 import logging
+import pathlib
 import random
 import re
 import struct
@@ -96,7 +97,7 @@ class InstanceLayout:
             for name, member in _members_of(base).items()
             if type(member) is types.MemberDescriptorType and member.__objclass__ is base
         ]
-        self._cached = {name for name, one in dict(members).items() if _is_cached_property(one)}
+        self._cached = {name for name, one in dict(members).items() if is_cached_property(one)}
         self._has_library_pickling = not (
             self._is_own or any(is_lull_module(name) for name in self._names)
         ) and any(name in _members_of(base) for base in bases[:-1] for name in _PICKLING_METHODS)
@@ -106,6 +107,9 @@ class InstanceLayout:
         """Returns the values that make up an instance's state, or raises if they cannot be read."""
         if issubclass(type(value), _STATELESS_CLASSES) or _is_standard_stream(value):
             return Contents(())
+        if issubclass(type(value), pathlib.PurePath):
+            # A path keeps its parsed forms in attributes.
+            return Contents([pathlib.PurePath.__str__(value)])
         if not self._names.isdisjoint(_REMOTE_CLASSES):
             raise UnreadableError
         if self._read_base in (_frame_parts, _series_parts):
@@ -160,7 +164,7 @@ def _has_own_getstate(bases: Sequence[type]) -> bool:
     return any("__getstate__" in _members_of(base) and is_own_class(base) for base in bases)
 
 
-def _is_cached_property(member: object) -> bool:
+def is_cached_property(member: object) -> bool:
     names = (class_attribute(base, "__name__") for base in class_attribute(type(member), "__mro__"))
     return any(name.replace("_", "").lower() == "cachedproperty" for name in names)
 

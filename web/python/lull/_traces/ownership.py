@@ -47,6 +47,9 @@ def is_own_namespace(namespace: dict[str, Any]) -> bool:
     name, file = canonical_module_name(namespace.get("__name__")), namespace.get("__file__")
     if name == "__main__" or is_lull_module(name):
         return name == "__main__"
+    if (name, file) == ("job", "job.py"):
+        # On a donor, this is the module that was submitted as text.
+        return True
     if type(file) is str:
         # On a donor, only the modules of the engine and of the job have relative paths.
         is_engine = sys.platform == "emscripten" and not os.path.isabs(file)

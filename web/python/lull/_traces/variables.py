@@ -26,7 +26,7 @@ Its digest changes when an attribute is added or deleted.
 CACHE_WRAPPER: Any = type(functools.cache(len))
 
 # Python keeps these for itself. Some appear on first use, and others depend on the start method.
-_BOOKKEEPING_NAMES = {
+BOOKKEEPING_NAMES = {
     *("__name__", "__file__", "__cached__", "__loader__", "__spec__", "__package__", "__path__"),
     *("__builtins__", "__warningregistry__", "__doc__", "__module__", "__dict__", "__weakref__"),
     *("__annotations__", "__annotate__", "__annotate_func__", "__annotations_cache__"),
@@ -70,7 +70,7 @@ def namespace_variables(namespace: dict[str, Any]) -> Iterator[StateVariable]:
         if module_namespace(value).get("__name__") == f"{module}.{name}":
             # The import of a submodule adds it to its package, which is no change.
             yield module_variable(value)
-        elif type(name) is str and name not in _BOOKKEEPING_NAMES:
+        elif type(name) is str and name not in BOOKKEEPING_NAMES:
             names.append(name)
             yield global_variable(namespace, name)
     yield StateVariable(short_name(f"{module}.{ALL_NAMES}"), id(namespace), (sorted(names),))
@@ -78,7 +78,7 @@ def namespace_variables(namespace: dict[str, Any]) -> Iterator[StateVariable]:
 
 def class_variables(cls: type) -> Iterator[StateVariable]:
     prefix, members = short_name(qualified_name(cls)), class_attribute(cls, "__dict__")
-    names = sorted(name for name in members if type(name) is str and name not in _BOOKKEEPING_NAMES)
+    names = sorted(name for name in members if type(name) is str and name not in BOOKKEEPING_NAMES)
     for name in names:
         yield StateVariable(f"{prefix}.{name}", id(cls), (members[name],))
     header = names, class_attribute(cls, "__bases__"), type(cls)
@@ -87,7 +87,7 @@ def class_variables(cls: type) -> Iterator[StateVariable]:
 
 def variables_named_by(function: types.FunctionType) -> Iterator[StateVariable]:
     names, namespace = names_in_code(function.__code__), function.__globals__
-    for name in names.variables - _BOOKKEEPING_NAMES:
+    for name in names.variables - BOOKKEEPING_NAMES:
         yield global_variable(namespace, name)
     if names.reaches_any_variable:
         yield from namespace_variables(namespace)

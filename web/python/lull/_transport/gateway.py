@@ -218,7 +218,7 @@ class Gateway:
 _gateways: dict[tuple[Any, ...], Gateway] = {}
 # A typo in one of these names is an error. For example, LULL_URL may hold an invite link, without
 # which jobs would go to a public network.
-_PROTECTIVE_VARIABLES = ("LULL_URL", "LULL_HIDDEN_FILES")
+_PROTECTIVE_VARIABLES = ("LULL_URL",)
 _CLIENT_VARIABLES = (*_PROTECTIVE_VARIABLES, "LULL_GATEWAY", "LULL_IDENTITY", "LULL_CERTIFICATE")
 
 

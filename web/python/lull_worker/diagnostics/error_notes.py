@@ -18,6 +18,10 @@ _NARROW_INDEXES = (
     "on donors, compiled code takes indexes of 32 bits. Convert yours in the function with "
     ".astype(np.intp), or create the object that holds them there."
 )
+_FILES_NOTE = (
+    "Lull: donors have only the job's shared files, and the folders of its outputs "
+    "(shared= and outputs=, or --shared and --outputs)."
+)
 # By the class of an exception and a part of its message.
 _EXPLANATIONS = {
     (OverflowError, "convert to C "): _NARROW_INTEGERS,
@@ -32,12 +36,15 @@ _EXPLANATIONS = {
 }
 
 
-def add_error_notes(error: BaseException) -> list[str]:
+def add_error_notes(error: BaseException, is_call: bool = False) -> list[str]:
     """Also returns them, for reports that have no traceback."""
     notes: list[str] = []
     # Nothing here may replace the error, which can be of any class, such as a frozen one.
     with contextlib.suppress(Exception):
         notes = [*_platform_notes(error), *_missing_package_notes(error), *_version_notes(error)]
+        # A call's exception comes with its effects, so the client knows which files it lacked.
+        if isinstance(error, FileNotFoundError) and not is_call:
+            notes.append(_FILES_NOTE)
         for note in notes:
             if note not in getattr(error, "__notes__", ()):
                 error.add_note(note)

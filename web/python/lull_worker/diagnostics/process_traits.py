@@ -3,13 +3,23 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
 import time
 import zlib
-from types import ModuleType
+from collections.abc import Iterator
+from types import FrameType
 from typing import Any
 
-from lull_worker.notices import is_called_by_user, log_difference
+from lull._base.import_hooks import when_imported
+from lull._protocol.effects import ARGV_NAME, PATH_CHARS_MAX
+from lull_worker.notices import (
+    differences,
+    is_called_by_user,
+    log_difference,
+    log_once,
+    note_difference,
+)
 from lull_worker.placeholders import refuse_use, withheld_variables
 
 # As on Linux. Code multiplies it into 32-bit seeds.
@@ -19,6 +29,10 @@ _PROCESS_ID_NOTICE = (
     "Lull: in a seeded or checked job, os.getpid() is the same on all donors. "
     "For seeds and names, use uuid.uuid4()."
 )
+_ENVIRON_DIFFERENCE = "A call lists the environment, which donors do not have. Pass its values."
+_ENVIRON_READERS = ("os", "collections.abc", "posixpath", "ntpath", "pathlib", "getpass")
+# These choose how many threads or which device computes a result, not the result.
+_TUNING_VARIABLE = re.compile(rb"\w*_THREADS|(CUDA|JOBLIB|KMP|LOKY|MKL|OMP|PYTHON|MPLBACKEND)\w*")
 
 _process_id = os.getpid()
 _early_lookups: list[bytes] = []
@@ -27,10 +41,45 @@ _early_lookups: list[bytes] = []
 
 def watch_process(is_repeatable: bool) -> None:
     if sys.platform == "emscripten":
-        # It keeps its value, because code passes it to C functions such as csv.field_size_limit.
-        _log_reads(sys, "maxsize", _MAXSIZE_NOTICE, includes_libraries=False)
+        _watch_sys()
         vars(os.environ)["_data"] = vars(os.environb)["_data"] = _WatchedVariables(os.environb)
         _replace_getpid(is_repeatable)
+
+
+def _watch_sys() -> None:
+    """Gives the user's code the `maxsize` of its own Python, and notes if it reads `argv`."""
+    variables = vars(sys)
+    public = [name for name in variables if not name.startswith("_")]
+    hidden = {"maxsize": variables.pop("maxsize"), "argv": variables.pop("argv"), "__all__": public}
+
+    def read_hidden(name: str) -> Any:
+        if name not in hidden:
+            raise AttributeError(f"module 'sys' has no attribute {name!r}")
+        if name == "maxsize" and is_called_by_user():
+            if differences.are_refused:
+                return 2**63 - 1
+            log_once(_MAXSIZE_NOTICE)
+        elif name == "argv" and (is_called_by_user() or _is_parsing_arguments(sys._getframe(1))):
+            _note_variable(ARGV_NAME)
+        return hidden[name]
+
+    variables["__getattr__"] = read_hidden
+    when_imported("csv", _accept_wide_field_limit)
+
+
+def _is_parsing_arguments(frame: FrameType) -> bool:
+    return "parse_known" in frame.f_code.co_name
+
+
+def _accept_wide_field_limit(csv: Any) -> None:
+    """`csv.field_size_limit(sys.maxsize)` is the usual way to lift that limit."""
+    set_limit = csv.field_size_limit
+    csv.field_size_limit = lambda *limit: set_limit(*(min(one, 2**31 - 1) for one in limit))
+
+
+def _note_variable(name: str) -> None:
+    if differences.are_refused:
+        differences.variables.add(name[:PATH_CHARS_MAX])
 
 
 def repeat_early_lookups() -> None:
@@ -39,30 +88,41 @@ def repeat_early_lookups() -> None:
         os.environb.get(name)
 
 
-def _log_reads(module: ModuleType, watched: str, notice: str, includes_libraries: bool) -> None:
-    variables = vars(module)
-    public = [name for name in variables if not name.startswith("_")]
-    hidden = {watched: variables.pop(watched), "__all__": public}
-
-    def missing_attribute(name: str) -> Any:
-        if name not in hidden:
-            raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
-        if name == watched and (includes_libraries or is_called_by_user()):
-            log_difference(notice)
-            variables[name] = hidden[name]
-        return hidden[name]
-
-    variables["__getattr__"] = missing_attribute
-
-
 class _WatchedVariables(dict[bytes, bytes]):
+    """The contents of `os.environ`.
+
+    The client checks each variable that the user's code reads. Libraries probe for many, so theirs
+    count only if the script mentions them.
+    """
+
+    def __init__(self, initial: Any) -> None:
+        super().__init__(initial)
+        self._set_by_user: set[bytes] = set()
+
+    def __setitem__(self, name: bytes, value: bytes) -> None:
+        super().__setitem__(name, value)
+        if is_called_by_user(*_ENVIRON_READERS):
+            self._set_by_user.add(name)
+
+    def __getitem__(self, name: bytes) -> bytes:
+        if name not in self._set_by_user and is_called_by_user(*_ENVIRON_READERS):
+            _note_variable(os.fsdecode(name))
+        return super().__getitem__(name)
+
+    def __iter__(self) -> Iterator[bytes]:
+        if is_called_by_user(*_ENVIRON_READERS):
+            note_difference(_ENVIRON_DIFFERENCE)
+        return super().__iter__()
+
     def __missing__(self, name: bytes) -> bytes:
         if "job" not in sys.modules:
             _early_lookups.append(name)
         if name in withheld_variables:
             refuse_use(withheld_variables[name])
         # Declared by lull/_shipping/requirements.py.
-        if zlib.crc32(name) in getattr(sys.modules.get("job"), "_variable_checksums", ()):
+        if zlib.crc32(name) in getattr(
+            sys.modules.get("job"), "_variable_checksums", ()
+        ) and not _TUNING_VARIABLE.fullmatch(name):
             log_difference(
                 f"Lull: the code looked for the environment variable {os.fsdecode(name)}, which "
                 "donors do not have. Set it in the function or a pool's initializer."

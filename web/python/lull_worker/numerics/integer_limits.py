@@ -9,7 +9,7 @@ from typing import Any, Callable
 
 from lull._values.msgpack import FloatBuffer
 from lull._values.validation import CONTAINER_TAGS
-from lull_worker.notices import is_called_by_user, log_difference
+from lull_worker.notices import differences, is_called_by_user, log_once
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.native import Native
 from lull_worker.numerics.widening import computes_in_default
@@ -91,7 +91,10 @@ def widen_limits(native: Native) -> None:
             value = original.__get__(info)
             if info.dtype.char != "l" or not is_called_by_user():
                 return value
-            log_difference(_LIMIT_NOTICE)
+            if differences.are_refused:
+                # A default array that cannot hold it raises, whereas `DefaultLimit` may mislead.
+                return DefaultLimit(value).wide
+            log_once(_LIMIT_NOTICE)
             return default_limit(value)
 
         return property(read)

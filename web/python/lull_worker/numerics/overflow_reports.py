@@ -7,7 +7,7 @@ import sys
 from types import FrameType
 from typing import Any
 
-from lull_worker.notices import is_user_frame, log_difference, log_once
+from lull_worker.notices import is_user_frame, log_difference, log_once, note_difference
 from lull_worker.numerics.wrapped_arrays import WrappedArrays
 
 _REFUSAL = (
@@ -27,6 +27,8 @@ _UPGRADE = (
 class OverflowReports:
     def __init__(self, wrapped: WrappedArrays, refuses_overflows: bool) -> None:
         self._wrapped, self._refuses_overflows = wrapped, refuses_overflows
+        self.refuses_wraps = False
+        """Whether even a masked overflow fails its call, which a local worker then runs."""
         self._last_refusal: OverflowError | None = None
         self._has_noted_widening = False
 
@@ -43,7 +45,10 @@ class OverflowReports:
         message = _located(_user_frame(), _REFUSAL)
         self._wrapped.add(array, key, message, _user_frame())
         # A library that holds the array could read it unnoticed.
-        log_difference(f"Lull: {message}")
+        if self.refuses_wraps:
+            note_difference(message)
+        else:
+            log_once(f"Lull: {message}")
 
     def note_operation(self, name: str, a: Any, b: Any, result: Any) -> None:
         self._wrapped.note_operation(name, a, b, result, _user_frame())

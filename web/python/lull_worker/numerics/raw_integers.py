@@ -1,14 +1,11 @@
-"""Notes where the size of the default integer shows in bytes.
-
-They may come from or go to another machine, or stay on this one, so neither size is always right.
-"""
+"""Gives the default integer the submitter's 8 bytes, or notes where its 4 bytes show."""
 
 from __future__ import annotations
 
 import functools
 from typing import Any, Callable
 
-from lull_worker.notices import is_called_by_user, log_difference
+from lull_worker.notices import differences, is_called_by_user, log_difference
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.native import Native
 
@@ -26,8 +23,14 @@ def watch_raw_integers(native: Native) -> None:
         @functools.wraps(original)
         def read(*args: Any, **kwargs: Any) -> Any:
             given = dtype.value_in(args, kwargs)
-            if not isinstance(given, numpy.dtype) and given in defaults and is_called_by_user():
-                log_difference(_RAW_INTEGERS_NOTICE.format(name))
+            is_named = not isinstance(given, numpy.dtype) and given in defaults
+            if (is_named or given is numpy.dtype(int)) and is_called_by_user():
+                # An array's own buffer still has 4 bytes for each.
+                is_array = args and isinstance(args[0], (numpy.ndarray, memoryview))
+                if differences.are_refused and not is_array:
+                    args, kwargs = dtype.replaced_in(args, kwargs, numpy.int64)
+                elif is_named:
+                    log_difference(_RAW_INTEGERS_NOTICE.format(name))
             return original(*args, **kwargs)
 
         return read
@@ -35,7 +38,10 @@ def watch_raw_integers(native: Native) -> None:
     def writing(original: Any) -> Callable[..., Any]:
         def write(array: Any, /, *args: Any, **kwargs: Any) -> Any:
             if array.dtype.char == "l" and is_called_by_user():
-                log_difference(_RAW_INTEGERS_NOTICE.format(original.__name__))
+                if differences.are_refused:
+                    array = array.astype(numpy.int64)
+                else:
+                    log_difference(_RAW_INTEGERS_NOTICE.format(original.__name__))
             return original(array, *args, **kwargs)
 
         return write

@@ -38,8 +38,9 @@ class FormerIdentity(NamedTuple):
 @functools.lru_cache(1)
 def _shared_files_digest(files: FileState) -> str:
     workspace = files.workspace
-    layout = {k: v for k, v in workspace.layout.items() if k in ("outputs", "cwd", "moves")}
-    return digest_of(sorted(files.fixed.items()), layout, workspace.rules.is_strict)
+    arranged = workspace.layout if workspace.rules.needs_layout else {}
+    layout = {k: v for k, v in arranged.items() if k in ("outputs", "cwd", "moves")}
+    return digest_of(sorted(files.fixed.items()), layout, workspace.rules.watches_reads)
 
 
 class FormerKeys:
