@@ -184,6 +184,17 @@ async def run(item, task):
     expect(python.logs).toEqual(['one', 'three 3', '20 %']);
   });
 
+  test('an object that a JavaScript item holds twice is one object, also in a cycle', async () => {
+    await open(`def run(item, task):
+    first, second, table = item["parts"]
+    return [a is b for a, b in zip(first, second)] + [table["item"] is item, table[1] is table, [*item]]`);
+    const shared = [{ at: new Date(0) }, new Set([1]), Float64Array.of(1)];
+    const table = new Map<unknown, unknown>();
+    const item = { parts: [shared, [...shared], table], none: undefined };
+    table.set('item', item).set(1, table);
+    expect(await python.run(item)).toEqual([true, true, true, true, true, ['parts']]);
+  });
+
   test('gives each item its own args', async () => {
     const code = `
 earlier = []

@@ -26,7 +26,6 @@ webloop.can_run_sync = lambda: False
 
 FILE = "job.py"
 PLAIN = frozenset((int, float, str, bool))
-PLAIN_OR_NONE = PLAIN | {type(None)}
 FRAMES_MAX = 30
 STACK_CHARS_MAX = 2_000
 LINE_CHARS_MAX = 2_000
@@ -227,7 +226,7 @@ def arrived(value):
     return unboxed(value.to_py(default_converter=unwrapped)) if isinstance(value, JsProxy) else value
 
 
-def unwrapped(wrapped, _convert, _cache):
+def unwrapped(wrapped, convert, cache):
     """What values.ts has wrapped, because JavaScript and Python differ in it."""
     kind = getattr(wrapped, "kind", None)
     if kind is None:
@@ -248,10 +247,13 @@ def unwrapped(wrapped, _convert, _cache):
     if kind == "file":
         return File(wrapped.name, content.to_bytes(), wrapped.type)
     if kind == "set":
-        return {hashable(one) for one in arrived(content)}
+        cache(wrapped, elements := {hashable(one) for one in convert(content)})
+        return elements
     if kind == "map":
-        return {hashable(key): one for key, one in arrived(content)}
-    numbers = array(CODES[kind])
+        cache(wrapped, entries := {})
+        entries.update((hashable(key), one) for key, one in convert(content))
+        return entries
+    cache(wrapped, numbers := array(CODES[kind]))
     numbers.frombytes(content.to_bytes())
     return numbers
 
@@ -326,8 +328,7 @@ def at(place, value):
 
 
 def from_list(value):
-    # A None in a list arrives as null in any case.
-    if PLAIN_OR_NONE.issuperset(map(type, value)):
+    if PLAIN.issuperset(map(type, value)):
         return value
     return [at(place, one) for place, one in enumerate(value)]
 

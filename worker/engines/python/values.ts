@@ -28,8 +28,8 @@ export function forPython(value: unknown): unknown {
   // A reduce step gets a list of results, which are untrusted.
   const made =
     Array.isArray(value) && value.some(pythonBytesOf)
-      ? new Wrapped('results', wrap(value))
-      : wrap(value);
+      ? new Wrapped('results', wrap(value, new Map()))
+      : wrap(value, new Map());
   if (unread.length === 0) return made;
   const files = unread;
   unread = [];
@@ -43,28 +43,43 @@ export function forPython(value: unknown): unknown {
 export const encodedInputOf = (item: unknown): unknown =>
   item instanceof Wrapped && item.kind === 'input' ? item.content : undefined;
 
-function wrap(value: unknown): unknown {
+/** `seen` has what each object so far has become, so that one that is held twice stays one. */
+function wrap(value: unknown, seen: Map<object, unknown>): unknown {
   if (typeof value !== 'object' || value === null) return value;
+  if (seen.has(value)) return seen.get(value);
+  const wrapped = wrapperOf(value);
+  seen.set(value, wrapped);
   if (Array.isArray(value)) {
     for (let i = 0; i < value.length; i++)
-      if (typeof value[i] === 'object') value[i] = wrap(value[i]);
-    return value;
+      if (typeof value[i] === 'object') value[i] = wrap(value[i], seen);
+  } else if (value instanceof Map || value instanceof Set)
+    (wrapped as Wrapped).content = wrap([...value], seen);
+  else if (wrapped === value) {
+    const parts = value as Record<string, unknown>;
+    for (const key in parts)
+      // Python has no undefined. Without the key, `get` gives its default, as JavaScript would.
+      if (parts[key] === undefined) delete parts[key];
+      else if (typeof parts[key] === 'object') parts[key] = wrap(parts[key], seen);
   }
+  return wrapped;
+}
+
+/** Returns the value itself if Pyodide converts it. The wrapper of a Map or Set is still empty. */
+function wrapperOf(value: object): unknown {
+  if (Array.isArray(value)) return value;
   if (pythonBytesOf(value)) return new Wrapped('result', pythonBytesOf(value));
   if (ArrayBuffer.isView(value)) return fromView(value);
   if (value instanceof ArrayBuffer) return new Wrapped('bytes', new Uint8Array(value));
   if (value instanceof Date)
     return Number.isNaN(value.getTime()) ? null : new Wrapped('date', value.getTime());
   // Python keys must be hashable, so maps and sets are built in Python.
-  if (value instanceof Map) return new Wrapped('map', wrap([...value].map((entry) => [...entry])));
-  if (value instanceof Set) return new Wrapped('set', wrap([...value]));
+  if (value instanceof Map) return new Wrapped('map', undefined);
+  if (value instanceof Set) return new Wrapped('set', undefined);
   if (isFile(value)) {
     const wrapped = new Wrapped('file', undefined, value.name ?? '', value.type);
     unread.push({ wrapped, file: value });
     return wrapped;
   }
-  const parts = value as Record<string, unknown>;
-  for (const key in parts) if (typeof parts[key] === 'object') parts[key] = wrap(parts[key]);
   return value;
 }
 
