@@ -129,10 +129,11 @@ def test_a_view_is_sent_without_its_base(size):
     assert len(Bundle(lambda at: head[at], []).contents.data) < 2000
 
 
-def test_overlapping_views_of_a_huge_array_lose_no_write(scientific):
-    base = np.zeros(10**8, "u1")
-    views = [base[:4], base[2:6], base[6:8]]
-    assert lull.map(lambda at: views[at].flags.writeable, range(3)) == [False, False, True]
+def test_views_of_huge_arrays_take_bounded_memory_and_lose_no_write(scientific):
+    first, second = np.zeros(2**26, "u1"), np.zeros(2**26, "u1")
+    views = [first[:4], first[2:6], second[:4], second[2:6], second[6:8]]
+    writable = lull.map(lambda at: views[at].flags.writeable, range(5))
+    assert writable == [True, True, False, False, True]
 
 
 @pytest.mark.parametrize(

@@ -56,7 +56,6 @@ class Loader(ClassLoader, ViewLoader):
     def __init__(self) -> None:
         super().__init__()
         self.sources: list[str] = []
-        self.shallow_copies = []
         self.first_lines: Sequence[int] = ()
         self.skipped = b""
         """A byte for each item, nonzero if an earlier run has its result and donors skip it."""
@@ -97,7 +96,6 @@ class Loader(ClassLoader, ViewLoader):
         for loaded in (self.objects, self.numbers, self.modules, self._reimports):
             loaded.clear()
         self.sources, self.first_lines, self._job_stream = [], (), None
-        self.shallow_copies = []
 
     def unpickle(self, data: bytes) -> Any:
         """Loads consecutive pickles that share one memo, and returns the last value."""

@@ -16,8 +16,8 @@ from typing import Any
 from lull._shipping.steps import Step
 from lull._values.registry import UnsupportedValue
 
-# A larger block is not allocated for a view that covers less than a quarter of it.
-_SPARSE_BLOCK_BYTES_MAX = 64 * 2**20
+# This is the total for the blocks of views that cover less than half of theirs.
+_SPARSE_BYTES_MAX = 64 * 2**20
 
 _Reduction = tuple[Any, ...]
 
@@ -103,6 +103,7 @@ class SharedMemory:
         # so that its id is not reused.
         self._blocks = {id(owner_of(one)): (one, one) for one in sent if can_hold_views(one)}
         self._copies: dict[int, tuple[list[int], list[int], list[Any]]] = {}
+        self._sparse_bytes = 0
 
     def reduce(self, value: Any, copy: Any) -> Any:
         """Returns a reduce tuple that keeps what `value` shares. `copy` is one that does not."""
@@ -129,8 +130,10 @@ class SharedMemory:
         if key in self._copies or (has_objects and not value.dtype == owner.dtype == object):
             return self._reduce_copy(value, owner, copy)
         if key not in self._blocks:
-            if size > max(_SPARSE_BLOCK_BYTES_MAX, 4 * value.nbytes):
+            sparse_bytes = self._sparse_bytes + (size if size > 2 * value.nbytes else 0)
+            if sparse_bytes > _SPARSE_BYTES_MAX:
                 return self._reduce_copy(value, owner, copy)
+            self._sparse_bytes = sparse_bytes
             blank = Step("memory", size // unit, has_objects)
             self._blocks[key] = value if can_hold_views(value) else blank, owner
         block = self._blocks[key][0]

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
+import weakref
 from typing import Any
 
 from lull._values.pandas_values import with_metadata
 
 
 class ViewLoader:
-    shallow_copies: list[Any]
-
     def memory(self, size: int, has_objects: bool) -> Any:
         import numpy
 
@@ -49,8 +48,9 @@ class ViewLoader:
 
     def _complete(self, value: Any, copies_on_write: bool, metadata: tuple[Any, ...]) -> Any:
         if copies_on_write:
-            # pandas copies before a write as long as another object has the same data.
-            self.shallow_copies.append(value.copy(deep=False))
+            # pandas copies before a write if another object has the same data, so one must live
+            # as long as the value does.
+            weakref.finalize(value, id, value.copy(deep=False))
         return with_metadata(value, *metadata)
 
 
