@@ -132,6 +132,8 @@ const options = {
   autoRelease: fc.boolean(),
   checkpoints: fc.boolean(),
   seed: fc.oneof(fc.maxSafeInteger(), text.filter(Boolean)),
+  timeZone: fc.constantFrom('Asia/Tokyo', '-03:30'),
+  locale: fc.constant('de-DE'),
   priority: fc.integer({ min: -limits.priorityMax, max: limits.priorityMax }),
   failuresMax: fc.nat(9),
   limits: fc.record(
@@ -232,6 +234,8 @@ async function openTab(seed: string) {
     return {
       ...manifest,
       ...(await job.source()),
+      // It derives from the job's id.
+      reduceSemantics: undefined,
       minutes: Math.round((expires - createdAt) / 60_000),
       files: await Promise.all(
         shared.map(async (file) => ({ ...file, object: await read(file.object) })),
