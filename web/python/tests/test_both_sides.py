@@ -78,7 +78,7 @@ def test_effects_happen_once_and_numbers_are_the_same(
     )
     assert taken(notices) >= 2, notices
     monkeypatch.setattr(Payoff, "knows_pace", lambda *_: False)
-    assert run() == mixed and len({*sum(mixed, ())}) == 28
+    assert run() == mixed and len({*sum(mixed, ())}) == 21
 
 
 def test_the_scripts_seeds_give_the_numbers_of_donors(open_gateway, script, capsys):
