@@ -86,14 +86,14 @@ def run(item): pass`;
   expect(python.logs).toEqual([expect.stringContaining('variable SETTING')]);
 });
 
-test('a job is not told of the files that the previous one has missed', async () => {
-  const code = 'import os\nos.path.exists("secret.csv")\ndef run(item): pass';
+test('a job is not told of the files that the previous one has written', async () => {
+  const code = 'open("secret.csv", "w").close()\ndef run(item): pass';
   await openNext('library', code);
   await valueOf('0', 'library');
   expect(python.logs).toEqual([]);
   await openNext('library', code);
   await python.run(0);
-  expect(python.logs).toEqual([expect.stringContaining('secret.csv')]);
+  expect(python.logs).toEqual([expect.stringContaining('stay on the donor')]);
 });
 
 test('a module that cannot be imported fails only the item that imports it', async () => {

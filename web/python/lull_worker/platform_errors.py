@@ -113,8 +113,9 @@ def _may_come_from_platform(code: CodeType, error: BaseException) -> bool:
     # Libraries use these classes for bad data, and for a solver that has not converged.
     is_from_library = "site-packages" in source.co_filename or source.co_filename.endswith(".pyx")
     if isinstance(error, OSError):
-        is_from_system = vars(OSError)["errno"].__get__(error) is not None
-        return is_from_system or (type(error) is OSError and not is_from_library)
+        number, path = (vars(OSError)[name].__get__(error) for name in ("errno", "filename"))
+        # An error about a path follows the rules of the submitter's file system.
+        return path is None and (bool(number) or (type(error) is OSError and not is_from_library))
     is_missing = type(error) is NotImplementedError or (
         type(error) is RuntimeError and "thread" in text
     )

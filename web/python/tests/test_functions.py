@@ -193,7 +193,9 @@ CASES = {
         DEFAULTS, borg = Params(beta=1), Borg()
         def fn(p):
             p["beta"], DEFAULTS["gamma"], Borg().last = 7, 8, 9
-            return p.beta, DEFAULTS.gamma, borg.last, DEFAULTS.pop("gamma"), Borg.state.clear(), p.pop("beta")
+            seen = p.beta, DEFAULTS.gamma, borg.last
+            del p["beta"], DEFAULTS["gamma"], borg.last
+            return seen
         items = [Params(alpha=1), Params()]
     """,
     "virtual subclasses": """

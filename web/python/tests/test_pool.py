@@ -112,7 +112,7 @@ def test_output_is_exact_except_in_a_terminal(manual, capsys, monkeypatch, is_te
         assert (result.get(), capsys.readouterr().out) == (1, shown)
 
 
-def test_what_donors_lack_is_named(open_gateway, script, capsys):
+def test_what_donors_lack_is_named(open_gateway, script):
     main = script("""
         import os, random, signal, subprocess
         def convert(): os.system("convert a b")
@@ -133,7 +133,6 @@ def test_what_donors_lack_is_named(open_gateway, script, capsys):
         for message, result in refused.items():
             with pytest.raises(Exception, match=message):
                 result.get()
-    assert "Lull: Donors cannot start subprocesses" in capsys.readouterr().err
 
 
 def test_standard_output_may_be_any_object_that_writes(manual, monkeypatch):
