@@ -110,3 +110,13 @@ describe('files dropped on the input', () => {
     ).toEqual({ items: itemFiles.slice(0, 1) });
   });
 });
+
+it('files of one name in two folders are told apart, and each is added once', async () => {
+  const picked = ['control/counts.txt', 'treated/counts.txt'].map((path) => ({
+    path,
+    file: new File(['1'], 'counts.txt', { lastModified: 1 }),
+  }));
+  const draft = { ...emptyInput, ...(await inputFromFiles(emptyInput, picked)) };
+  const { itemFiles } = await inputFromFiles(draft, picked);
+  expect(itemFiles!.map(({ name }) => name)).toEqual(picked.map(({ path }) => path));
+});

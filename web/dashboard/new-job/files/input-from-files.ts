@@ -9,6 +9,26 @@ import type { InputDraft } from '../draft/input-draft.ts';
 /** Larger inputs should be one file, split into lines or chunks. */
 export const filesMax = 20_000;
 
+/** Where in a chosen folder each item's file was. */
+const paths = new WeakMap<File, string>();
+
+/** Adds the files that are new. If two have one name, the added ones are named by their paths. */
+function withFiles(earlier: readonly File[], picked: readonly PickedFile[]): File[] {
+  const keyOf = (file: File, path = paths.get(file) ?? file.name) =>
+    `${file.size} ${file.lastModified} ${path}`;
+  const known = new Set(earlier.map((file) => keyOf(file)));
+  const added = picked.filter(({ file, path }) => !known.has(keyOf(file, path)));
+  const names = [...earlier, ...added.map(({ file }) => file)].map(({ name }) => name);
+  const haveTwins = new Set(names).size < names.length;
+  const named = added.map(({ file, path }) => {
+    const { type, lastModified } = file;
+    const item = haveTwins ? new File([file], path, { type, lastModified }) : file;
+    paths.set(item, path);
+    return item;
+  });
+  return [...earlier, ...named];
+}
+
 const isTable = ({ file }: PickedFile) => /\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.test(file.name);
 
 /**
@@ -26,15 +46,8 @@ export async function inputFromFiles(
   if (kind === 'files' || files.length > 1) {
     // Natural order: "sample 2" before "sample 10".
     const order = new Intl.Collator('en', { numeric: true });
-    const added = files.toSorted((a, b) => order.compare(a.path, b.path)).map(({ file }) => file);
-    const isNew = (file: File) =>
-      !itemFiles.some(
-        (each) =>
-          each.name === file.name &&
-          each.size === file.size &&
-          each.lastModified === file.lastModified,
-      );
-    return { kind: 'files', itemFiles: [...itemFiles, ...added.filter(isNew)] };
+    const sorted = files.toSorted((a, b) => order.compare(a.path, b.path));
+    return { kind: 'files', itemFiles: withFiles(itemFiles, sorted) };
   }
   if (kind === 'download' && !isTable(first)) return inputFromDownload(first.file);
   const download = kind === 'file' ? undefined : await inputIfDownload(first.file);
