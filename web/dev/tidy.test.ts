@@ -579,7 +579,7 @@ const recorded = {
     tracker: '1e5e8ea9e6fec6b1',
     resources: '114ba6bc2eeb1586',
     scheduler: '7261ad5bb5ab1d5d',
-    signed: '5da2a4a5df79e94d',
+    signed: '8943cbd9a2d6b52e',
     clock: '6251b739367f06ef',
     kernel: '91f50fd2180b758c',
     storage: 'a17165faf99b883d',

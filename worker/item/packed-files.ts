@@ -16,6 +16,8 @@ import {
 export interface PackedFile {
   readonly path: string;
   readonly bytes: number;
+  /** In ms since 1970. */
+  readonly modified?: number | undefined;
   /** Its position in the listing. */
   readonly index: number;
   /** The pack's index in the job's list of shared files. */
@@ -59,8 +61,8 @@ export class PackedFiles {
     const files: PackedFile[] = [];
     for (const [position, pack] of packs.entries()) {
       let offset = 0;
-      for (const [path, bytes] of listing[position]!) {
-        files.push({ path, bytes, index: files.length, pack, offset });
+      for (const [path, bytes, modified] of listing[position]!) {
+        files.push({ path, bytes, modified, index: files.length, pack, offset });
         offset += bytes;
       }
     }

@@ -20,7 +20,7 @@ export type SharedRoot = readonly [path: string, name?: string | undefined];
 export async function sharedFiles(
   paths: string | readonly string[] | Readonly<Record<string, string>>,
   options?: Record<string, never>,
-): Promise<Record<string, Blob>> {
+): Promise<Record<string, File>> {
   // An ignored option that was meant to hold files back would let them be sent.
   const [option] = Object.keys(options ?? {});
   if (option !== undefined) throw badInput(`Unknown option "${option}": sharedFiles() has none.`);
@@ -29,8 +29,11 @@ export async function sharedFiles(
     Object.entries(paths).map(([name, path]) => (Array.isArray(paths) ? [path] : [path, name])),
     (text) => console.warn(`Lull: ${text}`),
   );
-  const files: [string, Blob][] = [];
-  for (const [name, file] of sources) files.push([name, await blobOf(file)]);
+  const files: [string, File][] = [];
+  for (const [name, file] of sources) {
+    const lastModified = Math.floor((await stat(file)).mtimeMs);
+    files.push([name, new File([await blobOf(file)], basename(file), { lastModified })]);
+  }
   return Object.fromEntries(files);
 }
 

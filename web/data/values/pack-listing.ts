@@ -1,9 +1,11 @@
-// The listing of a job's packed files, as JSON: for each pack, the path and size of its files. A
-// pack is their concatenation, so a listing has no offsets or object ids that could point elsewhere.
+// The listing of a job's packed files, as JSON: for each pack, the path, size and date of its files.
+// A pack is their concatenation, so a listing has no offsets or object ids that could point elsewhere.
 import { isSharedPath } from '../../kernel/lib/jobs/validate-shared-path.ts';
 import { sharedFilesMax, sharedFoldersMax } from '../../kernel/limits.ts';
 
-export type PackListing = readonly (readonly (readonly [path: string, bytes: number])[])[];
+/** `modified` is in ms since 1970. */
+type ListingEntry = readonly [path: string, bytes: number, modified?: number];
+export type PackListing = readonly (readonly ListingEntry[])[];
 
 export const listingBytesMax = 32 * 1024 * 1024;
 
@@ -37,12 +39,13 @@ const isPack = (pack: unknown, size: number): boolean =>
   pack.every(isFile) &&
   pack.reduce((sum, [, bytes]) => sum + bytes, 0) === size;
 
-const isFile = (file: unknown): file is [string, number] =>
+const isFile = (file: unknown): file is ListingEntry =>
   Array.isArray(file) &&
   typeof file[0] === 'string' &&
   isSharedPath(file[0]) &&
   Number.isSafeInteger(file[1]) &&
-  file[1] >= 0;
+  file[1] >= 0 &&
+  Number.isSafeInteger(file[2] ?? 0);
 
 /**
  * The folders that hold these files, the root first.

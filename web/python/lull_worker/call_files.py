@@ -112,9 +112,9 @@ class CallFiles:
         missing = [path for path in entries["missing"] if not _is_present(path)]
         removed = [path for path in entries["removed"] if not os.path.lexists(path)]
         written, left_behind = [], []
-        for path, offset, is_open in changes:
+        for path, offset, is_open, *date in changes:
             if (place := self._output_of(path)) and not os.path.islink(path):
-                written.append((*place, _take(path, offset, is_open), offset is not None))
+                written.append((*place, _take(path, offset, is_open), offset is not None, *date))
             elif not os.path.isdir(path):
                 left_behind.append(path)
             elif not os.listdir(path) and self._reported([path]):

@@ -46,11 +46,13 @@ class InputFiles:
         self._created: list[InputPath] = []
         self.add = watched.unrecorded(self._add) if watched else self._add
 
-    def _add(self, text: str, data: bytes) -> InputPath:
+    def _add(self, text: str, data: bytes, modified_ms: int = 0) -> InputPath:
         path = input_path(text)
         if not path.exists():
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(data)
+            if modified_ms:
+                os.utime(path, ns=(modified_ms * 10**6,) * 2)
             self._created.append(path)
         elif path.read_bytes() != data:
             raise FileExistsError(f"{text} is also a shared file, with other content")

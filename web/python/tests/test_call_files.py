@@ -61,6 +61,23 @@ def test_files_are_read_by_their_usual_paths_and_outputs_come_back(open_gateway,
     assert not any(b".key" in content for _, content in open_gateway.objects)
 
 
+def test_an_output_keeps_a_date_that_was_copied_or_set(open_gateway, main):
+    for path in ("data/a", "run.ini"):
+        os.utime(path, (0, 1_556_971_200.5))
+    touch = "pathlib.Path('out/{0}').write_text('x'), os.utime('out/{0}', (0, 7))".format
+    sources = [
+        "shutil.copy2('data/a', 'out/a')",
+        touch("b"),
+        f"{touch('c')}, open('out/c', 'w').close()",
+    ]
+    with lull.Pool(shared=["data"], outputs=["out"]) as pool:
+        pool.map(main.run, sources, chunksize=1)
+        pool.apply(shutil.copy2, [pathlib.Path("run.ini"), "out/d"])
+    a, b, c, d = (os.path.getmtime(f"out/{name}") for name in "abcd")
+    assert (a, b, d) == (1_556_971_200.5, 7, a)
+    assert c > a
+
+
 def test_what_would_differ_from_a_local_run_is_an_error(open_gateway, main):
     cases = {
         "configparser.ConfigParser().read('run.ini')": "run.ini.*shared=",

@@ -32,16 +32,18 @@ function bodyWithAttachments(inputs: unknown[]): Blob {
     shared: [['s', 1]],
     bytes: [1, 2],
     files: [4],
+    modified: [7, 0, 0, 9],
   });
   return new Blob([Uint8Array.of(0, 0, 0, head.length), head, json, 'sABCfile']);
 }
 
 test('items refer to attached bytes and files by number', async () => {
   const body = bodyWithAttachments([{ $set: [{ $bytes: 1 }] }, { $file: 0, name: 'a.txt' }]);
-  const { inputs } = await parseJobWithFiles(body);
+  const { inputs, shared } = await parseJobWithFiles(body);
   const [set, file] = (inputs as { items: [unknown, File] }).items;
   expect(set).toEqual(new Set([Uint8Array.of(66, 67)]));
   expect([file.name, await file.text()]).toEqual(['a.txt', 'file']);
+  expect([shared!['s'], file]).toMatchObject([{ lastModified: 7 }, { lastModified: 9 }]);
 });
 
 test.each([

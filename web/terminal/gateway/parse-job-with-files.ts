@@ -4,7 +4,8 @@
 //   body = length of the head (4 bytes, big-endian), head, JSON, shared files, bytes, files
 //   head = { "jobBytes": 120, "shared": [["data/a.csv", 4096]], "bytes": [2048], "files": [9000] }
 //
-// In the JSON, a number in "$bytes" or "$file" is an index into the last two lists.
+// In the JSON, a number in "$bytes" or "$file" is an index into the last two lists. An optional list
+// "modified" has the date of each of these parts, in their order and in ms since 1970, or 0.
 import * as v from 'valibot';
 import { badInput } from '../../client/sdk/errors.ts';
 import type { JobSpec } from '../../client/api/types.ts';
@@ -24,6 +25,7 @@ const headSchema = v.pipe(
     shared: v.array(v.tuple([v.string(), natural])),
     bytes: sizes,
     files: sizes,
+    modified: v.optional(v.array(v.number()), []),
   }),
 );
 
@@ -50,8 +52,14 @@ export async function splitBody(body: Blob): Promise<BodyParts> {
   const head = v.safeParse(headSchema, await take(headBytes).text());
   if (!head.success) throw badInput('The head of the request body is invalid.');
   const json = await take(head.output.jobBytes).text();
-  const shared = Object.fromEntries(head.output.shared.map(([path, bytes]) => [path, take(bytes)]));
+  const dates = head.output.modified.values();
+  const takeFile = (bytes: number) =>
+    new File([take(bytes)], '', { lastModified: dates.next().value ?? 0 });
+  const shared = Object.fromEntries(
+    head.output.shared.map(([path, bytes]) => [path, takeFile(bytes)]),
+  );
   const bytes: Uint8Array[] = [];
-  for (const size of head.output.bytes) bytes.push(new Uint8Array(await take(size).arrayBuffer()));
-  return { json, shared, attachments: { bytes, files: head.output.files.map(take) } };
+  for (const size of head.output.bytes)
+    bytes.push(new Uint8Array(await takeFile(size).arrayBuffer()));
+  return { json, shared, attachments: { bytes, files: head.output.files.map(takeFile) } };
 }

@@ -61,10 +61,10 @@ export class DelegatingSandbox {
 
   async #open(by: string, job: SandboxJob, host: SandboxHost): ReturnType<Sandbox['open']> {
     const shared = [];
-    for (const [file, { role, path, bytes }] of (job.shared ?? []).entries()) {
+    for (const [file, { bytes, ...listed }] of (job.shared ?? []).entries()) {
       const chunks = await host.read!({ file, from: 0, end: bytes });
       if (!chunks.ok) return chunks;
-      shared.push({ role, path, content: concatBytes(chunks.value) });
+      shared.push({ ...listed, content: concatBytes(chunks.value) });
     }
     const { code, args, seed, epochMs, version, seeded = false, checked = false } = job;
     const program = {

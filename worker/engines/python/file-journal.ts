@@ -24,6 +24,7 @@ interface FileSystem {
   write(stream: Stream, ...rest: unknown[]): number;
   msync(stream: Stream, ...rest: unknown[]): number;
   doTruncate(stream: Stream | null, node: FileNode, length: number): void;
+  utime(path: string, atime: number | null, mtime: number | null): void;
   mkdir(path: string, mode?: number): FileNode;
   symlink(target: string, path: string): FileNode;
   rename(from: string, to: string): void;
@@ -34,6 +35,8 @@ interface FileSystem {
 
 const [writeOnly, accessMode, create, exclusive, truncate, append] = [1, 3, 64, 128, 512, 1_024];
 
+const touchMsMax = 100;
+
 const newEntries = () => ({
   missing: new Set<string>(),
   unwritable: new Set<string>(),
@@ -43,6 +46,8 @@ const newEntries = () => ({
   /** The paths of what the call has both created and removed or renamed. */
   transient: new Set<string>(),
   created: new Set<FileNode>(),
+  /** The dates that the call has given to files since it last changed them, in ms since 1970. */
+  dates: new Map<FileNode, number>(),
   /** With the size before the first change if all changes were appends, and otherwise null. */
   changed: new Map<FileNode, number | null>(),
 });
@@ -90,13 +95,16 @@ export class FileJournal {
   take(): string {
     this.isRecording = false;
     if (Object.values(this.#entries).every(({ size }) => size === 0)) return '';
-    const { changed, created: _, ...paths } = this.#entries;
+    const { changed, dates, created: _, ...paths } = this.#entries;
     this.#entries = newEntries();
     const fs = this.#fs;
     const open = new Set(fs.streams.map((stream) => stream?.node));
     const changes = [...changed]
       .filter(([node]) => this.#find(fs.getPath(node), true) === node)
-      .map(([node, offset]) => [fs.getPath(node), offset, open.has(node)]);
+      .map(([node, offset]) => {
+        const date = dates.has(node) ? [dates.get(node)] : [];
+        return [fs.getPath(node), offset, open.has(node), ...date];
+      });
     const lists = Object.entries(paths).map(([kind, set]) => [kind, [...set]]);
     return JSON.stringify({ ...Object.fromEntries(lists), changes });
   }
@@ -154,6 +162,15 @@ export class FileJournal {
         this.#markChanged(node, flags);
         return call();
       });
+    this.#hook('utime', (call, path, _atime, mtime) => {
+      call();
+      const node = this.#find(path)!;
+      // `touch` asks for the current time, which an output gets anyway.
+      const isNow = mtime === null || Math.abs(mtime - Date.now()) < touchMsMax;
+      if (isNow || !this.#fs.isFile(node.mode)) return;
+      this.#markChanged(node, append);
+      this.#entries.dates.set(node, Math.round(mtime));
+    });
     this.#hook('doTruncate', (call, _stream, node) => {
       this.#markSeen(node);
       this.#markChanged(node, truncate);
@@ -189,8 +206,9 @@ export class FileJournal {
   }
 
   #markChanged(node: FileNode, flags: number): void {
-    const { changed } = this.#entries;
+    const { changed, dates } = this.#entries;
     if (!this.#fs.isFile(node.mode)) return;
+    dates.delete(node);
     if ((flags & (append | truncate)) !== append) changed.set(node, null);
     else if (!changed.has(node)) changed.set(node, node.usedBytes!);
   }

@@ -1,4 +1,4 @@
-// Shows a job's packed files in one interpreter's file system, with names and sizes but no
+// Shows a job's packed files in one interpreter's file system, with names, sizes and dates but no
 // contents. Where the browser can suspend WebAssembly (JSPI), `open` waits for the contents. Any
 // other read of a file that is not there yet fails and is recorded, and program.ts discards the
 // interpreter.
@@ -13,6 +13,8 @@ interface FileNode {
   readonly node_ops: { mknod(parent: FileNode, name: string, mode: number, dev: 0): FileNode };
   stream_ops: { read: Read };
   usedBytes: number;
+  /** In ms since 1970. */
+  mtime: number;
   /** A file's bytes, or a folder's nodes by name. */
   contents: Uint8Array | Readonly<Record<string, FileNode>>;
 }
@@ -87,6 +89,7 @@ export class PackedMount {
   #makeLazy(node: FileNode, file: PackedFile): void {
     this.#files.set(node, file);
     node.usedBytes = file.bytes;
+    node.mtime = file.modified || node.mtime;
     node.stream_ops = this.#streamOps ??= {
       ...node.stream_ops,
       read: this.#readThrough(node.stream_ops.read),

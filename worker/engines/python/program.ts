@@ -183,11 +183,12 @@ export async function openProgram(
 
 /** Writes shared files where `open(path)` finds them. */
 async function putFiles({ FS }: PyodideAPI, { shared, read }: EngineContext): Promise<void> {
-  for (const [fileIndex, { role, path, bytes }] of shared.entries()) {
+  for (const [fileIndex, { role, path, bytes, modified }] of shared.entries()) {
     if (role === 'pack' || role === 'listing' || role === 'package') continue;
     const content = bytes === 0 ? new Uint8Array(0) : await read(fileIndex, 0, bytes);
     if (path.includes('/')) FS.mkdirTree(path.slice(0, path.lastIndexOf('/')));
     FS.writeFile(path, content, { canOwn: true });
+    if (modified !== undefined) FS.utime(path, modified, modified);
   }
 }
 

@@ -32,7 +32,7 @@ const jobs = {
     seed = semantics?.seed ?? '5'.repeat(64);
     const asset = async (name: string) => assets[name]!.slice().buffer as ArrayBuffer;
     const log = (line: string) => void logs.push(line);
-    const listed = shared.map(({ path, role, content }) => ({ path, role, bytes: content.length }));
+    const listed = shared.map(({ content, ...file }) => ({ ...file, bytes: content.length }));
     const read = async (file: number, from: number, end: number) =>
       shared[file]!.content.slice(from, end);
     program = await loaded.default.open({

@@ -12,7 +12,7 @@ import { bundleEngineScript } from '../../../web/dev/build/engines-plugin.ts';
 
 export interface TestEngineJob {
   readonly code: string;
-  readonly shared: readonly (Pick<SharedFile, 'path' | 'role'> & {
+  readonly shared: readonly (Pick<SharedFile, 'path' | 'role' | 'modified'> & {
     readonly content: Uint8Array<ArrayBuffer>;
   })[];
   readonly args?: Uint8Array;

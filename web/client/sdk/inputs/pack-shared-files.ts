@@ -31,15 +31,9 @@ export function looseObjects(files: readonly SharedFileInput[]): SharedObjectInp
   checkObjectCount(files.length);
   return files.map(({ role, path, data }) => {
     if (isObjectRef(data)) return { role, path, stored: data };
-    const { content, bytes } = localFile({ role, path, data });
+    const { content, ...file } = localFile({ role, path, data });
     const type = content instanceof Blob ? content.type : '';
-    return {
-      role,
-      path,
-      bytes,
-      type,
-      segments: () => concatenatedSegments([content], segmentBytes),
-    };
+    return { ...file, type, segments: () => concatenatedSegments([content], segmentBytes) };
   });
 }
 
@@ -74,7 +68,8 @@ function localFile({ role, path, data }: SharedFileInput): LocalFile {
       'too-large',
       `${path}: A shared file must be at most ${objectBytesMax / 2 ** 30} GiB; this one is ${bytes} bytes.`,
     );
-  return { role, path, bytes, content };
+  const modified = role === 'data' && data instanceof File ? Math.floor(data.lastModified) : 0;
+  return { role, path, bytes, content, ...(modified > 0 && { modified }) };
 }
 
 const totalBytes = (files: readonly LocalFile[]): number =>
@@ -95,7 +90,9 @@ function splitIntoPacks(files: readonly LocalFile[]): LocalFile[][] {
 }
 
 function listingOf(packs: readonly (readonly LocalFile[])[]): SharedFileInput {
-  const data = encodeListing(packs.map((pack) => pack.map(({ path, bytes }) => [path, bytes])));
+  const data = encodeListing(
+    packs.map((pack) => pack.map(({ path, bytes, modified = 0 }) => [path, bytes, modified])),
+  );
   if (data.length > listingBytesMax)
     throw new LullError(
       'too-large',

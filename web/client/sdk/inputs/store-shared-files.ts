@@ -24,7 +24,8 @@ export async function storeSharedFiles(
   await forEachConcurrently([...files.entries()], concurrentUploadsMax, async ([index, file]) => {
     const { role, path } = file;
     try {
-      stored[index] = { role, path, ...(await storeObject(storage, file)) };
+      const date = 'modified' in file && { modified: file.modified };
+      stored[index] = { role, path, ...(await storeObject(storage, file)), ...date };
     } catch (error) {
       throw error instanceof LullError && error.code !== 'aborted'
         ? new LullError(error.code, `${path}: ${error.message}`)

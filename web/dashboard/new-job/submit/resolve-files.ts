@@ -49,8 +49,9 @@ async function unpacked(files: readonly DraftFile[], lull: Lull): Promise<readon
     packs.map(({ bytes }) => bytes),
   ).flatMap((entries, at) => {
     let end = 0;
-    return entries.map(([path, bytes]): DraftFile => {
-      const from = new File([downloads.get(packs[at]!)!.slice(end, (end += bytes))], path);
+    return entries.map(([path, bytes, lastModified = 0]): DraftFile => {
+      const content = downloads.get(packs[at]!)!.slice(end, (end += bytes));
+      const from = new File([content], path, { lastModified });
       return { role: 'data', path, bytes, from };
     });
   });

@@ -38,7 +38,7 @@ export function tagged(value: unknown, writeBytes: BytesWriter = base64Of): unkn
 /** What a number stands for in `$bytes` and in `$file`. */
 export interface Attachments {
   readonly bytes: readonly Uint8Array[];
-  readonly files: readonly Blob[];
+  readonly files: readonly File[];
 }
 
 /** @throws SyntaxError if `text` is not JSON; Error if a tagged value is invalid */
@@ -76,9 +76,9 @@ const readers: Readonly<Record<string, TagReader>> = {
   $bytes: (content, _, attachments) => attached(attachments?.bytes, content) ?? bytesOf(content),
   $file: (content, parent, attachments) => {
     const name = String(parent['name'] ?? '');
-    // Not the current time, which would make the same input a new object in every run.
-    const options = { type: String(parent['type'] ?? ''), lastModified: 0 };
     const blob = attached(attachments?.files, content);
+    // The default is not the current time, which would make the same input a new object in every run.
+    const options = { type: String(parent['type'] ?? ''), lastModified: blob?.lastModified ?? 0 };
     return blob ? new File([blob], name, options) : makeFile(bytesOf(content), name, options);
   },
 };

@@ -188,8 +188,8 @@ const converters: Converters = {
   Fraction: ([numerator, denominator]: [number, number]) => `${numerator}/${denominator}`,
   File: ([name, data, type]: [string, unknown, string]) =>
     makeFile(bytesIn(data)!, String(name), { type: String(type) }),
-  'file-path': ([path, data]: [string, unknown]) =>
-    makeFile(bytesIn(data)!, path.split('/').at(-1)!, { type: '' }),
+  'file-path': ([path, data, lastModified = 0]: [string, unknown, number?]) =>
+    makeFile(bytesIn(data)!, path.split('/').at(-1)!, { type: '', lastModified }),
   class: ([, , name, kind, fields]: unknown[]) => ({ name, kind, fields }),
   instance: instanceOf,
   reference: second,

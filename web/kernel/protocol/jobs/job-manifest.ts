@@ -111,6 +111,8 @@ export const sharedFileSchema = v.strictObject({
   path: v.pipe(v.string(), v.check(isSharedPath, 'no path of a shared file')),
   object: objectIdSchema,
   bytes: natural,
+  /** When a data file was last modified, in ms since 1970, if that is known. */
+  modified: v.optional(natural),
 });
 export type SharedFile = v.InferOutput<typeof sharedFileSchema>;
 

@@ -8,7 +8,14 @@ import type { SharedFile } from '../jobs/job-manifest.ts';
 import type { MeteredUsage } from '../../lib/usage/sandbox-metering.ts';
 
 /** A shared file's metadata. The sandbox requests the bytes on demand. */
-export type ListedFile = Pick<SharedFile, 'role' | 'path' | 'bytes'>;
+export type ListedFile = Pick<SharedFile, 'role' | 'path' | 'bytes' | 'modified'>;
+
+export const listedFileOf = ({ role, path, bytes, modified }: ListedFile): ListedFile => ({
+  role,
+  path,
+  bytes,
+  ...(modified !== undefined && { modified }),
+});
 
 /** Bytes [from, end) of a shared file, identified by its index in the list. */
 export interface FileRange {

@@ -3,7 +3,11 @@ import { FaultError, type Outcome } from '../../lib/outcome.ts';
 import { defaultRuntime } from '../../lib/jobs/runtimes.ts';
 import type { Platform, SandboxInstance } from '../../platform.ts';
 import type { OwnProgram } from '../../protocol/contracts/executor.ts';
-import type { SandboxEvent, SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
+import {
+  listedFileOf,
+  type SandboxEvent,
+  type SandboxJob,
+} from '../../protocol/sandbox/sandbox-types.ts';
 import {
   createSharedFileReader,
   type SharedObject,
@@ -40,7 +44,7 @@ export function openLocalSandbox(
     code,
     isOwn: true,
     ...(shared.length > 0 && {
-      shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })),
+      shared: shared.map(listedFileOf),
     }),
     seed: '0'.repeat(64),
     epochMs: platform.clock.wall(),

@@ -9,7 +9,7 @@ import {
   type JobManifest,
 } from '../../protocol/jobs/job-manifest.ts';
 import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
-import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
+import { listedFileOf, type SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { InputSpan } from '../../formats/input-spans.ts';
 import type { RunDeps } from './run-deps.ts';
 import type { LoadableJob } from './sandbox-pool.ts';
@@ -35,7 +35,7 @@ export function loadableOf(
     itemMs: manifest.itemMs,
     ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
     ...(shared.length > 0 && {
-      shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })),
+      shared: shared.map(listedFileOf),
     }),
     ...(modules.length > 0 && { modules }),
     resultItemBytesMax: itemBytesMaxOf(manifest),

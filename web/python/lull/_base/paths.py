@@ -52,3 +52,7 @@ def is_link(found: os.stat_result) -> bool:
     return stat.S_ISLNK(found.st_mode) or bool(
         getattr(found, "st_reparse_tag", 0) & _NAME_SURROGATE
     )
+
+
+def modified_ms(path: str | os.PathLike[str]) -> int:
+    return os.stat(path).st_mtime_ns // 10**6

@@ -54,7 +54,7 @@ def compare_call(
 def _donated_files(effects: Effects, outputs: Sequence[str]) -> dict[str, tuple[bytes, bool]]:
     """Returns the content of each file that a donor wrote, and whether it is to be appended."""
     files, folders = {}, [os.path.realpath(output) for output in outputs]
-    for index, below, data, is_appended in effects.written:
+    for index, below, data, is_appended, *_ in effects.written:
         if data is not None:
             path = os.path.normcase(os.path.normpath(os.path.join(folders[index], below)))
             if path in files:

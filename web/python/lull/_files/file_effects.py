@@ -119,7 +119,7 @@ def writes_of(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, byt
 
     A donor could name any path, so one that leads outside its entry of `outputs=` is skipped.
     """
-    for index, below, data, is_appended in effects.written:
+    for index, below, data, is_appended, *_ in effects.written:
         path = os.path.normpath(os.path.join(top := workspace.outputs[index], below))
         if "\0" not in path and is_within(path, top) and is_within(os.path.realpath(path), top):
             yield path, data, is_appended

@@ -19,6 +19,7 @@ from lull._values.registry import require_type
 _FILES_PER_CALL_MAX = 100_000
 _WARNINGS_PER_CALL_MAX = 5
 _PATH_BYTES_MAX = 1024
+_DATE_MS_MAX = 2**43
 _SPECIAL_CHARACTER = re.compile(r"[\\\x00-\x1f\x7f-\x9f]")
 # On Windows, these are drives, streams, wildcards, devices or aliases of other names.
 _SPECIAL_ON_WINDOWS = re.compile(
@@ -51,11 +52,13 @@ class OutputWriter:
         `outputs` must be absolute paths that contain no links.
         """
         checked, quarantined = self.plan(files, outputs)
-        for at, (path, data, is_appended) in enumerate(checked):
+        for at, (path, data, is_appended, date) in enumerate(checked):
             try:
                 if begin_append and is_appended and data:
                     data = begin_append(at, path, data)
                 self._write(path, data, is_appended)
+                for ms in date[:1]:
+                    os.utime(path, ns=(min(max(ms, 0), _DATE_MS_MAX) * 10**6,) * 2)
             except OSError as error:
                 raise LullError(f"{path} cannot be written: {error.strerror}.", "storage") from None
         for below, path in quarantined[:_WARNINGS_PER_CALL_MAX]:
@@ -68,16 +71,16 @@ class OutputWriter:
 
     def plan(
         self, files: Sequence[Any], outputs: list[str]
-    ) -> tuple[list[tuple[str, Any, bool]], list[tuple[str, str]]]:
+    ) -> tuple[list[tuple[str, Any, bool, Any]], list[tuple[str, str]]]:
         """Checks a call's files without writing them, and returns the writes and the renamed files.
 
-        A write is `(path, data, is_appended)`. A file that could be run or loaded here is renamed,
-        and is listed as `(original name, path in quarantine)`.
+        A write is `(path, data, is_appended, date)`. A file that could be run or loaded here is
+        renamed, and is listed as `(original name, path in quarantine)`.
         """
         if len(files) > _FILES_PER_CALL_MAX:
             raise LullError(f"A call may write {_FILES_PER_CALL_MAX} files.", "too-large")
         checked, quarantined = [], []
-        for index, below, data, is_appended in files:
+        for index, below, data, is_appended, *date in files:
             output, data = outputs[index], data and require_type(data, bytes)
             path = _checked_path(output, below)
             # Outputs may be nested, as in [".", "run.py"]. The innermost one is exempt from
@@ -97,7 +100,7 @@ class OutputWriter:
                 if fault := _fault_along(output, quarantined_path(below)):
                     raise LullError(f"A call wrote {below[:200]!r}, which is refused: {fault}.")
                 quarantined.append((below, path))
-            checked.append((path, data, is_appended))
+            checked.append((path, data, is_appended, date))
         return checked, quarantined
 
     def _write(self, path: str, data: bytes | None, is_appended: bool) -> None:

@@ -39,11 +39,11 @@ class Effects(NamedTuple):
     """
 
     stdout: bytes = b""
-    written: Sequence[tuple[int, str, bytes | None, bool]] = ()
+    written: Sequence[tuple[Any, ...]] = ()
     """The files and folders that the call wrote to the job's `outputs`.
 
     Each entry has the output's index, the path below that output, the content (None for a folder),
-    and whether to append it.
+    whether to append it, and perhaps the date that the call gave it, in ms since 1970.
     """
     missing: Sequence[str] = ()
     unwritable: Sequence[str] = ()
@@ -129,7 +129,8 @@ def _parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
 
 
 def _written_bytes(file: Any) -> int:
-    index, below, data, is_appended = require_sequence(file)
-    require_type(index, int)
+    index, below, data, is_appended, *date = require_sequence(file)
+    for number in (index, *date):
+        require_type(number, int)
     require_type(is_appended, bool)
     return len(require_type(below, str)) + (0 if data is None else len(require_type(data, bytes)))

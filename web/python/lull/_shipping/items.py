@@ -17,6 +17,7 @@ from typing import Any, Callable
 
 from lull._base.errors import warn
 from lull._base.generators import is_generator
+from lull._base.paths import modified_ms
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.parts import walk_parts
 from lull._shipping.passive_instances import PICKLING_HOOKS, is_singleton
@@ -84,7 +85,9 @@ class ItemEncoder(Encoder):
         if isinstance(value, pathlib.Path) and not self._may_send_file(value):
             return reduce_library_value(value)
         mapped = reduce_mapped_array(value) if self.shares_memory_maps else None
-        if reduced := mapped or _reduce_path(value) or reduce_library_value(value):
+        # With a date, a mere `touch` would make `resume=` compute the item again.
+        is_dated = not self.job.is_stable
+        if reduced := mapped or _reduce_path(value, is_dated) or reduce_library_value(value):
             self.job.requirements.add_value(reduced)
             self.job.requirements.modules.add(cls.__module__.partition(".")[0])
             self._has_files |= reduced[0] == "file-path"
@@ -148,7 +151,7 @@ class ItemEncoder(Encoder):
         return output.getvalue()
 
 
-def _reduce_path(value: Any) -> Reduced | None:
+def _reduce_path(value: Any, is_dated: bool) -> Reduced | None:
     """Reduces a path to its name and its file's content, or to its name alone if there is no file.
 
     Returns None for other values, including a pure path, which refers to no file.
@@ -165,7 +168,7 @@ def _reduce_path(value: Any) -> Reduced | None:
         warn(f"Each {type(value).__name__} in the input arrives as a pathlib.Path.")
     if not path.exists():
         return reduce_library_value(path)
-    return "file-path", path.as_posix(), path.read_bytes()
+    return "file-path", path.as_posix(), path.read_bytes(), *[modified_ms(path)] * is_dated
 
 
 class _ItemPickler(pickle.Pickler):

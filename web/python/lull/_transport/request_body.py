@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from lull._base.errors import LullError
+from lull._base.paths import modified_ms
 from lull._transport.gateway import Gateway
 from lull._transport.typed_json import Attachments, dump_fields
 
@@ -43,6 +44,7 @@ def job_with_files(job: bytes, shared: dict[str, Any], attachments: Attachments)
         "shared": list(zip(shared, sizes)),
         "bytes": sizes[len(shared) : first_file],
         "files": sizes[first_file:],
+        "modified": [0 if isinstance(f, bytes) else modified_ms(f) for f in sources],
     }
     head = json.dumps(layout).encode()
 

@@ -13,6 +13,6 @@ An encoded value is a tree, in which each node is a scalar or one of these lists
 ["nan", key]                              a NaN that keeps its identity: "math", "numpy" or its n
 ["json", text, shown]                     what json.loads returns; pages read `shown`
 ["pickle", bytes, label]                  in items and `args` only
-["file-path", path, bytes]                a path in the input, with its file
+["file-path", path, bytes, date?]         a path in the input, with its file
 ["datetime", ...] and others              the types in registry.py
 """
