@@ -70,7 +70,8 @@ test('a command line gets the cell of a table as written', async () => {
   const network = await RunningNetwork.open('cell', 1);
   const terminal = await TestTerminal.open(() => network.inNode(), files);
   const flags = ['--program', 'notes.wasm', '--shared', '1.10.txt', '--table', 'genes.csv'];
-  expect(await terminal.run(['run', 'notes < {version}.txt', ...flags, '--quiet'])).toEqual({
+  flags.push('--out', terminal.pathOf('saved'), '--quiet');
+  expect(await terminal.run(['run', 'notes < {version}.txt', ...flags])).toEqual({
     exitCode: 0,
     stdout: expect.stringContaining('Welcome.\n1\n'),
     stderr: expect.stringContaining('Left out row 1: above the header ("Genes").'),
@@ -94,7 +95,8 @@ test("a program's failed commands are rerun, and complete its output", async () 
     shared: { 'b.txt': files['b.txt'] },
     inputs: { job: first.id, failed: true },
   });
-  const { exitCode, stdout: output } = await terminal.run(['results', rerun.id]);
+  const saving = ['--stdout', '--out', terminal.pathOf('saved')];
+  const { exitCode, stdout: output } = await terminal.run(['results', rerun.id, ...saving]);
   expect([exitCode, output.match(/[1-9]/g)]).toEqual([0, ['1', '1', '2', '1']]);
 });
 

@@ -4,7 +4,7 @@ import type { CommandLine } from '../../web/data/values/wasi/command-line-parser
 import type { Interceptors } from '../machine/interceptor-types.ts';
 import { layered } from '../machine/syscall-layers.ts';
 import { errors, type Syscall, type SyscallHandler } from '../machine/syscall-types.ts';
-import { entryAt, absolutePath } from '../machine/file-system.ts';
+import { entryAt, absolutePath, datedAt } from '../machine/file-system.ts';
 import { openAt } from '../machine/directory-syscalls.ts';
 import {
   addEntry,
@@ -22,7 +22,7 @@ import {
 } from '../machine/machine-state.ts';
 import { mountLowerLayer, type LowerLayer } from '../machine/overlay-entries.ts';
 import type { CommandInput } from './command-input.ts';
-import { ProgramError, resultFolder } from './command-result.ts';
+import { ProgramError, resultFolder, sharingHint } from './command-result.ts';
 
 /** A shared file of the job. */
 export interface SharedData {
@@ -30,6 +30,7 @@ export interface SharedData {
   /** Index in the job's list of shared files. */
   readonly file: number;
   readonly bytes: number;
+  readonly modified?: number | undefined;
 }
 
 interface CommandMachineOptions extends MachineOptions {
@@ -44,23 +45,36 @@ const pipeBytes = 64 * 1024;
 /** @throws ProgramError if a file that the command line names cannot be opened */
 export function machineFor(
   line: CommandLine,
-  { commands, stdin, files, from, to }: CommandInput,
+  { commands, stdin, files, dates, from, to }: CommandInput,
   shared: readonly SharedData[],
   { lower, interceptors, timeZone = 'UTC', ...options }: CommandMachineOptions,
 ): Machine {
   const machine = makeMachine(options);
   addFolder(machine, resultFolder);
-  for (const { path, file, bytes } of shared)
-    addEntry(machine, `/${path}`, { kind: 'shared', id: machine.nextId++, file, size: bytes });
+  for (const { path, file, bytes: size, modified } of shared) {
+    const id = machine.nextId++;
+    addEntry(machine, `/${path}`, { kind: 'shared', id, file, size, ...datedAt(modified) });
+  }
   if (lower !== undefined) mountLowerLayer(machine.root, lower);
   for (const [name, bytes] of files) {
-    if (typeof entryAt(machine.root, `/${name}`) !== 'number')
+    const [other, date] = [entryAt(machine.root, `/${name}`), datedAt(dates?.get(name))];
+    // The user may share the folder that holds the item's file. Like rsync, go by size and date.
+    const isSame =
+      typeof other === 'object' &&
+      other.kind === 'shared' &&
+      other.size === bytes.length &&
+      other.times !== undefined &&
+      other.times.modified === date.times?.modified;
+    if (typeof other !== 'number' && !isSame)
       throw new ProgramError(
         'Error',
         `The item's file "${name}" has the same name as a shared file or folder. Rename one of them.`,
       );
-    addEntry(machine, `/${name}`, newFile(machine, bytes));
+    const file = { ...newFile(machine, bytes), ...date, ...(machine.watch && { givenAs: name }) };
+    addEntry(machine, `/${name}`, file);
   }
+  if (machine.watch && to?.file.startsWith('out/'))
+    addFolder(machine, to.file.slice(0, to.file.lastIndexOf('/')));
   // Both are opened before anything runs, as a shell does.
   const standardInput = () => openEntry(newFile(machine, stdin, true), '/dev/stdin');
   const standardOutput = () => openEntry(machine.output, '/dev/stdout', { writes: true });
@@ -139,7 +153,7 @@ function openedAt(
   return shell.open[fd]!;
 }
 const messages: Readonly<Partial<Record<number, string>>> = {
-  [errors.noEntry]: 'does not exist, or its folder does not.',
+  [errors.noEntry]: `does not exist, or its folder does not. ${sharingHint}`,
   [errors.notFolder]: 'has a file in place of a folder in its path.',
   [errors.isFolder]: 'is a folder.',
   [errors.access]: 'is a shared file, which is read-only.',

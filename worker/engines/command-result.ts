@@ -1,6 +1,8 @@
 // Builds an item's result or error from a finished command line.
 import { errorMessageCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import { describeOversize, itemBytesMaxOf } from '../../web/kernel/lib/jobs/item-size.ts';
+import type { FileAccess } from '../../web/data/values/wasi/file-access.ts';
+import { fileAccessOf } from '../machine/file-watch.ts';
 import { contentOf, entryAt, type Folder, type MemoryFile } from '../machine/file-system.ts';
 import { encodeRecording } from '../machine/layer-state.ts';
 import { filesBelow, type Machine, type Process } from '../machine/machine-state.ts';
@@ -10,9 +12,10 @@ import type { StderrBuffer } from './stderr-buffer.ts';
 export interface CommandResult {
   /** Bytes if the output is not valid UTF-8. */
   readonly stdout: string | Uint8Array;
-  /** The files that the program wrote to `out`, by relative path. */
+  /** The files that the programs wrote, by their paths from `out` or else from the root. */
   readonly files: Readonly<Record<string, File>>;
   readonly exitCode: 0;
+  readonly fileAccess?: FileAccess;
 }
 
 /**
@@ -30,6 +33,7 @@ export class ProgramError extends Error {
 }
 
 export const resultFolder = '/out';
+export const sharingHint = "Donors have only the item's files, and those in --shared or shared.";
 /** The result file that holds the output of the `record` layer. */
 const recordingName = 'recording';
 /** What any program may print. Saved states contain it and are compared, so it must not change. */
@@ -53,7 +57,13 @@ export function errorOf(
     memoryBytes > (memoryMiB / 2) * 2 ** 20
       ? `Its memory had grown to ${mebibytes(memoryBytes)} of the ${memoryMiB} MiB allowed by limits.memoryMiB.`
       : '';
-  const end = [reason, ofMemory].filter((part) => part !== '').join(' ');
+  // Programs probe for many files, so only one that the command names is a likely cause.
+  const missing = [...(machine.watch?.missing ?? [])].find((path) =>
+    process.args.slice(1).some((arg) => `/${arg}`.replace('=', '/').endsWith(`/${path}`)),
+  );
+  const ofFile =
+    missing === undefined ? '' : `It did not find ${missing.slice(-200)}. ${sharingHint}`;
+  const end = [reason, ofMemory, ofFile].filter((part) => part !== '').join(' ');
   const output =
     stderr.end(errorMessageCharsMax - name.length - end.length - 1) ||
     (reason === '' ? endOf(machine.output) : '');
@@ -71,22 +81,29 @@ const endOf = (output: MemoryFile) =>
   'The program printed no error message.';
 
 /** @throws ProgramError if the output exceeds the size limit of a result */
-export function resultOf({
-  root,
-  room,
-  output,
-  posix,
-  memory: { recording },
-}: Machine): CommandResult {
+export function resultOf(machine: Machine): CommandResult {
+  const { root, room, output, posix, watch } = machine;
+  const { recording } = machine.memory;
   const files = posix
     ? outputFiles(root, resultFolder)
     : filesBelow(entryAt(root, resultFolder) as Folder);
+  if (watch !== undefined) {
+    const inResultFolder = new Set(files.map(([path]) => path));
+    for (const file of filesLeft(machine, root)) {
+      if (inResultFolder.has(file[0]))
+        throw new ProgramError(
+          'Error',
+          `The command wrote both "${file[0]}" and "out/${file[0]}", which have one name in the result. Rename one of them.`,
+        );
+      files.push(file);
+    }
+  }
   const bytes = files.reduce((sum, [, { size }]) => sum + size, output.size);
   const bytesMax = itemBytesMaxOf({ memoryMiB: room.max / 2 ** 20 });
   if (bytes > bytesMax)
     throw new ProgramError(
       'Stopped',
-      `The output and the files in the folder "out" total ${describeOversize(bytes, bytesMax)}.`,
+      `The output and the written files total ${describeOversize(bytes, bytesMax)}.`,
     );
   const named = files.map(
     ([path, file]) =>
@@ -97,8 +114,39 @@ export function resultOf({
   );
   if (recording.length > 0)
     named.push([recordingName, new File([encodeRecording(recording)], recordingName)]);
-  return { stdout: textIn(contentOf(output)), files: Object.fromEntries(named), exitCode: 0 };
+  const fileAccess = fileAccessOf(machine);
+  return {
+    stdout: textIn(contentOf(output)),
+    files: Object.fromEntries(named),
+    exitCode: 0,
+    ...(fileAccess && { fileAccess }),
+  };
 }
+
+/** The new and the changed files outside `out`. A link counts as a copy of the file it leads to. */
+function* filesLeft(
+  machine: Machine,
+  folder: Folder,
+  before = '',
+): Generator<[string, MemoryFile]> {
+  for (const [name, entry] of folder.entries) {
+    const path = before + name;
+    if (entry.kind === 'folder') {
+      if (`/${path}` !== resultFolder) yield* filesLeft(machine, entry, `${path}/`);
+      continue;
+    }
+    const file = entry.kind === 'symlink' ? resolveIn(machine.root, path) : entry;
+    const isWritten = typeof file === 'object' && file.kind === 'file' && file.givenAs !== path;
+    if (isWritten && !isScratch(machine, path)) yield [path, file];
+  }
+}
+
+/** A file in `tmp` is an output only if an argument, such as `/tmp/tree`, is the start of its path. */
+const isScratch = ({ processes }: Machine, path: string): boolean =>
+  path.startsWith('tmp/') &&
+  !processes
+    .flatMap(({ args }) => args.flatMap((arg) => /\btmp(?:\/.*)?$/.exec(arg) ?? []))
+    .some((start) => path.startsWith(start));
 
 /**
  * A symbolic link is returned as a copy of its target.

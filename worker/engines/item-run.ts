@@ -48,7 +48,7 @@ const encoder = new TextEncoder();
 export class ItemRun {
   /** The file that a program could not wait for. The outcome of the run is then void. */
   missed: PackedFile | undefined;
-  /** Whether standard input was read since this run began or resumed. */
+  /** Without `machine.watch`: whether standard input was read since this run began or resumed. */
   hasReadStdin = false;
   readonly #scheduler: Scheduler;
   readonly #snapshots: Snapshots;
@@ -94,7 +94,9 @@ export class ItemRun {
       told: ({ id }: Process, text: Uint8Array) => this.#textOf(id).add(text),
       shared: (file: number, from: number, end: number) =>
         bytes.get(file, from, end) ?? this.#onMiss(file),
-      onRead: (file: object) => void (this.hasReadStdin ||= file === stdin),
+      onRead: (file: object) => {
+        if (file === stdin) (machine.watch ?? this).hasReadStdin = true;
+      },
       meter: deps.meter,
       interceptors: deps.interceptors,
     };

@@ -29,9 +29,15 @@ import type { MachineProgram } from '../machine/thread-scheduler.ts';
 import { withExportedStart } from '../rewriter/exported-start.ts';
 import { withGrowthHook } from '../rewriter/growth-hook.ts';
 import { CommandApp } from './command-app.ts';
-import { commandInputOf } from './command-input.ts';
+import { commandInputOf, watchesFiles } from './command-input.ts';
 import { machineFor, type SharedData } from './build-command-machine.ts';
-import { errorOf, outputMax, resultOf, type CommandResult } from './command-result.ts';
+import {
+  errorOf,
+  outputMax,
+  ProgramError,
+  resultOf,
+  type CommandResult,
+} from './command-result.ts';
 import type { EngineSnapshot } from '../machine/snapshot-codec.ts';
 import type { Engine, Program, EngineContext } from './engine.ts';
 import { ItemRun, type ItemTask } from './item-run.ts';
@@ -43,8 +49,8 @@ import { Meter } from '../item/usage-meter.ts';
 
 export type { CommandResult };
 
-const unreadItemNotice =
-  'Lull: the program did not read the item from standard input. To pass it as an argument, add {} to the command.';
+const unreadItemMessage =
+  'The program did not read the item from standard input. To pass it as an argument, add {} to the command.';
 
 const engine: Engine = {
   async open(context) {
@@ -73,8 +79,8 @@ const engine: Engine = {
     const compiled = await Promise.all(
       used.map(async ([path, bytes]) => [path, await programOf(bytes)] as const),
     );
-    const shared = context.shared.flatMap(({ role, path, bytes }, file) =>
-      role === 'data' ? [{ path, file, bytes }] : [],
+    const shared = context.shared.flatMap(({ role, ...rest }, file) =>
+      role === 'data' ? [{ ...rest, file }] : [],
     );
     const interceptors = await loadInterceptors(context.moduleUrls);
     return context.app
@@ -131,7 +137,13 @@ class CommandProgram implements Program {
         const began = context.elapsed();
         const failed = await run.runToEnd();
         if (run.missed === undefined) {
-          if (from === undefined && this.#hasIgnored(item, run)) context.log(unreadItemNotice);
+          if (this.#hasIgnored(item, run, from !== undefined)) {
+            // A list such as `::: 1 2 3` may only count repetitions.
+            const mayCount = typeof item === 'string' && /^\d+$/.test(item);
+            if (run.machine.watch && failed === undefined && !mayCount)
+              throw new ProgramError('Error', unreadItemMessage);
+            context.log(`Lull: ${unreadItemMessage}`);
+          }
           return this.#resultOf(run, failed);
         }
         wastedMs += context.elapsed() - began;
@@ -178,8 +190,9 @@ class CommandProgram implements Program {
   }
 
   /** Numbers and empty items are exempt, because they often only count repetitions. */
-  #hasIgnored(item: unknown, { hasReadStdin }: ItemRun): boolean {
+  #hasIgnored(item: unknown, run: ItemRun, isResumed: boolean): boolean {
     const { takesItem, from } = this.line;
+    const hasReadStdin = run.machine.watch?.hasReadStdin ?? (run.hasReadStdin || isResumed);
     const isExempt = typeof item === 'number' || (item ?? '') === '';
     return !takesItem && from === undefined && !hasReadStdin && !isExempt;
   }
@@ -190,7 +203,7 @@ class CommandProgram implements Program {
     if (failed !== undefined)
       throw errorOf(machine, failed, run.stderrOf(failed), context.memoryMiB);
     run.flushStderr();
-    this.#logUnreturnedFiles(machine);
+    if (machine.watch === undefined) this.#logUnreturnedFiles(machine);
     if (machine.memory.used.size > 0) context.log(formatFileUsage(machine.memory.used));
     return resultOf(machine);
   }
@@ -219,6 +232,7 @@ class CommandProgram implements Program {
         lower: this.#bytes.lowerLayer,
         posix: context.version !== undefined,
         timeZone: context.timeZone,
+        watched: watchesFiles(context.version),
         ...(recording && { recording }),
       });
     };
@@ -254,6 +268,7 @@ class CommandProgram implements Program {
     return this.context.read(file.file, 0, file.bytes);
   }
 
+  /** Before manifest version 5, a result has only the files in `out`. */
   #logUnreturnedFiles({ root, processes }: ItemRun['machine']): void {
     const isInherited = (id: number) => id < processes[0]!.id;
     const left = filesBelow(root).filter(

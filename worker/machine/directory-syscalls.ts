@@ -22,6 +22,7 @@ import {
   type Process,
 } from './machine-state.ts';
 import { setTimes, statOf, touch, typeOf } from './file-stat.ts';
+import { recordListing, recordRemoval } from './file-watch.ts';
 
 interface Location {
   readonly folder: Folder;
@@ -101,10 +102,11 @@ export function openAt(
 
 export function directoryOperations(
   machine: Machine,
-  { open }: Process,
+  process: Process,
   clock: ItemClock | undefined,
 ) {
   const { root, posix } = machine;
+  const { open } = process;
   const vacancy = (path: string) =>
     typeof entryAt(root, path) === 'number' ? locationOf(root, path) : errors.exists;
   const create = (path: string, make: (id: number) => Entry): number => {
@@ -128,7 +130,10 @@ export function directoryOperations(
         const parent = locationOf(root, file.path);
         dots.set('.', entry).set('..', typeof parent === 'number' ? entry : parent.folder);
       }
-      if (from === 0) file.listed = [...dots.keys(), ...entry.entries.keys()];
+      if (from === 0) {
+        file.listed = [...dots.keys(), ...entry.entries.keys()];
+        recordListing(machine, process, file.path);
+      }
       const entries = [];
       let next = from;
       // A short page would end the listing, so names that have been removed meanwhile do not count.
@@ -185,6 +190,7 @@ export function directoryOperations(
       if (entry.kind === 'folder' && entry.entries.size > 0) return errors.notEmpty;
       parentEntry.folder.entries.delete(parentEntry.name);
       detach(machine, parentEntry, entry, clock);
+      recordRemoval(machine, path, entry);
       return done;
     },
     rename({ path, to }) {
@@ -207,6 +213,7 @@ export function directoryOperations(
       if (before !== undefined) detach(machine, parentEntry, before, clock);
       from.folder.entries.delete(from.name);
       detach(machine, from, entry, clock);
+      recordRemoval(machine, path, entry);
       if (posix) moveOpenFolders(machine, path, to);
       return done;
     },

@@ -19,6 +19,8 @@ export interface MemoryFile extends Metadata {
   readonly readOnly: boolean;
   /** For standard output: writes always append, up to this size or an item's share of the quota. */
   readonly outputMax?: number;
+  /** For a file of the item, from manifest version 5 on: its name, until its content changes. */
+  givenAs?: string | null;
 }
 /** Connects two programs. It is not seekable and reports no size. */
 export interface Pipe {
@@ -89,6 +91,13 @@ export const hasMetadata = (entry: Entry): entry is MemoryFile | SharedFile | Fo
   entry.kind === 'folder' ||
   entry.kind === 'symlink';
 
+/** The metadata of an input that was last modified so many milliseconds after 1970, if that is known. */
+export function datedAt(ms: number | undefined): Metadata {
+  if (ms === undefined || !(ms > 0)) return {};
+  const time = BigInt(Math.floor(ms)) * 1_000_000n;
+  return { times: { accessed: time, modified: time, changed: time } };
+}
+
 /**
  * What a directory entry counts against the quota, so that empty files and links are limited too.
  */
@@ -146,6 +155,7 @@ export const contentOf = ({ bytes, size }: MemoryFile): Uint8Array => bytes.suba
 export function writeAt(quota: FileQuota, file: MemoryFile, data: Uint8Array, at: number): void {
   const end = at + data.length;
   reserve(quota, file, end);
+  file.givenAs &&= null;
   if (at > file.size) file.bytes.fill(0, file.size, at);
   file.bytes.set(data, at);
   if (end > file.size) file.size = end;
@@ -154,6 +164,7 @@ export function writeAt(quota: FileQuota, file: MemoryFile, data: Uint8Array, at
 /** @throws Stopped if the quota is exceeded */
 export function resize(quota: FileQuota, file: MemoryFile, size: number): void {
   reserve(quota, file, size);
+  file.givenAs &&= null;
   if (size > file.size) file.bytes.fill(0, file.size, size);
   file.size = size;
 }

@@ -83,12 +83,24 @@ export interface Thread {
   woken: 'in time' | 'late' | undefined;
 }
 
+/** What programs have done with files (file-watch.ts), by relative path. */
+interface FileWatch {
+  readonly missing: Set<string>;
+  readonly listed: Set<string>;
+  /** The folders that Python has listed once. */
+  readonly imported: Set<string>;
+  readonly removed: Set<string>;
+  hasReadStdin: boolean;
+}
+
 export interface Machine {
   /**
    * Links, timestamps, rights and devices, from manifest version 3 on. Older jobs and apps must
    * keep their results and snapshots byte for byte.
    */
   readonly posix?: true;
+  /** From manifest version 5 on. */
+  readonly watch?: FileWatch;
   readonly root: Folder;
   readonly room: FileQuota;
   /** What the last program prints. */
@@ -153,6 +165,7 @@ const sources = { zero: 'zero', full: 'full', random: 'random', urandom: 'random
 
 export interface MachineOptions {
   readonly posix?: boolean;
+  readonly watched?: boolean;
   readonly outputMax: number;
   readonly filesMax: number;
   readonly sideBySide: boolean;
@@ -163,6 +176,7 @@ export interface MachineOptions {
 
 export function makeMachine({
   posix = false,
+  watched = false,
   outputMax,
   filesMax,
   sideBySide,
@@ -192,6 +206,15 @@ export function makeMachine({
     },
     ...{ polls: 0, slept: 0n, nextId: 10, layers, memory: emptyLayerState(recording) },
     ...(posix && { posix }),
+    ...(watched && {
+      watch: {
+        missing: new Set(),
+        listed: new Set(),
+        imported: new Set(),
+        removed: new Set(),
+        hasReadStdin: false,
+      },
+    }),
   };
   addFolder(machine, '/tmp');
   addEntry(machine, '/dev/null', { kind: 'sink', id: 3, told: false });

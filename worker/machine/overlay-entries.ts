@@ -1,12 +1,12 @@
 // Mounts a job's packed files as the lower layer of an overlay file system. An entry is copied up
 // when it is first used, so neither a new machine nor a snapshot grows with the number of files.
 import type { ListedFolder } from '../../web/data/values/pack-listing.ts';
-import type { Entry, Folder, FolderEntries } from './file-system.ts';
+import { datedAt, type Entry, type Folder, type FolderEntries } from './file-system.ts';
 
 export interface LowerLayer {
   /** The root is first. */
   readonly folders: readonly ListedFolder[];
-  readonly files: readonly { readonly bytes: number }[];
+  readonly files: readonly { readonly bytes: number; readonly modified?: number | undefined }[];
   /** The number by which the machine asks its host for the first of `files`. */
   readonly firstFile: number;
 }
@@ -19,7 +19,7 @@ export interface OverlayState {
 }
 
 /** Far above the ids that a machine assigns. */
-const firstId = 2 ** 30;
+export const firstLowerId = 2 ** 30;
 
 export class OverlayEntries implements FolderEntries {
   readonly #lower: ListedFolder;
@@ -57,11 +57,12 @@ export class OverlayEntries implements FolderEntries {
     const { files, firstFile } = this.layer;
     const listed = this.#lower.entries.get(name)!;
     if (typeof listed === 'number') {
-      const size = files[listed]!.bytes;
-      return { kind: 'shared', id: firstId + listed, file: firstFile + listed, size };
+      const { bytes: size, modified } = files[listed]!;
+      const id = firstLowerId + listed;
+      return { kind: 'shared', id, file: firstFile + listed, size, ...datedAt(modified) };
     }
     const entries = new OverlayEntries(this.layer, { folder: listed.index, whiteouts: [] });
-    return { kind: 'folder', id: firstId + files.length + listed.index, entries };
+    return { kind: 'folder', id: firstLowerId + files.length + listed.index, entries };
   }
 
   set(name: string, entry: Entry): void {

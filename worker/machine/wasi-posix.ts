@@ -14,12 +14,20 @@ import { entryAt, absolutePath } from './file-system.ts';
 import { GuestMemory, type Pointer } from './guest-memory.ts';
 import { pathAt, type Machine, type OpenFile, type Process, type Thread } from './machine-state.ts';
 import { typeOf } from './file-stat.ts';
+import { recordMissing } from './file-watch.ts';
 import { escapes, pathBytesMax, resolve, type Resolved } from './path-resolution.ts';
 import { denial, initialRights, rights, rightsOf, writeRights } from './wasi-rights.ts';
 import { clockNames, openMode, putStat, rootFd, wasiFunctions, type WasiResult } from './wasi.ts';
 
 const followSymlinks = 1;
 const allFlags = 0x1f;
+/** A call that needs one of these rights expects nothing at its path. */
+const creating =
+  rights.createFile |
+  rights.createFolder |
+  rights.linkTarget |
+  rights.renameTarget |
+  rights.symlink;
 const timeFlags = { explicit: 1, now: 2 } as const;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -92,7 +100,14 @@ export function posixFunctions(
     const follow =
       lookupFlags !== undefined && ((lookupFlags & followSymlinks) !== 0 || path.endsWith('/'));
     const resolved = resolve(lookup, pathAt(folder), path, follow);
-    return typeof resolved === 'number' ? fail(resolved) : resolved;
+    if (resolved === errors.noEntry) recordMissing(machine, process, pathAt(folder), path);
+    if (typeof resolved === 'number') fail(resolved);
+    if (resolved.found === errors.noEntry && machine.watch !== undefined) {
+      if ((required & creating) === 0) recordMissing(machine, process, pathAt(folder), path);
+      else if (entryAt(machine.root, absolutePath(`${resolved.path}/..`)) === errors.noEntry)
+        recordMissing(machine, process, pathAt(folder), `${path}/..`);
+    }
+    return resolved;
   };
 
   return returningErrno({
@@ -235,6 +250,10 @@ export function posixFunctions(
         if (typeof parent === 'number') return parent;
         return parent.type === 'folder' ? errors.isFolder : errors.notFolder;
       }
+      // A database is opened like this: it is created only if there is none to read.
+      const wouldRead = mode.create && !mode.truncate && !mode.append && !mode.exclusive;
+      if (wouldRead && resolved.found === errors.noEntry)
+        recordMissing(machine, process, pathAt(descriptor(fd)), readPath(at, length));
       const result = host({ op: 'open', path: existingPath(resolved), ...mode });
       if (isErrnoOrBlocked(result)) return result;
       const { inheriting } = rightsOf(machine, descriptor(fd));

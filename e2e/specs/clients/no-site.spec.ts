@@ -71,12 +71,8 @@ test('a Node program computes and exits, even if its browser crashes meanwhile',
 // cli.full.test.ts checks the cache without running the program.
 test('a compiled program is rewritten once', { tag: '@soak-only' }, async ({ shell }) => {
   await shell.write({ 'notes.wasm': await notesProgram(), 'rows.csv': 'a\nb\n' });
-  const run = () =>
-    shell.run(
-      offline(
-        lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1', '--checkpoints'),
-      ),
-    );
+  const flags = ['--shared', 'rows.csv', '--range', '0..1', '--checkpoints', '--out', 'saved'];
+  const run = () => shell.run(offline(lull('run', 'notes < rows.csv', ...flags)));
   const cache = `${shell.folder}/lull/stoppable`;
   // Rewriting it again would replace the file.
   const inodes = () => readdirSync(cache).map((name) => statSync(`${cache}/${name}`).ino);

@@ -54,11 +54,11 @@ async function ranInTabs(page: Page, { program, ...run }: Run): Promise<ProgramO
         exitCode: 0;
       }[];
       return Promise.all(
-        values.map(async ({ files: written, ...rest }) => {
+        values.map(async ({ files: written, stdout, exitCode }) => {
           const texts = await Promise.all(
             Object.entries(written).map(async ([path, file]) => [path, await file.text()]),
           );
-          return { ...rest, files: Object.fromEntries(texts) as Record<string, string> };
+          return { stdout, exitCode, files: Object.fromEntries(texts) as Record<string, string> };
         }),
       );
     },

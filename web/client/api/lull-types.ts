@@ -4,6 +4,7 @@ import type { AutoClosing } from './disposable.ts';
 import type { FixedInputs, InputsOf, ItemOf, UntypedInputs } from './input-types.ts';
 import type { JobSpec } from './job-spec.ts';
 import type { Apps } from './app-types.ts';
+import type { FileAccess } from '../../data/values/wasi/file-access.ts';
 import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
 import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
 import type { Usage, UsageOptions } from './usage-types.ts';
@@ -24,9 +25,11 @@ export type RunOptions = Partial<Omit<JobSpec, 'code' | 'runtime' | 'packages' |
 export interface CommandResult {
   /** Standard output, as bytes if it is not valid UTF-8. */
   readonly stdout: string | Uint8Array;
-  /** The files written to the directory `out`, by relative path. */
+  /** The files that were written or changed, by their paths from `out` or the working folder. */
   readonly files: Readonly<Record<string, File>>;
   readonly exitCode: 0;
+  /** The files that the programs missed, listed or removed, if any. Node checks them itself. */
+  readonly fileAccess?: FileAccess;
 }
 
 /** Options of `map`. The type of `args` is that of `task.args`. */

@@ -6,6 +6,7 @@ import type { ConnectOptions, Net } from '../api/connection-types.ts';
 import { createPortConnection, type Connection } from '../sdk/remote/remote-net.ts';
 import type { Job, JobSpec } from '../api/types.ts';
 import { auditLocally } from './auditing.ts';
+import { checkedRun } from './checked-run.ts';
 import { statementsFolder } from './folders.ts';
 import { handoverOf, withoutHandover, type Handover } from './handover.ts';
 import { defaultIdentityFile, readOrCreateIdentity } from './identity-file.ts';
@@ -199,6 +200,7 @@ async function open(
   return Object.assign(net as Net & ModuleMethods, handover, {
     embedded,
     closed,
+    run: checkedRun(net.run.bind(net)),
     hasPythonPackage: async (name: string) => (await sitePackages()).has(name),
     pythonPackages: async () => (await sitePackages()).listing(),
     pythonRequirements: async (name: string) => (await sitePackages()).requirements(name),

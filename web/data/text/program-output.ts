@@ -43,6 +43,12 @@ export function programOutput(value: unknown): ProgramOutput | null {
       };
 }
 
+/** JavaScript and Python jobs may return `{ stdout, files }` too, without an exit code. */
+export const printedOf = (value: unknown): ProgramOutput | null =>
+  typeof value === 'object' && value !== null && 'stdout' in value
+    ? programOutput({ exitCode: 0, ...value })
+    : null;
+
 /**
  * What to show for a result in limited space. For a program, its output, or else the files it
  * wrote.

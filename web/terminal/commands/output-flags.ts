@@ -21,8 +21,7 @@ export const outputFlags = {
   '--no-formula-guard':
     'Do not put an apostrophe before text that a spreadsheet would evaluate, such as =A1.',
   '--stdout': 'Print the raw output of compiled programs.',
-  '--out <folder>':
-    'Save the files that programs write to their "out" folder, in one subfolder per item.',
+  '--out <folder>': 'Save the files that programs write or change, in one subfolder per item.',
   '--outputs <path>':
     'Save what a Python job writes in this folder or file, under the same path. Repeatable.',
 };

@@ -175,7 +175,7 @@ export const run: CommandDefinition<SubmitCommand> = {
   usage: '<command> [::: argument ...] [:::: file]',
   summary: 'Run a program compiled to WebAssembly for each argument',
   details: `{} in the command stands for the argument: a file if it names one, otherwise a string. Without {} the argument is the program's standard input. \
-"|", "<", ">" and ">>" work in the command. :::: reads arguments from a file, one per line; so does standard input. With several lists, each \
+"|", "<", ">" and ">>" work in the command; other files that it writes need --out. :::: reads arguments from a file, one per line; so does standard input. With several lists, each \
 combination is an item: {1}, {2}. :::+ and ::::+ pair a list with the one before. {name} is a column of --table. The default output is --stdout.
 
 As in GNU parallel, {.} removes the extension, {/} the folder and {/.} both; {//} is the folder, and {#} the item's number. {2/.} applies to {2}.

@@ -1,4 +1,4 @@
-// What `lull run` does where GNU parallel is no guide: files, tables, warnings and refusals.
+// What `lull run` does where GNU parallel is no guide: files, tables and refusals.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,8 +13,6 @@ mkdirSync(join(folder, 'other'));
 writeFileSync(join(folder, 'args.wasm'), emptyProgram);
 writeFileSync(join(folder, 's1.tar.gz'), 'x');
 writeFileSync(join(folder, 'other/s1.tar.gz'), 'xy');
-writeFileSync(join(folder, 'other/s1.tar.idx'), 'x');
-writeFileSync(join(folder, 's1.tar.idx'), 'y');
 writeFileSync(join(folder, 'table.csv'), '#,.,no.,no,path\n7,8,0.50,9,d/a.b\n');
 
 /** `~` in `rest` is the folder. */
@@ -23,8 +21,13 @@ const run = (command: string, rest: string) =>
 
 test.each([
   ['args {1/.} {2}', '::: ~/s1.tar.gz ::: 1', 'args s1.tar 1'],
-  ['args < {} > {/.}.out', '::: ~/s1.tar.gz', 'args < s1.tar.gz > out/s1.tar.out'],
-  ['args >> "{//}/{.} {#}"', '::: a.b', "args >> 'out/a 1'"],
+  ['args < {} > {/.}.out', '::: ~/s1.tar.gz', 'args < s1.tar.gz > s1.tar.out'],
+  ['args >> "{//}/{.} {#}"', '::: a.b', "args >> './a 1'"],
+  ['args > {.}.out', '::: d/a.b', 'args > d/a.out'],
+  ['args > result{#}.txt', '::: a', 'args > result1.txt'],
+  ['args {.} {//}/x', '::: ~/s1.tar.gz', 'args s1.tar ./x'],
+  ['args {}', '::: a ::: b', 'args a b'],
+  [String.raw`args \{} 'a{2}' 'f({})' {}`, '::: a', "args '{}' 'a{2}' 'f({})' a"],
   ['args {} ./docs . /tmp', '--shared docs/changelog.md ::: LICENSE', 'args LICENSE ./docs . /tmp'],
   ['args > out/{.}', '::: a.b', 'args > out/a'],
   ['args {.} > /dev/null', '::: a.b', 'args a > /dev/null'],
@@ -33,31 +36,6 @@ test.each([
   ['args | args', '::: a ~/s1.tar.gz', 'echo a | args | args\nargs < s1.tar.gz | args'],
 ])('%s %s', async (command, rest, printed) => {
   expect(await run(command, rest)).toEqual({ exitCode: 0, stdout: `${printed}\n`, stderr: '' });
-});
-
-test.each([
-  ['args {.} {/} {/.} {//}', '::: ~/s1.tar.gz', 'args s1.tar s1.tar.gz s1.tar .', '{//} is "."'],
-  ['args {}', '::: a ::: b', `args '{"1":"a","2":"b"}'`, '{0} is all arguments'],
-  ["args '{}' {} '{.}'", '::: a :::+ b', "args '{}' a b '{.}'", 'braces are literal'],
-  ['args --db=LICENSE {}', '--range 0..1', "args '--db=LICENSE' 0", 'do not get LICENSE'],
-  ['args {}/changelog.md', '::: docs', 'args docs/changelog.md', 'do not get docs/changelog.md'],
-  ['args {.}.idx', '::: ~/other/s1.tar.gz', 'args s1.tar.idx', 'after :::+'],
-  [
-    'args {0}',
-    '::: ~/s1.tar.idx ::: ~/other/s1.tar.idx',
-    'args s1.tar.idx s1.tar.idx',
-    'Two files',
-  ],
-  ['args {.}', '::: ~/s1.tar.gz ~/other/s1.tar.gz', 'args s1.tar\nargs s1.tar', 'same name'],
-  ['args {} < absent', '::: a', 'args a < absent', 'no such file'],
-  ['args > {}.log', '::: tmp/a', 'args > tmp/a.log', 'with out/'],
-  ["args '{}' > {}.log", '::: a', "args '{}' > out/a.log", 'braces are literal'],
-  ['args > {.}', '::: d/a b', 'args > out/b', 'Item 0: The command writes to d/a'],
-])('%s %s has a message', async (command, rest, printed, message) => {
-  expect(await run(command, rest)).toMatchObject({
-    stdout: `${printed}\n`,
-    stderr: expect.stringContaining(message),
-  });
 });
 
 test.each([
@@ -74,8 +52,12 @@ test.each([
   ['args {2}', '-C ; ::: a,b', '{2}, but the columns are 1.'],
   ['args {/}', '--table ~/table.csv --header 1', '{/}, but the columns are #'],
   ['args {1} {2}', '::: ~/s1.tar.gz :::+ ~/other/s1.tar.gz', 'Two files of the item'],
-  ['args > {.}.out', '::: d/a.b', 'donors have no such folder'],
-  ['args > result{#}.txt', '::: a', 'write to out/result{#}.txt'],
+  ['args {//}', '::: ~/s1.tar.gz', '{//} would be "."'],
+  ["args '{}'", '::: a', 'For a placeholder, use double quotes'],
+  ["args {} 'out/{.}.txt'", '::: a', 'For a placeholder, use double quotes'],
+  ['args {} >> all', '--resume ::: a', '">>" would repeat it'],
+  ['args', '::: m\uFFFDnchen.raw', 'not valid UTF-8'],
+  ['args m\uFFFDnchen.raw', '::: a', 'not valid UTF-8'],
   ['args {}', '--header : ::: a b', '--header is not supported'],
   ['args {}', '-N2 ::: a b', '-N or --max-replace-args is not supported'],
   ['args {}', '-0', '-0 or --null is not supported'],

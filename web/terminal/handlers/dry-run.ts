@@ -25,7 +25,7 @@ export async function printCommands(
   for (let batch = first; ; batch = await source.take(Promise.resolve())) {
     for await (const item of itemsOf(batch.inputs)) {
       try {
-        const text = `${format(expandCommand(line, item, index))}\n`;
+        const text = `${format(expandCommand(line, item, index), expandCommand(line, item, index, 'submitter'))}\n`;
         await stdout.write(stdout.isTerminal ? sanitizeForTerminal(text) : text);
       } catch (error) {
         if (!(error instanceof CommandLineError)) throw error;
@@ -49,7 +49,8 @@ async function* itemsOf(inputs: RawInputs): AsyncGenerator {
   } else if (!('results' in inputs)) yield* 'items' in inputs ? inputs.items : inputs.lines;
 }
 
-function format({ commands, from, to, stdin }: ExpandedCommand): string {
+/** Output is redirected on this machine, so its target is that of the second, local command. */
+function format({ commands, from, stdin }: ExpandedCommand, { to }: ExpandedCommand): string {
   const stages = commands.map(({ environment, args }) => [
     ...environment.map((entry) => entry.replace(/(?<==).*/s, quoteWord)),
     ...args.map(quoteWord),

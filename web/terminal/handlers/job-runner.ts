@@ -17,6 +17,7 @@ import { numericNamesOf } from '../output/numeric-item-names.ts';
 import { ItemReport, logLinesOf } from '../output/item-report.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { LocalPythonError } from '../submission/local-python.ts';
+import { ProgramFiles, storedCommands, typedCommands } from '../submission/program-files.ts';
 import { PythonOutputs } from '../submission/python-outputs.ts';
 import { OutputError } from '../output/stdout-writer.ts';
 import { ProgressBar } from '../output/progress-bar.ts';
@@ -424,14 +425,19 @@ class JobRunner {
     const columns = inputs && 'table' in inputs ? inputs.columns : undefined;
     // A rerun repeats the earlier results, whose appends must not be repeated.
     const series = this.command.outputs.length > 0 ? (await job.source()).rerun?.origin : undefined;
+    const programs = this.#programFiles(job, submission);
     const results = new FormattedResultStream(job, form, {
       withFiles: out !== undefined,
-      saveOutputs: this.outputs.save.bind(this.outputs, series ?? job.id),
+      saveOutputs: async (result) => {
+        const saved = await this.outputs.save(series ?? job.id, result);
+        return programs?.receive(saved) ?? saved;
+      },
       formulaGuard,
       columns,
       mapStack: submission?.program.places.mapStack,
       stopWaiting: this.#stopWaiting.signal,
     });
+    const hasOmissions = () => results.hasOmissions || programs?.keepsJob === true;
     for await (const output of results) {
       const { chunks, files } = output;
       // After SIGHUP there is no terminal to write to, but --out still gets its files.
@@ -443,12 +449,28 @@ class JobRunner {
           report.refused(error.message);
         });
       report.add(output);
-      if (!this.#reduces && !results.hasOmissions) this.#savedItems += countItems(output.ranges);
+      if (!this.#reduces && !hasOmissions()) this.#savedItems += countItems(output.ranges);
     }
     const isComplete = report.finish(this.net.embedded ? undefined : job.id, job.progress.items);
     if (report.refusals > 0)
       throw new OutputError(`${report.refusals} of the files could not be written.`);
-    return { isComplete, hasOmissions: results.hasOmissions, failures: report.failures };
+    if (programs?.hasUnsaved === true && !this.net.embedded)
+      this.#report(`The job is kept: "lull results ${job.id} --out <new folder>" saves its files.`);
+    return { isComplete, hasOmissions: hasOmissions(), failures: report.failures };
+  }
+
+  #programFiles(job: Job, submission: PreparedSubmission | undefined): ProgramFiles | undefined {
+    const { form, out } = this.command;
+    const printsValues = form !== 'stdout' || this.#reduces;
+    const destination = out === undefined ? (printsValues ? 'values' : 'none') : 'folder';
+    if (submission === undefined) {
+      const isOwn = job.submitter === this.net.self.identity;
+      return new ProgramFiles(isOwn ? storedCommands(job) : undefined, destination);
+    }
+    const { program, spec, source } = submission;
+    if (program.runtime === 'wasi')
+      return new ProgramFiles(typedCommands(spec.code as string, source.itemAt!), destination);
+    return destination === 'none' ? new ProgramFiles(undefined, destination) : undefined;
   }
 
   async #printLogs(job: Job): Promise<void> {

@@ -3,7 +3,7 @@
 import { createReadStream } from 'node:fs';
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, join, sep } from 'node:path';
 import { lookup as mediaTypeOf } from 'mrmime';
 import { blobOf } from '../../client/node/shared-files.ts';
 import { NotTextError, textIn } from '../../data/text/split-lines.ts';
@@ -14,14 +14,14 @@ export class InputFiles {
   #spooled = 0;
   #spoolFolder: Promise<string> | undefined;
 
-  /** @throws UsageError if the file cannot be read */
-  async add(path: string): Promise<File> {
+  /** With `keepsFolder`, its name is the whole path. @throws UsageError if it cannot be read */
+  async add(path: string, keepsFolder = false): Promise<File> {
     const found = await stat(path).catch((error: unknown) => throwReadError(error, path));
     if (found.isDirectory()) throw new UsageError(`${path} cannot be read: it is a folder.`);
     const content = await (
       found.isFile() ? blobOf(path) : this.spool(createReadStream(path))
     ).catch((error: unknown) => throwReadError(error, path));
-    return new File([content], basename(path), {
+    return new File([content], keepsFolder ? path.replaceAll(sep, '/') : basename(path), {
       type: mediaTypeOf(path) ?? '',
       lastModified: Math.floor(found.mtimeMs),
     });
@@ -54,6 +54,15 @@ export const statOf = (path: string) => stat(path).catch(() => undefined);
 
 export const pathExists = async (path: string): Promise<boolean> => !!(await statOf(path));
 
+const misreadMessage = (text: string) =>
+  `"${text}" is not valid UTF-8. If it is the name of a file, rename that file, for example with convmv.`;
+
+/** Node replaces what is not UTF-8 in an argument by U+FFFD. @throws UsageError */
+export async function refuseMisreadName(text: string): Promise<void> {
+  if (text.includes('\uFFFD') && !(await pathExists(text)))
+    throw new UsageError(misreadMessage(text));
+}
+
 /** @throws UsageError */
 export const readTextFile = (file: string): Promise<string> =>
   readFile(file)
@@ -71,6 +80,7 @@ export function throwReadError(error: unknown, file = 'The input'): never {
   if (error instanceof UsageError) throw error;
   if (error instanceof NotTextError) throw new UsageError(`${file}: ${error.message}`);
   const { code = '', path = file } = error as NodeJS.ErrnoException;
+  if (code === 'ENOENT' && path.includes('\uFFFD')) throw new UsageError(misreadMessage(path));
   const reason = readErrorReasons[code];
   throw new UsageError(reason ? `${path} cannot be read: ${reason}.` : messageOf(error));
 }

@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseArguments } from '../parse-arguments.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
@@ -17,7 +17,8 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-const fileNamed = (name: string) => expect.objectContaining({ name, size: 8 });
+const fileNamed = (name: string) =>
+  expect.objectContaining({ name: join(folder, name).replaceAll(sep, '/'), size: 8 });
 const never = new Promise<void>(() => undefined);
 
 async function inputs(argv: readonly string[], stdin = '') {
@@ -69,4 +70,16 @@ test('without a list, the lines of standard input are the arguments', async () =
     isEmpty: false,
     last: true,
   });
+});
+
+test('--files names its files by their paths only if two of them have one name', async () => {
+  const paths = ['b.fa', 'ä 漢字.fa', 'tree/b.fa'].map((name) => join(folder, name));
+  await writeFile(paths[2]!, '');
+  const namesOf = async (files: string[]) => {
+    const source = await openItemSource({ files }, Readable.from([]), new InputFiles(), () => {});
+    const { items } = (await source.take(never)).inputs as { items: readonly File[] };
+    return items.map(({ name }) => name.replaceAll('/', sep));
+  };
+  expect(await namesOf(paths.slice(0, 2))).toEqual(['b.fa', 'ä 漢字.fa']);
+  expect(await namesOf(paths)).toEqual(paths);
 });

@@ -1,14 +1,17 @@
 // Reads a job's items: all together, or in batches from a pipe.
 import { createReadStream } from 'node:fs';
+import { basename } from 'node:path';
 import type { ResultsInput } from '../../client/api/types.ts';
 import { LineReader } from '../../data/text/split-lines.ts';
 import type { TableOptions } from '../../data/text/table/options.ts';
+import { readUnambiguousTable, type Table } from '../../data/text/table/read-table.ts';
+import { rowOf } from '../../data/values/table-row-codec.ts';
 import type { ArgumentList, InputSpec } from '../commands/input-flags.ts';
-import { statOf, throwReadError, type InputFiles } from './input-files.ts';
+import { refuseMisreadName, statOf, throwReadError, type InputFiles } from './input-files.ts';
 import { LineBatcher } from './line-batcher.ts';
 import { formatTableSummary, parseTableInput, readTableBytes } from './table-input.ts';
 
-/** A string or a file. */
+/** A string, or a file that is named by the whole argument. */
 type Argument = string | File;
 
 /**
@@ -39,6 +42,8 @@ export interface ItemSource {
   bytesLeft?(): number;
   /** The user's name for item `index`, if it has one. */
   nameOf(index: number): string | undefined;
+  /** An item that has been taken, or a promise of it. Every input of `lull run` has this. */
+  readonly itemAt?: ((index: number) => unknown) | undefined;
 }
 
 /**
@@ -52,7 +57,8 @@ export async function openItemSource(
   report: (message: string) => void,
   warn = report,
 ): Promise<ItemSource> {
-  if ('range' in input) return singleBatch({ range: input.range });
+  if ('range' in input)
+    return { ...singleBatch({ range: input.range }), itemAt: (index) => input.range[0] + index };
   if ('results' in input) return singleBatch(input);
   if ('table' in input) {
     const name = input.table === '-' ? 'The table' : input.table;
@@ -60,29 +66,27 @@ export async function openItemSource(
     const table = await parseTableInput(name, bytes, input.options);
     report(formatTableSummary(name, table));
     for (const note of table.notes) warn(note);
-    return singleBatch({
-      table: new Blob([bytes]),
-      options: table.taken,
-      columns: table.columns.map((column) => column.name),
-    });
+    const columns = table.columns.map((column) => column.name);
+    return tableSource(new Blob([bytes]), table.taken, columns);
   }
   if ('files' in input) {
     const items: File[] = [];
-    for (const file of input.files) items.push(await files.add(file));
+    const paths = new Set(input.files);
+    const haveTwins = new Set([...paths].map((path) => basename(path))).size < paths.size;
+    for (const file of input.files) items.push(await files.add(file, haveTwins));
     return singleBatch({ items }, input.files);
   }
   if ('lists' in input) {
     const lists = await Promise.all(input.lists.map((list) => readArgumentList(list, stdin)));
     const combined = combinations(zipLinked(lists, input.lists));
     const items = await argumentsIn(combined, files, input.colsep);
-    return singleBatch(
-      { items },
-      combined.map((words) => words.join(' ')),
-    );
+    const names = combined.map((words) => words.join(' '));
+    return { ...singleBatch({ items }, names), itemAt: (index) => items[index] };
   }
   const { lines, are } = input;
   const batcher = new LineBatcher(lines === '-' ? stdin : createReadStream(lines), are !== 'json');
   const names: string[] = [];
+  const allItems: unknown[] = [];
   const file = lines === '-' || are === 'arguments' ? undefined : await statOf(lines);
   return {
     bytesLeft: () => (file?.isFile() ? Math.max(0, file.size - batcher.takenBytes) : 0),
@@ -98,8 +102,10 @@ export async function openItemSource(
         files,
         input.colsep,
       );
+      for (const item of items) allItems.push(item);
       return { inputs: { items }, isEmpty, last };
     },
+    itemAt: (index) => allItems[index],
     nameOf: (index) => names[index],
   };
 }
@@ -113,11 +119,28 @@ const singleBatch = (inputs: RawInputs, names: readonly string[] = []): ItemSour
   nameOf: (index) => names[index],
 });
 
+/** A parsed table is large and few commands need its rows, so it is read again for those. */
+function tableSource(table: Blob, options: TableOptions, columns: readonly string[]): ItemSource {
+  let parsed: Promise<Table> | undefined;
+  const parse = async () =>
+    readUnambiguousTable(new Uint8Array(await table.arrayBuffer()), options);
+  return {
+    ...singleBatch({ table, options, columns }),
+    async itemAt(index) {
+      const { lines, cellsAt } = await (parsed ??= parse());
+      return rowOf(cellsAt(lines[index]!));
+    },
+  };
+}
+
 async function readArgumentList(
   list: ArgumentList,
   stdin: AsyncIterable<Uint8Array>,
 ): Promise<readonly string[]> {
-  if ('words' in list) return list.words;
+  if ('words' in list) {
+    for (const word of list.words) await refuseMisreadName(word);
+    return list.words;
+  }
   const reader = new LineReader();
   const words: string[] = [];
   try {
@@ -161,7 +184,7 @@ const splitColumns = (text: string, colsep: RegExp): string[] =>
 async function argumentsIn(rows: Rows, files: InputFiles, colsep: RegExp | undefined) {
   const cache = new Map<string, Argument>();
   const argumentOf = async (word: string) =>
-    (await statOf(word))?.isDirectory() === false ? files.add(word) : word;
+    (await statOf(word))?.isDirectory() === false ? files.add(word, true) : word;
   const items: (Argument | Record<string, Argument>)[] = [];
   for (const row of rows) {
     const words = colsep ? row.flatMap((text) => splitColumns(text, colsep)) : row;

@@ -5,14 +5,14 @@ import { ItemReport } from './item-report.ts';
 import { FormattedResultStream, type ResultFormat } from './formatted-result-stream.ts';
 
 /** What the command line prints for two items with this input and value. */
-async function printed(form: ResultFormat, input: unknown, value: unknown, withFiles = false) {
+async function printed(form: ResultFormat, input: unknown, value: unknown) {
   const job = {
     inputs: async () => [input, input],
     async *stream() {
       for (const index of [0, 1]) yield { index, value };
     },
   };
-  const reading = new FormattedResultStream(job as unknown as Job, form, { withFiles });
+  const reading = new FormattedResultStream(job as unknown as Job, form);
   const notices: string[] = [];
   const report = new ItemReport({
     say: (line) => notices.push(line),
@@ -36,16 +36,6 @@ test('a CSV whose input is lost comes with one notice', async () => {
     text: 'result,error\n5,\n5,\n',
     notices: [expect.stringContaining('lacks input columns')],
   });
-});
-
-test('--out is suggested once, and only if files would be lost', async () => {
-  const value = { stdout: 'a', files: { tree: new File(['x'], 'tree') } };
-  expect(await printed('stdout', 0, value)).toEqual({
-    text: 'aa',
-    notices: [expect.stringContaining('Add --out')],
-  });
-  expect((await printed('stdout', 0, value, true)).notices).toEqual([]);
-  expect((await printed('stdout', 0, { ...value, files: {} })).notices).toEqual([]);
 });
 
 test("a failure has its fields, with mapped stacks, and none that would break Python's client", async () => {

@@ -2,7 +2,7 @@
 // ends with the job, so its reader must check that no item is missing.
 import { withMappedStacks } from '../../client/api/failures.ts';
 import { finishedResults } from '../../client/api/finished-results.ts';
-import { programOutput } from '../../data/text/program-output.ts';
+import { printedOf } from '../../data/text/program-output.ts';
 import { fileBytes, filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
 import { RangeSet, type Span } from '../../kernel/lib/collections/range-map.ts';
 import { LullError } from '../../client/sdk/errors.ts';
@@ -21,7 +21,6 @@ const charsMax = 4 * 1024 * 1024;
 
 const inputLost =
   'The CSV lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
-const filesNotSaved = 'The program wrote files. Add --out <folder> to save them.';
 const outputsNotSaved = 'The results contain files. To save them, repeat the --outputs of the job.';
 
 export interface FailedItem {
@@ -99,6 +98,7 @@ const emptyBuffer = () => ({
 export class FormattedResultStream {
   #unread = emptyBuffer();
   readonly #omissions = new Set<string>();
+  #hasLeftFiles = false;
   #isDone = false;
   #isStopped = false;
   #error: unknown;
@@ -133,7 +133,7 @@ export class FormattedResultStream {
 
   /** Whether the output lacks something that a second reading could get, such as files. */
   get hasOmissions(): boolean {
-    return this.#omissions.size > 0;
+    return this.#omissions.size > 0 || this.#hasLeftFiles;
   }
 
   async #take(): Promise<ResultBatch> {
@@ -180,7 +180,7 @@ export class FormattedResultStream {
       if ('error' in result) this.#fail(result);
       else if (withFiles) await this.#addFiles(result.index, result.value);
       else if (this.form === 'stdout' && printedOf(result.value)?.files.length)
-        this.#omissions.add(filesNotSaved);
+        this.#hasLeftFiles = true;
       if ('value' in result || this.form === 'logs') this.#addLogs(result);
       // A table's columns are known only after the last result.
       if (this.form === 'csv') results.push(result);
@@ -290,12 +290,6 @@ const summaryOf = ({ name, message }: ItemFailure) => `${name}: ${message}`;
 
 /** Takes the place of a value in lines of JSON, where `null` could be a value itself. */
 export const failureLine = (message: string): string => `${JSON.stringify({ error: message })}\n`;
-
-/** JavaScript and Python jobs may return `{ stdout, files }` too, without an exit code. */
-const printedOf = (value: unknown) =>
-  typeof value === 'object' && value !== null && 'stdout' in value
-    ? programOutput({ exitCode: 0, ...value })
-    : null;
 
 async function* inInputOrder(
   job: Job,

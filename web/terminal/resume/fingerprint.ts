@@ -53,6 +53,7 @@ export async function fingerprint(
   const replay = {
     take: () => restore(batches.shift()!),
     nameOf: (index: number) => source.nameOf(index),
+    itemAt: source.itemAt,
   };
   return {
     digest: own.digest('hex'),

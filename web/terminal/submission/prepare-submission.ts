@@ -83,7 +83,7 @@ export async function prepareSubmission(
   const first = await source.take(sleep(batchIntervalMs(0), undefined, { ref: false }));
   const code =
     command.kind === 'run'
-      ? await bindCommand(program, command.input, first.inputs, source.nameOf(0) ?? '', warn)
+      ? await bindCommand(program.code, command, first.inputs)
       : program.code + (program.runtime === 'python' ? guardDeclaration : '');
   return { program, spec: { ...spec, code }, python, source, first };
 }

@@ -1,6 +1,7 @@
 // Judges and writes the files of a Python job through the user's own Python, so that the command
 // line and lull.py apply the same rules.
 import type { Result } from '../../client/api/types.ts';
+import { asFileFailure } from '../../client/node/check-file-access.ts';
 import type { CommandContext } from '../command-context.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { InputFiles } from '../input/input-files.ts';
@@ -71,8 +72,7 @@ export class PythonOutputs {
   /** Writes the item's files. Returns its bare result, or a failure. @throws OutputError */
   async save(job: string, result: Result): Promise<Result> {
     if ('error' in result) return result;
-    const { value: wrapped, ...details } = result;
-    const [value, effects] = splitEffects(wrapped);
+    const [value, effects] = splitEffects(result.value);
     if (effects === undefined) return result;
     // The stream of results reports what no flag has asked to save.
     const isUnsaved = ['written', 'stdout'].some((field) => field in Object(effects));
@@ -84,7 +84,7 @@ export class PythonOutputs {
     } catch (error) {
       const message = withFlags((error as Error).message);
       if (!(error instanceof PythonRefusal)) throw new OutputError(message);
-      return { ...details, error: { name: 'FileError', message, stack: '', input: undefined } };
+      return asFileFailure(result, message);
     }
   }
 

@@ -30,6 +30,8 @@ export abstract class JobResults {
   submission: AbortController | undefined;
   /** Whether the handle has lost its connection, and so no longer follows the job. */
   isDisconnected = false;
+  /** May replace a result before the caller gets it. */
+  screen = (result: Result): Result => result;
 
   /** Yields the results that exist, and then throws if any are missing, unless `partial` is set. */
   protected abstract read(options: StreamOptions): AsyncGenerator<Result, void>;
@@ -41,13 +43,14 @@ export abstract class JobResults {
 
   async peek(from: number, max: number): Promise<Result[]> {
     checkItemRange(from, max);
-    return (await this.readAvailable(from, max)).map(guardValue);
+    return (await this.readAvailable(from, max)).map((result) => guardValue(this.screen(result)));
   }
 
   async *stream(options: StreamOptions = {}): AsyncGenerator<Result, void> {
     noticeUnknown(options, optionNames.stream, this.onNotice);
     const results = this.read(options);
-    for await (const result of this.feed?.pace(results) ?? results) yield guardValue(result);
+    for await (const result of this.feed?.pace(results) ?? results)
+      yield guardValue(this.screen(result));
   }
 
   [Symbol.asyncIterator](this: Handle): AsyncGenerator<Result, void> {

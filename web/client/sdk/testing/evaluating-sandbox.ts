@@ -15,6 +15,7 @@ import { SharedFiles } from '../../../../worker/sandbox/shared-file-reader.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
 import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { encodePlain, encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
+import { filesIn, readFiles } from '../../../kernel/lib/encoding/file-values.ts';
 import { success, unwrap } from '../../../kernel/lib/outcome.ts';
 import type { Sandbox } from '../../../kernel/platform.ts';
 import type {
@@ -88,6 +89,8 @@ export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
           const value = await (span.check
             ? runCheck(span.check, program, input, task, [])
             : program.run(input, task));
+          // The engine makes this realm's files, which unlike the sandbox's must be read first.
+          if (job.runtime === 'wasi') await readFiles(filesIn(value));
           batch.add(
             index,
             encodeResult(value, resultItemBytesMax, 'result', encode),

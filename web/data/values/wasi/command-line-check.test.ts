@@ -83,13 +83,12 @@ test('rejects files that are not modules, or are truncated', () => {
   expect(programError(made().slice(0, -3))).toContain('truncated');
 });
 
-test('checks the programs, output file and columns of a command line', () => {
+test('checks the programs and columns of a command line', () => {
   const tree = made();
   expect(commandError('tree {}', { tree })).toBeUndefined();
   expect(commandError('tree {}', { tree: null })).toBeUndefined();
   expect(commandError('tree {} | tree > out/{}', { tree })).toBeUndefined();
-  expect(commandError('tree {} > result.txt', { tree })).toContain('write to out/result.txt');
-  expect(commandError('tree {} > /tmp/a.txt', { tree })).toContain('write to out/tmp/a.txt');
+  expect(commandError('tree {} > result.txt', { tree })).toBeUndefined();
   expect(commandError('tree {} | sort | tail', { tree })).toBe(
     'The command runs "sort" and "tail", but the only programs provided are: tree.',
   );

@@ -4,7 +4,6 @@ import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
 import {
   columnsIn,
   CommandLineError,
-  expandWord,
   parseCommandLine,
   type CommandLine,
 } from './command-line-parser.ts';
@@ -44,18 +43,8 @@ export function commandError(
     const error = bytes === null ? undefined : programError(bytes);
     if (error !== undefined) return `${name} ${error}`;
   }
-  const target = command.to?.file ?? [];
-  // An opening double quote leaves an empty part.
-  const to = target.find((part) => part !== '') ?? target[0];
-  if (typeof to === 'string' && !isOutputPath(to)) {
-    const name = expandWord(target, (column) => [`{${column ?? ''}}`]).join('');
-    return `Only files in the "out" folder are returned: write to out/${name.replace(/^(?:\.\.\/|\/)+/, '').slice(0, 100)}.`;
-  }
   return columns && itemsError(command, [sampleRow(columns)]);
 }
-
-/** Whether the path is in `out`, or a device. */
-export const isOutputPath = (path: string): boolean => /^(?:\.?\/)?(?:out|dev)(?:\/|$)/.test(path);
 
 /** Stands for any row of a table. */
 export const sampleRow = (columns: readonly string[]): object =>

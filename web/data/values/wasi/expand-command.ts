@@ -4,17 +4,18 @@ import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { isFile, type FileLike } from '../../../kernel/lib/encoding/file-values.ts';
 import { toText } from '../write-json.ts';
 import {
-  columnsIn,
   CommandLineError,
   expandWord,
   type CommandLine,
   type ShellWord,
 } from './command-line-parser.ts';
-import { hasColumn, resolvePlaceholder } from './placeholders.ts';
+import { resolvePlaceholder } from './placeholders.ts';
 
 export interface ItemFile {
   /** In the working directory. */
   readonly name: string;
+  /** As the submitter named it, which may include a folder. */
+  readonly path: string;
   readonly content: FileLike | Uint8Array;
 }
 
@@ -34,8 +35,16 @@ export interface ExpandedCommand {
 /** The file name for unnamed bytes. */
 const unnamed = 'item';
 
-/** @throws CommandLineError if the item lacks what the command line refers to */
-export function expandCommand(line: CommandLine, item: unknown, index: number): ExpandedCommand {
+/**
+ * On the side of the 'submitter', files keep their folders, as they would in a shell.
+ * @throws CommandLineError if the item lacks what the command line refers to
+ */
+export function expandCommand(
+  line: CommandLine,
+  item: unknown,
+  index: number,
+  side: 'donor' | 'submitter' = 'donor',
+): ExpandedCommand {
   const { commands, from, to, takesItem } = line;
   const files = new Map<unknown, ItemFile>();
   const textsOf = (column: string | null): string[] => {
@@ -44,45 +53,44 @@ export function expandCommand(line: CommandLine, item: unknown, index: number): 
       const file = fileOf(value);
       if (file === undefined) return modify(textOf(value));
       files.set(value, file);
+      if (side === 'submitter') return modify(file.path);
       // A name that begins with a dash would be taken for an option.
       return modify(file.name.startsWith('-') ? `./${file.name}` : file.name);
     });
   };
   const words = (word: ShellWord) => expandWord(word, textsOf);
   const text = (word: ShellWord) => words(word).join(' ');
-  const target = (word: ShellWord) => {
-    const path = text(word);
-    // A command of only `{}` and columns could always name another folder, such as tmp.
-    const isPlain = columnsIn(line).every((name) => hasColumn(item, name));
-    return isPlain && /^out$|\//.test(path) ? path : inOutFolder(path);
-  };
   return {
     commands: commands.map(({ program, environment, args }) => ({
       args: [program, ...args.flatMap(words)],
       environment: environment.map(text),
     })),
     from: from && text(from),
-    to: to && { ...to, file: target(to.file) },
+    to: to && { ...to, file: text(to.file) },
     stdin: takesItem || from ? undefined : (fileOf(item) ?? textOf(item)),
     files: [...files.values()],
   };
 }
 
-/** Only files in `out` are returned, so that is where `> {/.}.txt` writes. */
-function inOutFolder(path: string): string {
-  if (/^(?:\.?\/)?dev\//.test(path)) return path;
-  const name = path.replace(/^(?:(?:\.?\/)?out\/)?(?:\.\/)*/, '');
-  if (name.includes('/'))
-    throw new CommandLineError(
-      `The command writes to ${path}, but donors have no such folder. Use {/} or {/.} after ">".`,
-    );
-  return `out/${name}`;
+/**
+ * The name among a result's files of what a command redirects to `target`, on the donor's side.
+ * Undefined for a device.
+ */
+export function redirectedName(target: string): string | undefined {
+  const names = target.split('/').filter((name) => !['', '.', '..'].includes(name));
+  if (/^dev\/(?:null|zero|full|u?random|std(?:in|out|err)|fd\/\d)$/.test(names.join('/')))
+    return undefined;
+  return names.slice(names[0] === 'out' ? 1 : 0).join('/');
 }
 
 function fileOf(value: unknown): ItemFile | undefined {
   const content = isFile(value) ? value : bytesIn(value);
-  const name = isFile(value) ? (value.name?.split(/[/\\]/).at(-1) ?? '') : '';
-  return content && { name: ['', '.', '..'].includes(name) ? unnamed : name, content };
+  const path = isFile(value) ? (value.name ?? '') : '';
+  const name = path.split(/[/\\]/).at(-1)!;
+  if (content === undefined) return undefined;
+  return ['', '.', '..'].includes(name)
+    ? { name: unnamed, path: unnamed, content }
+    : { name, path, content };
 }
 
 function textOf(value: unknown): string {
