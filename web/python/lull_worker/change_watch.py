@@ -50,7 +50,8 @@ class ChangeWatch:
         caches: Container[str] | None = None,
         known: Container[int] = (),
     ) -> None:
-        self._caches, self._skipped = caches, set[str]()
+        # An enum's flag caches its inverse.
+        self._caches, self._skipped = caches, {"_inverted_"}
         self.visited: set[int] = set()
         self._holders: list[Any] = []
         self._instances: list[object] = []

@@ -213,11 +213,8 @@ def test_the_working_folder_supplies_the_gateway_only_in_a_clone(
 @pytest.fixture
 def windows(lull, monkeypatch):
     """As far as the client can tell."""
-    monkeypatch.setattr(
-        lull,
-        "sys",
-        mock.Mock(wraps=sys, platform="win32", modules=sys.modules, executable=sys.executable),
-    )
+    variables = {name: getattr(sys, name) for name in ("executable", "modules", "path", "prefix")}
+    monkeypatch.setattr(lull, "sys", mock.Mock(wraps=sys, platform="win32", **variables))
     monkeypatch.setattr(lull, "_runtime_version", lambda _: (24, 0))
     monkeypatch.setattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0x200, raising=False)
 

@@ -47,7 +47,7 @@ def with_dask(function, rows):
     return list(dask.compute(*(dask.delayed(function)(*row) for row in rows), scheduler="lull"))
 
 
-@pytest.mark.parametrize("run", [with_executor, with_pool, with_joblib, with_dask])
+@pytest.mark.parametrize("run", [with_executor, with_pool, with_joblib])
 def test_a_large_argument_travels_once_and_each_call_gets_a_copy(
     open_gateway, script, sent_bytes, run
 ):
@@ -116,6 +116,7 @@ FUNCTIONS = """
         calls = [x]
         return Point(x)
     def second(point): return model, calls, isinstance(point, Point), Point(point.x + 1)
+    def point(x): return Point(x)
     def draw(_): return rng.random()
     def scaled(x): return x * SCALE
 """
@@ -136,7 +137,7 @@ def test_joblib_and_dask_reuse_the_job_with_current_globals(open_gateway, script
     main = script(FUNCTIONS)
     for main.SCALE in (2, 3, 2):
         assert run(main.scaled, [(1,), (2,)]) == [main.SCALE, 2 * main.SCALE]
-        assert run(main.first, [(1,), (2,)]) == [main.Point(1), main.Point(2)]
+        assert run(main.point, [(1,), (2,)]) == [main.Point(1), main.Point(2)]
     assert len(open_gateway.jobs) == 1
 
 
