@@ -31,6 +31,7 @@ interface Outcome {
 const named = 'https://lull.example';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const lull = join(root, 'web/terminal/lull.mjs');
+const withTsx = ['--import', import.meta.resolve('tsx')];
 const timeoutMs = 180_000;
 
 const isScript = ({ language, code }: Example): boolean =>
@@ -164,8 +165,9 @@ async function runInShell(
     return await outcomesOf(chosen, async ({ language, code, output = '' }) => {
       const here = code.replaceAll(named, url);
       if (language === 'sh') return assert.equal(await outputOf('sh', '-ec', here), output);
-      await writeFile(join(cwd, 'example.mjs'), here);
-      const printed = await outputOf(process.execPath, 'example.mjs');
+      const [file, flags] = language === 'ts' ? ['example.mts', withTsx] : ['example.mjs', []];
+      await writeFile(join(cwd, file), here);
+      const printed = await outputOf(process.execPath, ...flags, file);
       assert.deepEqual(printed.trimEnd().split('\n'), documentedOutputOf(here));
     });
   } finally {
