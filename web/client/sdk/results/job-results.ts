@@ -75,7 +75,9 @@ export abstract class JobResults {
     for await (const result of acknowledging(this, { order })) {
       // A caller that counts its turns must see nothing past a gap, which ends in an error.
       const skipped = result.index - received;
-      if (order === 'input' && skipped > 0 && skipped > (this.progress.withdrawn ?? 0)) continue;
+      const isPastGap = order === 'input' && skipped > (this.progress.withdrawn ?? 0);
+      // A failed item may still throw there, because it is the likely cause of the gap.
+      if (isPastGap && ('value' in result || onError !== rethrow)) continue;
       received++;
       if ('error' in result) await onError(new ItemError(result.index, result.error));
       else yield result;
