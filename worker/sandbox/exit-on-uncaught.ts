@@ -1,5 +1,5 @@
 // Node exits on an uncaught error. A browser only logs it, so an item would go on without that
-// callback's work. This gives a bundle Node's rule: the error ends the use of its sandbox.
+// callback's work. This gives a job Node's rule: the error ends the use of its sandbox.
 import type { UncaughtListeners, UncaughtOrigin } from '../../web/data/values/uncaught-errors.ts';
 import { spentByUncaught } from '../../web/kernel/lib/jobs/interpreter-crash.ts';
 import { describeThrown } from '../item/describe-error.ts';

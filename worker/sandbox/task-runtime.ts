@@ -68,7 +68,7 @@ import { hidePollsInError, hidePollsInFunctions } from './hide-polls.ts';
 import { insertPolls, pollName } from './insert-polls.ts';
 import { safepointPoll } from './safepoint-poll.ts';
 import { ExitOnUncaught } from './exit-on-uncaught.ts';
-import { failOnUncaughtMark, uncaughtListenersKey } from '../../web/data/values/uncaught-errors.ts';
+import { failsOnUncaught, uncaughtListenersKey } from '../../web/data/values/uncaught-errors.ts';
 import { Meter } from '../item/usage-meter.ts';
 
 const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
@@ -136,7 +136,7 @@ let task:
 let isJavaScript = false;
 /** Encodes results and checkpoints. Other engines build theirs as records of Lull's own. */
 let encodeOutput = encodePlain;
-/** Only for a bundle. */
+/** Only for a JavaScript job whose code may leave an error uncaught. */
 let exitOnUncaught: ExitOnUncaught | undefined;
 /** These outlast a rewind. */
 let loadedEngine: Engine | undefined;
@@ -379,7 +379,7 @@ async function open({
         Reflect.set(scope, Symbol.for(setTimeZoneKey), (timeZone: string) =>
           chooseLocalSettings({ ...job, timeZone }),
         );
-      if (!job.app && code.includes(failOnUncaughtMark)) {
+      if (!job.app && failsOnUncaught(code)) {
         exitOnUncaught = new ExitOnUncaught();
         Reflect.set(scope, Symbol.for(uncaughtListenersKey), exitOnUncaught.listeners);
       }

@@ -1,7 +1,6 @@
 // The sandbox escapes of attacks.spec.ts, in stock Firefox.
 import { expect, test } from '@playwright/test';
 import type { Page } from 'puppeteer-core';
-import { failOnUncaughtMark } from '../../../web/data/values/uncaught-errors.ts';
 import { attacks } from '../../fixtures/attacks/attacks.ts';
 import { attempt, runInJob, type RangePage } from '../../fixtures/attacks/attempt.ts';
 import { expectKnownGlobals } from '../../fixtures/attacks/globals.ts';
@@ -64,7 +63,7 @@ test('in Firefox no escape that works in a plain Worker works in a job, and no g
 });
 
 test(
-  "in Firefox a bundle's uncaught error is known before its item ends",
+  'in Firefox an uncaught error is known before its item ends',
   { tag: '@soak-only' },
   async () => {
     const page = rangePage(await openRange());
@@ -73,7 +72,7 @@ test(
       'queueMicrotask(fail)',
       'new Promise(() => setTimeout(fail))',
     ]) {
-      const code = `const fail = () => { throw new Error('lost'); }; export default () => ${use}; // ${failOnUncaughtMark}`;
+      const code = `const fail = () => { throw new Error('lost'); }; export default () => ${use};`;
       expect((await runInJob(page, code, {})).errors, use).toMatchObject([{ message: 'lost' }]);
     }
   },

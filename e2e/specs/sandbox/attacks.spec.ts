@@ -462,9 +462,10 @@ test('hostile messages and results reach the page only as data', async () => {
   }
   // Uncaught errors go to the submitter, not to the donor's console.
   const careless = `export default async () => { Promise.reject(7); setTimeout(() => { throw 8; }); await new Promise((d) => setTimeout(d, 50)); }`;
-  expect((await runInJob(page, careless, { itemMs: 5_000, withinMs: 10_000 })).ended).toBe(
-    'finished',
-  );
+  expect(await runInJob(page, careless, { itemMs: 5_000, withinMs: 10_000 })).toMatchObject({
+    ended: 'finished',
+    errors: [{ message: expect.stringMatching(/[78]/) }],
+  });
   expect(uncaught).toEqual([]);
   const state = await page.evaluate(() => ({
     polluted: Object.keys(Object.prototype).concat(Object.keys(Array.prototype)),
