@@ -654,6 +654,15 @@ const nextCredit = () =>
     whenCredited = resolve;
   });
 
+/** Catches a parameter that got the task by mistake, if the submitter could not read its function. */
+const taskPrototype = {
+  [Symbol.toPrimitive]() {
+    throw new TypeError(
+      'The task was used as a number or a text. The parameter after the item gets the task: wrap the function, as in (x) => f(x), or use task.index.',
+    );
+  },
+};
+
 /**
  * Builds the code's second argument. Its members are closures, so that `({ random }) => ...` works.
  */
@@ -666,6 +675,7 @@ function itemContext(index: number, job: SandboxJob, saved: Uint8Array | undefin
   globalRandom &&= itemRandom(job.seed, taskIndex, before?.globals, 'globals');
   const timeout = currentTimeout;
   return task!.args.addTo({
+    __proto__: taskPrototype,
     index: taskIndex,
     get signal() {
       return timeout.signal;

@@ -90,15 +90,6 @@ test('with a seed, Math.random repeats and crypto does not, also across a checkp
   );
   await expect(refused).rejects.toThrow(/create it inside the function.*allowRandomAtLoad = true/);
 
-  const fixed = 'let seed = 42;\nexport default () => (seed = (seed * 16807) % 2147483647);';
-  const [warned] = await submitter!.page.evaluate(
-    (text) => globalThis.lull.map(text, [0]).results(),
-    fixed,
-  );
-  expect(warned!.logs).toEqual([
-    expect.stringContaining('`let seed = 42;` runs once in each worker'),
-  ]);
-
   const uuids = await submitter!.page.evaluate(() =>
     globalThis.lull.map(() => crypto.randomUUID(), [0, 1]).values(),
   );

@@ -167,7 +167,7 @@ const argsSchemas = {
   analyze: v.strictTuple([
     v.strictObject({
       code: text(codeBytesMax),
-      taskAt: v.nullable(natural),
+      role: v.picklist(['item', 'call', 'reduce', 'compare', 'app']),
       outerNames: v.array(v.string()),
       isWholeModule: v.optional(v.boolean()),
     }),

@@ -119,13 +119,11 @@ describeEachClient((connect) => {
     expect(jobs.map(({ state }) => state)).toEqual(['failed', 'cancelled', 'done']);
   });
 
-  test('an object that one item holds twice causes a warning, unlike one that items share', async () => {
-    const { net, warnings } = await open();
+  test('an object that one item holds twice arrives as one', async () => {
+    const { net } = await open();
     const point = { x: 1 };
-    await net.map(({ from }) => from.x, [{ from: point }, { from: point }]).values();
-    expect(warnings()).toEqual([]);
-    await net.map(({ from, to }) => from === to, [{ from: point, to: point }]).values();
-    expect(warnings()).toEqual([expect.stringContaining('occurs twice')]);
+    const job = net.map(({ from, to }) => from === to, [{ from: point, to: point }]);
+    expect(await job.values()).toEqual([true]);
   });
 
   test('with rethrow, a call rejects as a local one would', async () => {

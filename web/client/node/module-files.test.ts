@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterAll, expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
+import { afterAll, expect, expectTypeOf, test } from 'vitest';
 import type { Task } from '../api/types.ts';
 import type { ItemError } from '../sdk/errors.ts';
 import { RunningNetwork } from './testing/running-network.ts';
@@ -30,6 +30,9 @@ export default (n: number) => {
 export default (_: unknown) => {
   throw new Empty('no data', { cause: new AggregateError([new TypeError('offline')], 'all') });
 };`,
+  'dice.cjs': `const twice = require('twice');
+let seed = 1;
+module.exports = () => twice((seed = (seed * 48271) % 65537));`,
   'typo.ts': `import twice from 'twiec'; export default twice;`,
 })) {
   await mkdir(dirname(join(folder, name)), { recursive: true });
@@ -60,6 +63,7 @@ test("a wrapped module gets the call's arguments, then the task", async () => {
 
 test.each([
   [urlOf('typo.ts'), 'typo.ts imports "twiec", which is not installed'],
+  [urlOf('dice.cjs'), '`seed` is a generator with a fixed seed'],
   [urlOf('none.ts'), 'none.ts cannot be read'],
   [new URL('https://example.invalid/job.js'), 'A module must be a file'],
 ])('a module that cannot work is refused before the upload: %#', async (url, message) => {
@@ -70,37 +74,25 @@ test.each([
   expect(net.jobs()).toEqual([]);
 });
 
-function warningsOfTest(): unknown[] {
-  const warnings: unknown[] = [];
-  const spy = vi.spyOn(console, 'warn').mockImplementation((line) => void warnings.push(line));
-  onTestFinished(() => spy.mockRestore());
-  return warnings;
-}
-
-test('a parameter that is not meant for the task is named, however it is exported', async () => {
-  const [net, warnings] = [await connect(), warningsOfTest()];
-  const source = 'export default (metres, inFeet) => (inFeet ? 3 * metres : metres);';
-  for (const start of [
-    ...['size.ts', 'size.mjs', 'again.ts', 'size.cjs'].map(
-      (name) => () => net.map(urlOf(name), [1]).ready,
-    ),
-    () => net.submit({ code: urlOf('again.ts'), export: 'size', inputs: [1] }),
-    () => net.map(source, [1]).ready,
-  ]) {
-    await start();
-    expect(warnings.splice(0)).toEqual([expect.stringContaining('`inFeet` receives the task')]);
-  }
+test('a parameter that is not meant for the task does not get it, however it is exported', async () => {
+  const net = await connect();
+  const size = (metres: number, inFeet?: unknown) => (inFeet ? 3 * metres : metres);
+  for (const job of [
+    ...['size.ts', 'size.mjs', 'again.ts', 'size.cjs'].map((name) => net.map(urlOf(name), [1])),
+    net.map(urlOf('again.ts'), [1], { export: 'size' }),
+    net.map(`export default ${String(size)}`, [1]),
+    net.map(size, [1]),
+  ])
+    expect(await job.values()).toEqual([1]);
   expect(await net.map(urlOf('passes.ts'), [5, 5]).values()).toEqual([5, 6]);
-  expect(warnings).toEqual([]);
+  expect(await net.wrap((...numbers: number[]) => numbers.length)(1, 2, 3)).toBe(3);
 });
 
-test('a named export is called, and checked for each number of arguments', async () => {
-  const [net, warnings] = [await connect(), warningsOfTest()];
+test('a named export is called with any number of arguments', async () => {
+  const net = await connect();
   const multiply = net.wrap(urlOf('math.cjs'), { export: 'multiply' });
   expect([await multiply(3, 4), net.jobs()[0]!.name]).toEqual([12, 'math.cjs#multiply']);
-  expect(warnings).toEqual([]);
-  await multiply(3);
-  expect(warnings).toEqual([expect.stringContaining('`b` receives the task')]);
+  expect(await multiply(3)).toBe(6);
   expect(await net.map(urlOf('place.ts'), [5, 5], { export: 'place' }).values()).toEqual([5, 6]);
 });
 

@@ -18,7 +18,7 @@ export const bundleModuleFile: ModuleBundler = async (
     throw badInput(`${file} cannot be read (${code}).`);
   });
   const { bundleModule } = await import('./bundler/bundle-module.ts');
-  const { assets, ...bundle } = await bundleModule(file, text, {
+  const { assets, jobCode, mapStack } = await bundleModule(file, text, {
     shared,
     exportName,
     spreadsItems,
@@ -26,5 +26,5 @@ export const bundleModuleFile: ModuleBundler = async (
   const files = { ...shared };
   for (const [path, asset] of Object.entries(assets))
     files[path] = typeof asset === 'string' ? await blobOf(asset) : asset;
-  return { ...bundle, shared: files };
+  return { code: jobCode(), mapStack, shared: files };
 };

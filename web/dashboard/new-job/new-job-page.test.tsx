@@ -133,13 +133,13 @@ test('code that cannot be parsed is refused with its line and column, in each fi
   expect(lull.jobs()).toEqual([]);
 });
 
-test('a parameter that would get the task is named, in typed code and in a file', async () => {
+test('a parameter that may not be meant for the task is named, in typed code and in a file', async () => {
   const { page } = await openForm('Optional');
-  await page.write('Code', 'export default (price, vat = 0.2) => price * (1 + vat);');
-  await page.shows('The parameter vat receives the task');
-  const typed = 'export default (metres: number, inFeet?: boolean) => (inFeet ? 3 : 1) * metres;\n';
+  await page.write('Code', 'export default (price, vat) => price * (1 + vat);');
+  await page.shows('The parameter vat is in the place of the task');
+  const typed = 'export default (metres: number, index: number) => index * metres;\n';
   await page.chooseFiles('Code, a program or a saved job', new File([typed], 'length.ts'));
-  await page.shows('The parameter inFeet receives the task');
+  await page.shows('The parameter index is in the place of the task');
   expect(draftStore.current().draft.code.js).toBe(typed);
 });
 

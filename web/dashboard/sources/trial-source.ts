@@ -4,6 +4,7 @@ import { itemBytesMaxOf } from '../../kernel/lib/jobs/item-size.ts';
 import { pack } from '../../kernel/lib/bytes/packed-list.ts';
 import { cellsOf, encodeRow } from '../../data/values/table-row-codec.ts';
 import { encodeValue, encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
+import { withTaskAt } from '../../data/text/code/task-passing.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
 import { encodeListing } from '../../data/values/pack-listing.ts';
 import { buffersPerMessageMax, manifestVersion, runTimeoutMs } from '../../kernel/limits.ts';
@@ -110,9 +111,18 @@ function withPack(files: readonly TrialFile[]): readonly TrialFile[] {
   ];
 }
 
+/** Checks and completes a module as a submission does. @throws Error if it must not run */
+async function asSubmitted(code: string): Promise<string> {
+  const { checkModule } = await import('../../client/api/check-module.ts');
+  const { refusals, taskPositions } = checkModule(code, 'item');
+  if (refusals.length > 0) throw new Error(refusals.join('\n'));
+  return withTaskAt(code, taskPositions, false);
+}
+
 export const trialSource = (bus: () => Bus): TrialSource => ({
   async run(program, args, indices, values) {
-    const { runtime, code, files } = program;
+    const { runtime, files } = program;
+    const code = runtime === 'js' ? await asSubmitted(program.code) : program.code;
     const packed = pack(await Promise.all(values.map(encodeItem)));
     const buffers = [packed];
     // A trial stores nothing: local files are sent with the request.

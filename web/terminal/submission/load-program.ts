@@ -31,8 +31,6 @@ export interface JobProgram extends PythonProgram {
   readonly shared: Readonly<Record<string, File>>;
   readonly programs: Readonly<Record<string, File>>;
   readonly places: StackMapper;
-  /** About code that runs, but probably not as its author expects. */
-  readonly warnings?: readonly string[];
 }
 
 /** Maps positions in the job's code to the user's source files. */
@@ -84,7 +82,7 @@ export async function loadProgram(
     };
   }
   const loading = readers[runtime](command.code, isApp ? undefined : { shared, exportName });
-  const [{ code, places, assets = {}, warnings = [] }, reduce] = await Promise.all([
+  const [{ code, places, assets = {} }, reduce] = await Promise.all([
     loading,
     loadReduceStep(command.reduce, runtime),
   ]);
@@ -94,7 +92,7 @@ export async function loadProgram(
   const acceptedVersions = command.packages.filter((entry) => /^[\w.-]+ *[=~>]=/.test(entry));
   for (const wheel of command.packages)
     if (!acceptedVersions.includes(wheel)) packages.push(await files.add(wheel));
-  const program = { runtime, code, reduce, shared, packages, programs: {}, places, warnings };
+  const program = { runtime, code, reduce, shared, packages, programs: {}, places };
   if (runtime !== 'python') return program;
   const { files: modules, libraries } = await pythonImportsOf(
     command.code,
@@ -114,9 +112,7 @@ export async function loadProgram(
 type Reader = (
   file: string,
   job?: { readonly shared: JobProgram['shared']; readonly exportName: string | undefined },
-) => Promise<
-  Pick<JobProgram, 'code' | 'places' | 'warnings'> & Partial<Pick<BundledModule, 'assets'>>
->;
+) => Promise<Pick<JobProgram, 'code' | 'places'> & Partial<Pick<BundledModule, 'assets'>>>;
 
 /** The arguments of this process are Lull's, and not the module's. */
 const withoutArguments = { programArguments: [] };
@@ -128,10 +124,9 @@ const readers: Readonly<Record<SourceRuntime, Reader>> = {
       ...withoutArguments,
     });
     return {
-      code: module.code,
+      code: job ? module.jobCode() : module.code,
       places: moduleStackMapper(module),
       assets: module.assets,
-      warnings: job ? module.parameterWarnings(1) : [],
     };
   },
   python: async (file) => ({ code: await readTextFile(file), places: pythonStackMapper(file) }),

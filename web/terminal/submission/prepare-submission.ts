@@ -72,7 +72,6 @@ export async function prepareSubmission(
   const error = jobSpecError({ ...spec, inputs: { items: [] } });
   if (error !== undefined) throw new UsageError(error);
   const warn = stderrReporter(context);
-  for (const warning of program.warnings ?? []) warn(warning);
   const source = await openItemSource(
     command.input,
     stdin,

@@ -5,6 +5,7 @@ import { basename, dirname, join, relative } from 'node:path';
 import type { OutputChunk, Plugin } from 'rolldown';
 import { codeBytesMax } from '../../../kernel/limits.ts';
 import type { JobSpec, SharedData } from '../../api/types.ts';
+import { argumentsFunction } from '../../../data/text/code/task-passing.ts';
 import { badInput } from '../../sdk/errors.ts';
 import { AssetCollector } from './asset-collector.ts';
 import { assignedGlobalsPlugin } from './assigned-globals.ts';
@@ -27,11 +28,14 @@ export interface BundledModule {
   readonly assets: Readonly<Record<string, string | File>>;
   /** Maps a stack trace from the sandbox to the user's source files. */
   readonly mapStack: (stack: string) => string;
-  /** Names the parameters that are misused if the task is the argument at this position. */
-  readonly parameterWarnings: (taskAt: number) => readonly string[];
+  /**
+   * Returns the code as a job runs it, with the task passed only to a parameter that is meant for it.
+   * @throws LullError 'bad-input' if items could get wrong results
+   */
+  readonly jobCode: () => string;
 }
 
-export interface BuiltBundle extends Omit<BundledModule, 'parameterWarnings'> {
+export interface BuiltBundle extends Omit<BundledModule, 'jobCode'> {
   /** The text of the function that items call, if the trial has found it. */
   readonly calledText?: string | undefined;
 }
@@ -179,7 +183,7 @@ function jobModule(
   return `${prelude.map((id) => `import ${quote(id)};`).join('\n')}
 import * as job from ${quote(entry)};
 export * from ${quote(entry)};
-export default ${spreadsItems ? `(args, task) => ${called}(...args, task)` : called};
+export default ${spreadsItems ? `(args, task) => ${called}(...${argumentsFunction}(args, task))` : called};
 ${spreadsItems || exportName !== undefined ? `export { job as ${ownExportsName} };` : ''}`;
 }
 

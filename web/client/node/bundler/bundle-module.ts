@@ -1,6 +1,8 @@
 // Bundles a job's module with all its imports, because the sandbox has no file system or network to
 // load them from.
 import { basename, extname } from 'node:path';
+import { withTaskAt } from '../../../data/text/code/task-passing.ts';
+import { badInput } from '../../sdk/errors.ts';
 import type { BuiltBundle, BundledModule, BundleOptions } from './build-bundle.ts';
 import { mayNeedPolyfills } from './polyfills.ts';
 
@@ -15,19 +17,21 @@ export async function bundleModule(
   text: string,
   options: BundleOptions = {},
 ): Promise<BundledModule> {
-  const [{ calledText, ...bundle }, { taskParameterWarnings }] = await Promise.all([
+  const [{ calledText, ...bundle }, { checkModule }] = await Promise.all([
     bundleOf(file, text, options),
-    import('../../api/task-parameter.ts'),
+    import('../../api/check-module.ts'),
   ]);
-  const { exportName } = options;
-  const warnings: string[][] = [];
-  const parameterWarnings = (taskAt: number) =>
-    (warnings[taskAt] ??= taskParameterWarnings(bundle.code, {
-      taskAt,
+  const { exportName, spreadsItems = false } = options;
+  const jobCode = () => {
+    const role = spreadsItems ? 'call' : 'item';
+    const { refusals, taskPositions } = checkModule(bundle.code, role, {
       exportName,
       text: calledText,
-    }));
-  return { ...bundle, parameterWarnings };
+    });
+    if (refusals.length > 0) throw badInput(refusals.join('\n'));
+    return withTaskAt(bundle.code, taskPositions, spreadsItems);
+  };
+  return { ...bundle, jobCode };
 }
 
 async function bundleOf(file: string, text: string, options: BundleOptions): Promise<BuiltBundle> {

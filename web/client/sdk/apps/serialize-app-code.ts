@@ -20,7 +20,7 @@ export async function linkedAppCode(
   return preflight.link(
     source,
     parts.filter((part) => typeof part === 'function'),
-    null,
+    'app',
   );
 }
 

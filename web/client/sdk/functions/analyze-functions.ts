@@ -1,15 +1,25 @@
 // Finds how functions would behave differently on a donor, which has only their source.
 import type { Analysis, AnalysisRequest, Problem } from './analysis-types.ts';
 import { contextWarnings, freeNameProblem } from './missing-names.ts';
-import { isFunction, ParsedModule } from '../../../data/text/code/parsed-module.ts';
-import { parameterWarnings, taskParameterWarnings } from '../../api/task-parameter.ts';
+import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
+import { argumentsFunction } from '../../../data/text/code/task-passing.ts';
+import { checkModule } from '../../api/check-module.ts';
 import { helperSourceOf, resemblesSetName, setName } from './transpiler-helpers.ts';
 
 const warning = (message: string): Problem => ({ message, isFatal: false });
 
 export function analyzeFunctions(request: AnalysisRequest): Analysis {
-  if (request.isWholeModule)
-    return { prelude: '', problems: taskParameterWarnings(request.code).map(warning) };
+  const { code, role } = request;
+  const { refusals, taskPositions } =
+    role === 'app' ? { refusals: [], taskPositions: undefined } : checkModule(code, role);
+  const { prelude, problems } = request.isWholeModule
+    ? { prelude: '', problems: [] }
+    : analyzeNames(request);
+  const fatal = refusals.map((message) => ({ message, isFatal: true }));
+  return { prelude, problems: [...problems, ...fatal], taskPositions };
+}
+
+function analyzeNames(request: AnalysisRequest): Analysis {
   let module: ParsedModule;
   try {
     module = new ParsedModule(request.code);
@@ -21,6 +31,7 @@ export function analyzeFunctions(request: AnalysisRequest): Analysis {
   let prelude = '';
   const problems: Problem[] = [];
   for (const [name, uses] of module.freeNames) {
+    if (name === argumentsFunction) continue;
     const helper = helperSourceOf(module, name, uses);
     if (helper !== undefined) prelude += `const ${name} = ${helper}; `;
     else if (resemblesSetName(module, name, uses)) {
@@ -35,10 +46,8 @@ export function analyzeFunctions(request: AnalysisRequest): Analysis {
       if (problem !== undefined) problems.push(problem);
     }
   }
-  const fn = module.nodes.filter(isFunction).find((node) => module.depthOf(node) === 0);
-  const warnings = [
-    ...contextWarnings(module, request),
-    ...(request.taskAt === null || !fn ? [] : parameterWarnings(module, fn, request.taskAt)),
-  ];
-  return { prelude, problems: [...problems, ...warnings.map(warning)] };
+  return {
+    prelude,
+    problems: [...problems, ...[...contextWarnings(module, request)].map(warning)],
+  };
 }

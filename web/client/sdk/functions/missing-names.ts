@@ -24,8 +24,8 @@ const definesGlobal = (module: ParsedModule, name: string) =>
     (use) => module.memberOf(use) === name && module.isAssigned(module.parentOf(use)!),
   );
 
-const passIt = ({ taskAt }: AnalysisRequest) =>
-  taskAt === null
+const passIt = ({ role }: AnalysisRequest) =>
+  role === 'app'
     ? "Define it inside the function, or keep it in the app's state."
     : 'Pass data in the option `args` and read it from `task.args`; define functions inside the function.';
 
@@ -71,7 +71,7 @@ function explain(request: AnalysisRequest, name: string, member: string | undefi
   if (name === 'Buffer')
     return `${uses}, which only Node has. Donors are browsers: use Uint8Array, TextEncoder and TextDecoder.`;
   if (nodeGlobal.test(name))
-    return `${uses}, which only Node has. Donors are browsers: send them the data that you need from it${request.taskAt === null ? '' : ', in `args`'}.`;
+    return `${uses}, which only Node has. Donors are browsers: send them the data that you need from it${request.role === 'app' ? '' : ', in `args`'}.`;
   if (pageGlobal.test(name) && !request.outerNames.includes(name))
     return `${uses}, which the donors' sandbox lacks: it has no network, DOM or storage. Pass data as an input or a \`shared\` file.`;
   if (/tslib|^(?:regeneratorRuntime|babelHelpers)$/.test(name))

@@ -9,8 +9,6 @@ export interface ModuleBundle {
   readonly shared: NonNullable<JobSpec['shared']>;
   /** Maps a stack trace from a donor to the source files. */
   mapStack(stack: string): string;
-  /** Names the parameters that are misused if the task is the argument at this position. */
-  parameterWarnings(taskAt: number): readonly string[];
 }
 
 /** @throws LullError 'bad-input' if the module cannot work on donors */

@@ -30,7 +30,7 @@ async function valueOf(
   fn: Fn,
   preflight = new Preflight(lazyAnalyzer, outerNamesOf),
 ): Promise<unknown> {
-  const code = await preflight.link(moduleSourceOf(fn), [fn], 1);
+  const code = await preflight.link(moduleSourceOf(fn), [fn], 'item');
   return (runInNewContext(code.replace('export default ', '')) as Fn)(2, { index: 0, args: 3 });
 }
 
@@ -118,12 +118,6 @@ it.each([
   ['function (n) { return this?.scale * n; }', '`this`'],
   ["(n) => n || import('fs')", '`import()`'],
   ['Object.assign(function f(n) { return n * f.by; }, { by: 2 })', 'property `by`'],
-  ['(n, by = 10) => n * by', '`by` receives the task'],
-  ['(n, { by = 10 } = {}) => n * by', '`{ by }` receives the task'],
-  ['(n, i) => Math.pow(n, i)', '`task.index`'],
-  ['(n, _, all) => all', '`all` is undefined'],
-  ['(...all) => all.length', 'rest parameter'],
-  ['function () { return arguments.length; }', '`arguments`'],
 ])('runs %s, with a warning', async (source, message) => {
   await valueOf(functionOf(source));
   expect(warnings).toEqual([expect.stringContaining(message)]);
@@ -134,7 +128,6 @@ it.each([
   '(n, t = {}) => { const { args } = t; return args; }',
   '(n, { index }) => index',
   '(n, t) => { const f = (u) => u.index; return f(t); }',
-  '(n, unused, by = 10) => n * by',
   'function fib(n) { return n < 2 ? n : fib(n - 1) + fib(n - 2); }',
   '(n) => { globalThis.cache ??= new Map(); return cache.size; }',
   '(n) => new (class { a = n; b = this.a; get() { return this.b; } })().get()',

@@ -1,7 +1,9 @@
 // Checks functions before they are sent. It runs on the caller's side, where the user sees the
 // console.
 import { codeBytesMax } from '../../../kernel/limits.ts';
+import { withTaskAt } from '../../../data/text/code/task-passing.ts';
 import { badInput, LullError } from '../errors.ts';
+import type { FunctionRole } from '../../api/check-module.ts';
 import type { JobSpec } from '../../api/types.ts';
 import type { Analysis, AnalysisRequest } from './analysis-types.ts';
 import type { ModuleBundle, ModuleBundler, ModuleFile } from './module-file.ts';
@@ -11,7 +13,7 @@ export type OuterNames = (fn: object) => readonly string[];
 
 let checkedSource: string | undefined;
 
-/** Skips the check of code whose caller has bundled it, and has already given the warnings. */
+/** Skips the check of code whose caller has bundled it, and has checked it while it was loaded. */
 export function markSourceChecked(code: string): void {
   checkedSource = code;
 }
@@ -19,11 +21,12 @@ export function markSourceChecked(code: string): void {
 export class Preflight {
   readonly #warned = new Set<string>();
   /** A program often sends the same large bundle with each of its jobs. */
-  #lastSource:
-    | { readonly code: string; readonly analysis: Promise<Analysis | undefined> }
-    | undefined;
+  readonly #lastSources = new Map<
+    FunctionRole,
+    readonly [code: string, Promise<Analysis | undefined>]
+  >();
 
-  /** @param analyze gives nothing if the site is too old to analyse functions */
+  /** @param analyze is absent behind a port, whose other end has checked the code */
   constructor(
     private readonly analyze?: (request: AnalysisRequest) => Promise<Analysis | undefined>,
     private readonly outerNamesOf: OuterNames = () => [],
@@ -35,55 +38,70 @@ export class Preflight {
    * Adds the helpers that `code`, the module made from `functions`, needs on donors.
    * @throws LullError 'bad-input' if it cannot work there
    */
-  async link(code: string, functions: readonly object[], taskAt: number | null): Promise<string> {
+  async link(
+    code: string,
+    functions: readonly object[],
+    role: AnalysisRequest['role'],
+  ): Promise<string> {
     for (const key of functions.flatMap(Object.keys))
       if (code.includes(`.${key}`))
         this.#warn(`The function's property \`${key}\` is not sent. Pass the value in \`args\`.`);
     const outerNames = functions.flatMap(this.outerNamesOf).filter((name) => code.includes(name));
-    const analysis = await this.#analyze({ code, taskAt, outerNames });
-    if (analysis === undefined) return code;
+    const analysis = await this.#analyze({ code, role, outerNames });
+    if (analysis === undefined) return withTaskAt(code, undefined, role === 'call');
     const messages = analysis.problems.map(({ message }) => message);
     for (const { name } of functions as readonly { name: string }[])
       if (analysis.problems.some(({ missingName }) => missingName === name))
         messages.push(`To call itself, it must be written as \`function ${name}(...)\`.`);
     if (analysis.problems.some(({ isFatal }) => isFatal)) throw badInput(messages.join('\n'));
     for (const message of messages) this.#warn(message);
-    return analysis.prelude + code;
+    return withTaskAt(analysis.prelude + code, analysis.taskPositions, role === 'call');
+  }
+
+  /** @throws LullError 'bad-input' if the module cannot work on donors */
+  async bundle(file: ModuleFile, shared: JobSpec['shared']): Promise<ModuleBundle> {
+    return file.bundle(this.bundler, shared);
   }
 
   /**
-   * @param taskAts the positions at which the module's function will get the task
-   * @throws LullError 'bad-input' if the module cannot work on donors
+   * Returns the modules of a job as they are to be sent.
+   * @param fn the function from which the job's code was made, if any
+   * @throws LullError 'bad-input' if one cannot work on donors
    */
-  async bundle(
-    file: ModuleFile,
-    shared: JobSpec['shared'],
-    taskAts: readonly number[],
-  ): Promise<ModuleBundle> {
-    const bundle = await file.bundle(this.bundler, shared);
-    for (const taskAt of taskAts)
-      for (const message of bundle.parameterWarnings(taskAt)) this.#warn(message);
-    return bundle;
+  async modulesOf(
+    spec: JobSpec,
+    fn: object | undefined,
+  ): Promise<Pick<JobSpec, 'code' | 'reduce' | 'compare'>> {
+    const { code, reduce, compare, runtime = 'js', transient } = spec;
+    // Each job gets its own warnings. Those of a wrapped function were given with its calls.
+    if (!transient) this.#warned.clear();
+    const isChecked = runtime !== 'js' || code === checkedSource;
+    return {
+      code: fn
+        ? await this.link(code as string, [fn], 'item')
+        : isChecked
+          ? code
+          : await this.#complete(code, 'item'),
+      ...(reduce && runtime !== 'python' && { reduce: await this.#complete(reduce, 'reduce') }),
+      ...(compare?.module && {
+        compare: { ...compare, module: await this.#complete(compare.module, 'compare') },
+      }),
+    };
   }
 
-  /** Checks the parameters of a job whose code was given as text. */
-  async checkSource(spec: JobSpec): Promise<void> {
-    const { code, runtime = 'js', transient } = spec;
-    if (!transient) this.#warned.clear();
-    if (runtime !== 'js' || code === checkedSource) return;
-    // Invalid code is refused later, with the proper message.
-    if (typeof code !== 'string' || code.length > codeBytesMax) return;
-    if (this.#lastSource?.code !== code) {
-      const analysis = this.#analyze({ code, taskAt: 1, outerNames: [], isWholeModule: true });
-      this.#lastSource = { code, analysis };
-    }
-    for (const { message } of (await this.#lastSource.analysis)?.problems ?? [])
-      this.#warn(message);
-  }
-
-  /** Each job gets its own warnings. Those of a wrapped function were given with its calls. */
-  beginJob({ transient }: JobSpec): void {
-    if (!transient) this.#warned.clear();
+  /** Checks a module that was given as text. Invalid code is refused later, with its own message. */
+  async #complete<Code>(code: Code, role: FunctionRole): Promise<Code | string> {
+    if (typeof code !== 'string' || code.length > codeBytesMax) return code;
+    if (this.#lastSources.get(role)?.[0] !== code)
+      this.#lastSources.set(role, [
+        code,
+        this.#analyze({ code, role, outerNames: [], isWholeModule: true }),
+      ]);
+    const analysis = await this.#lastSources.get(role)![1];
+    if (analysis === undefined) return code;
+    if (analysis.problems.length > 0)
+      throw badInput(analysis.problems.map(({ message }) => message).join('\n'));
+    return withTaskAt(code, analysis.taskPositions, false);
   }
 
   async #analyze(request: AnalysisRequest): Promise<Analysis | undefined> {

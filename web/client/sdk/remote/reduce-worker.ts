@@ -23,10 +23,11 @@ export const reduceWorkerScript = `onmessage = async ({ data: { code, values, ar
     const stream = (index, name) => (seeded ? itemRandom(seed, index, undefined, name) : Math.random);
     let random = stream(-1, 'globals');
     if (seeded) (${seedGlobals.toString()})(globalThis, () => random(), secretSeed && ((key) => itemRandom(secretSeed, key)));
-    const { default: reduce } = await import(code);
+    const { default: reduce, lullWithoutTask } = await import(code);
     random = stream(0, 'globals');
     if (typeof reduce !== 'function') throw new Error('it must have \`export default (values, task) => ...\`');
-    postMessage({ ok: true, value: await reduce(values, { index: 0, args, log: console.log, random: stream(0) }) });
+    const task = { index: 0, args, log: console.log, random: stream(0) };
+    postMessage({ ok: true, value: await (lullWithoutTask ? reduce(values) : reduce(values, task)) });
   } catch (error) {
     postMessage({ ok: false, message: error instanceof Error ? error.name + ': ' + error.message : String(error) });
   }

@@ -203,20 +203,17 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     const start = async () => {
       checkOptions(spec);
       const signal = callerSignal && job.untilEnded(callerSignal);
-      preflight.beginJob(spec);
       refuseUnsendable(spec.args, 'The arguments');
       const file = moduleFileOf(spec.code, spec);
       Reflect.deleteProperty(plain, 'export');
       if (file !== undefined) {
-        // A wrapped function is checked with its calls.
-        const taskAts = file.spreadsItems ? [] : [1];
-        const { code, shared, mapStack } = await preflight.bundle(file, spec.shared, taskAts);
+        const { code, shared, mapStack } = await preflight.bundle(file, spec.shared);
         Object.assign(plain, { code, shared });
         job.mapStack = mapStack;
       }
       await up;
-      if (fn !== undefined) plain.code = await preflight.link(spec.code as string, [fn], 1);
-      else await preflight.checkSource(spec);
+      const modules = await preflight.modulesOf(spec, fn);
+      Object.assign(plain, modules, file && { code: plain.code });
       const resolved = hasJobHandle(inputs)
         ? await unlessAborted(withJobId(inputs), signal)
         : inputs;

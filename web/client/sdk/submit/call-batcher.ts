@@ -31,8 +31,8 @@ const batchBytesMax = 4 * 2 ** 20;
  */
 const bytesInFlightMax = 256 * 2 ** 20;
 
-/** Checks the argument lists of some calls, and gives the module that runs them. */
-export type CodeFor = (items: readonly (readonly unknown[])[]) => Promise<string | ModuleFile>;
+/** Gives the module that runs the calls. */
+export type CodeFor = () => Promise<string | ModuleFile>;
 
 interface Call extends PendingCall {
   readonly bytes: number;
@@ -153,7 +153,7 @@ export class CallBatcher {
   async #submit(calls: readonly Call[]): Promise<void> {
     if (this.#endError?.code === 'storage') throw this.#endError;
     const items = handOver(calls.map(({ args }) => args));
-    const code = await this.codeFor(items);
+    const code = await this.codeFor();
     const current = this.#current;
     if (
       current !== undefined &&

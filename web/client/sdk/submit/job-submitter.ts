@@ -87,10 +87,7 @@ export class JobSubmitter {
   }
 
   async #submit(handle: JobHandle, spec: JobSpec, fn: object | undefined): Promise<void> {
-    if (fn !== undefined) {
-      this.preflight.beginJob(spec);
-      spec = { ...spec, code: await this.preflight.link(spec.code as string, [fn], 1) };
-    } else await this.preflight.checkSource(spec);
+    spec = { ...spec, ...(await this.preflight.modulesOf(spec, fn)) };
     if (hasJobHandle(spec.inputs)) spec = { ...spec, inputs: await withJobId(spec.inputs) };
     await this.host.started;
     if (isResultsInput(spec.inputs)) {

@@ -55,29 +55,17 @@ export function wrap(
   });
 }
 
-/** Which parameter receives the task depends on the number of arguments. */
-const argumentCountsOf = (items: readonly (readonly unknown[])[]) => [
-  ...new Set(items.map(({ length }) => length)),
-];
-
 function bundlerOf(file: ModuleFile, preflight: Preflight, shared: JobSpec['shared']): CodeFor {
-  return async (items) => {
-    await preflight.bundle(file, shared, argumentCountsOf(items));
+  return async () => {
+    await preflight.bundle(file, shared);
     return file;
   };
 }
 
 function linkerOf(fn: (...args: never[]) => unknown, preflight: Preflight): CodeFor {
   const source = callsModuleSourceOf(fn);
-  const linked: Promise<string>[] = [];
-  return async (items) => {
-    const [code] = await Promise.all(
-      argumentCountsOf(items).map(
-        (count) => (linked[count] ??= preflight.link(source, [fn], count)),
-      ),
-    );
-    return code!;
-  };
+  let linked: Promise<string> | undefined;
+  return () => (linked ??= preflight.link(source, [fn], 'call'));
 }
 
 function itemErrorOf(failure: ItemFailure, index: number): ItemError {

@@ -12,6 +12,7 @@ import { heldFiles } from '../../../../worker/sandbox/in-memory-blobs.ts';
 import { ResultBatch } from '../../../../worker/sandbox/result-batch.ts';
 import { runCheck } from '../../../../worker/sandbox/run-check.ts';
 import { SharedFiles } from '../../../../worker/sandbox/shared-file-reader.ts';
+import { callableOf } from '../../../data/text/code/task-passing.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
 import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { encodePlain, encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
@@ -32,12 +33,12 @@ const filename = 'evaluated.mjs';
 
 /** `import()` would load it in real time. */
 function defaultExportOf(source: string, clock: VirtualClock): ItemFunction {
-  const exports = {} as { default: ItemFunction };
+  const exports = {} as { default: ItemFunction; lullWithoutTask?: true };
   const script = transform(source, { transforms: ['imports'] }).code;
   const setTimeout = (run: () => void, ms: number) => clock.after(ms, run);
   const globals = { exports, setTimeout, ...heldFiles };
   compileFunction(script, Object.keys(globals), { filename })(...Object.values(globals));
-  return exports.default;
+  return callableOf(exports.default, exports);
 }
 
 async function commandOf(
@@ -88,7 +89,7 @@ export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
           ];
           const value = await (span.check
             ? runCheck(span.check, program, input, task, [])
-            : program.run(input, task));
+            : program.run(input, task, undefined));
           // The engine makes this realm's files, which unlike the sandbox's must be read first.
           if (job.runtime === 'wasi') await readFiles(filesIn(value));
           batch.add(

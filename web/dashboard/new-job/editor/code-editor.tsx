@@ -113,7 +113,7 @@ const typeOver = EditorView.domEventHandlers({
 
 const languages = {
   js: javascriptLanguage('(item, task) => result'),
-  reduce: javascriptLanguage('(values, task) => value'),
+  reduce: javascriptLanguage('(values, task) => value', 'reduce'),
   python: pythonLanguage('run'),
   pythonReduce: pythonLanguage('reduce'),
   app: appLanguage,

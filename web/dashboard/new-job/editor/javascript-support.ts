@@ -7,7 +7,10 @@ import {
 } from '@codemirror/lang-javascript';
 import { Text } from '@codemirror/state';
 import { taskMembers } from 'virtual:task-members';
-import { taskParameterWarnings } from '../../../client/api/task-parameter.ts';
+import {
+  checkModule as checkFunction,
+  type FunctionRole,
+} from '../../../client/api/check-module.ts';
 import { CodeError } from '../../../data/text/code/code-error.ts';
 import { toJavaScript } from '../../../data/text/code/compile-module.ts';
 import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
@@ -88,7 +91,7 @@ export function checkModule(doc: Text, shape: string): CodeDiagnostic[] {
 }
 
 /** `shape`: the signature that the module must export, for error messages. */
-export const javascriptLanguage = (shape: string): EditorLanguage => ({
+export const javascriptLanguage = (shape: string, role: FunctionRole = 'item'): EditorLanguage => ({
   extensions: [
     javascript({ typescript: true }),
     autocompletion({
@@ -100,7 +103,7 @@ export const javascriptLanguage = (shape: string): EditorLanguage => ({
   check: ({ state }) => checkModule(state.doc, shape),
   warnings({ state }) {
     const code = compile(state.doc);
-    return code instanceof CodeError ? [] : taskParameterWarnings(code);
+    return code instanceof CodeError ? [] : checkFunction(code, role).refusals;
   },
 });
 

@@ -2,7 +2,7 @@ import { CompletionContext } from '@codemirror/autocomplete';
 import { EditorState } from '@codemirror/state';
 import { describe, expect, it, test } from 'vitest';
 import { taskMembers } from 'virtual:task-members';
-import { taskParameterWarnings } from '../../../client/api/task-parameter.ts';
+import { checkModule as checkFunction } from '../../../client/api/check-module.ts';
 import { gallery } from '../../samples/gallery.ts';
 import { templates } from '../../samples/templates.ts';
 import { analyseTask } from './task-analysis.ts';
@@ -117,7 +117,7 @@ test.each(
   }),
 )('accepts the code of the sample %s', (_, code) => {
   expect(message(code)).toEqual([]);
-  expect(taskParameterWarnings(toJavaScript(code))).toEqual([]);
+  expect(checkFunction(toJavaScript(code), 'item')).toEqual({ refusals: [] });
   expect(
     globalDiagnostics(new ParsedModule(toJavaScript(code))).filter(
       ({ severity }) => severity !== 'info',

@@ -71,7 +71,8 @@ export function joinModules(written: readonly ModuleFile[]): {
       main: main.path,
       joined: used,
     };
-  const parts = used.map((path) => {
+  // The entry point comes last, where the check of its function looks for it.
+  const parts = used.toReversed().map((path) => {
     const file = byPath.get(path)!;
     const text = isJson(path)
       ? `module.exports = ${file.text.trim()};`

@@ -90,7 +90,7 @@ const valuesOfMember = ({ nodes }: ParsedModule, name: string | undefined) =>
     return node.type === 'AssignmentExpression' && nameOf(node.left) === name ? node.right : [];
   });
 
-const resultsOf = (module: ParsedModule, fn: FunctionNode) =>
+export const resultsOf = (module: ParsedModule, fn: FunctionNode) =>
   fn.expression
     ? [fn.body]
     : module.nodes.flatMap((node) =>

@@ -2,6 +2,7 @@
 // first use.
 import { codeBytesMax } from '../../../kernel/limits.ts';
 import { attachedSourceOf, attachSource, withoutSourceMap } from './attached-source.ts';
+import { withoutTaskMark } from './task-passing.ts';
 
 const loadCompiler = () =>
   import('./compile-module.ts').catch(() => {
@@ -26,7 +27,8 @@ export async function compileModule(source: string): Promise<string> {
 /**
  * Returns the attached source if it compiles to exactly this code, and otherwise the code itself.
  */
-export async function writtenSourceOf(code: string): Promise<string> {
+export async function writtenSourceOf(stored: string): Promise<string> {
+  const code = withoutTaskMark(stored);
   const source = attachedSourceOf(code);
   if (source === undefined) return code;
   try {
