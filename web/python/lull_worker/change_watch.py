@@ -26,7 +26,7 @@ from lull._traces.ownership import (
     is_own_namespace,
     module_namespace,
 )
-from lull._traces.variables import BOOKKEEPING_NAMES, CACHE_WRAPPER
+from lull._traces.variables import BOOKKEEPING_NAMES, CACHE_WRAPPER, is_python_cache
 from lull._traces.walk import ValueWalk
 
 _BUILTIN_CONTAINERS = (list, dict, set, tuple, collections.defaultdict, collections.Counter)
@@ -95,11 +95,11 @@ class ChangeWatch:
             return [(name, part) for part in self._hold(name, value).values()]
         if issubclass(kind, types.ModuleType):
             return self._enter_namespace(module_namespace(value))
-        if kind is types.FunctionType:
-            return self._enter_function(value)
-        if kind is CACHE_WRAPPER:
+        if kind is CACHE_WRAPPER or is_python_cache(value):
             self._opaque += [(name, value)] if self._caches is None else []
             return [(name, value.__wrapped__)]
+        if kind is types.FunctionType:
+            return self._enter_function(value)
         if kind in (types.MethodType, functools.partial, classmethod, staticmethod, property):
             return [(name, part) for part in gc.get_referents(value)]
         if issubclass(kind, type):
@@ -199,6 +199,6 @@ def _is_same_member(holder: object, key: object, old: dict[Any, Any], new: dict[
 
 
 def _size_of(value: Any) -> int:
-    if type(value) is CACHE_WRAPPER:
+    if type(value) is CACHE_WRAPPER or is_python_cache(value):
         return int(value.cache_info().misses)
     return len(value) if type(value) in _BUILTIN_CONTAINERS else 0

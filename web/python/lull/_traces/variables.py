@@ -103,6 +103,13 @@ def variables_named_by(function: types.FunctionType) -> Iterator[StateVariable]:
         yield from _library_attribute(imported.get(owner, namespace.get(owner)), name)
 
 
+def is_python_cache(value: object) -> bool:
+    """Whether this is an `lru_cache` written in Python, which recursive functions get on donors."""
+    if type(value) is not types.FunctionType or "cache_info" not in vars(value):
+        return False
+    return bool(value.__globals__.get("__name__") == "functools")
+
+
 def cache_entries(wrapper: object) -> Iterator[tuple[object, object]]:
     """Yields the keys and results of an `lru_cache`, which only the garbage collector can see."""
     referents = [one for one in gc.get_referents(wrapper) if not _is_cache_class(one)]

@@ -28,6 +28,7 @@ from lull._traces.variables import (
     StateVariable,
     cache_entries,
     class_variables,
+    is_python_cache,
     namespace_variables,
     short_name,
     variables_named_by,
@@ -166,6 +167,8 @@ class ValueWalk:
             if is_own_namespace(namespace):
                 self._reading.variables += namespace_variables(namespace)
             return Contents([canonical_module_name(namespace.get("__name__"))])
+        if is_python_cache(value):
+            return Contents([vars(value)["__wrapped__"]])
         if kind is types.FunctionType:
             return Contents(self._function_parts(value))
         if kind is CACHE_WRAPPER:
