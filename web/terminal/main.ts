@@ -74,6 +74,8 @@ async function main(): Promise<number> {
     );
     if (shared && 'url' in command && command.url === shared.link && !args.includes('--quiet'))
       report(sharedSiteNotice(shared));
+    if ('form' in command && command.form === 'xlsx' && stdout.isTTY)
+      throw new UsageError('A workbook cannot be shown in a terminal. Add "> results.xlsx".');
     if (command.kind === 'gateway' || command.kind === 'share')
       (await import('../client/node/system-certificates.ts')).trustSystemCertificates();
     if (['share', 'start', 'store', 'donors'].includes(command.kind))

@@ -260,6 +260,7 @@ test('a finished job shows how it was run, and is saved, shared and cloned', asy
   const menu = await page.expand('More');
   const lines = (await menu.download('Download NDJSON')).trimEnd().split('\n');
   expect(lines.map((line): unknown => JSON.parse(line))).toMatchObject(results);
+  expect(await menu.download('Download XLSX')).toContain('xl/workbook.xml');
   expect(await menu.download('Download ZIP')).toMatch(/^PK/);
   await menu.click('Share this job');
   const dialog = page.part('dialog', 'Share “triple”');

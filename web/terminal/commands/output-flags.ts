@@ -1,7 +1,7 @@
 // Parses the flags that select how results are written.
 import { UsageError, type Flags } from './definition.ts';
 
-const formats = ['json', 'full', 'csv', 'stdout'] as const;
+const formats = ['json', 'full', 'csv', 'xlsx', 'stdout'] as const;
 /** Values or full results, one per line; a table; or the raw output of programs. */
 export type OutputFormat = (typeof formats)[number];
 
@@ -18,6 +18,8 @@ export const outputFlags = {
   '--json': 'Print one JSON value per line.',
   '--full': 'Print one result per line: { index, value | error, by, tookMs, logs }.',
   '--csv': "Print a table when the job ends: the items' columns, then the values' columns.",
+  '--xlsx':
+    'Print that table as a workbook, in which text stays exactly as it is. Redirect it to a file.',
   '--no-formula-guard':
     'Do not put an apostrophe before text that a spreadsheet would evaluate, such as =A1.',
   '--stdout': 'Print the raw output of compiled programs.',

@@ -1,4 +1,5 @@
 // The gateway's routes for jobs.
+import { workbookType } from '../../data/text/table/workbook-type.ts';
 import { jobMethods } from '../../client/api/job-methods.ts';
 import { pageItemsMax } from '../../client/api/method.ts';
 import { descriptorOf } from '../../client/api/runtimes.ts';
@@ -30,6 +31,7 @@ const forms = {
   typed: 'application/x-ndjson',
   encoded: 'application/x-ndjson',
   csv: 'text/csv',
+  xlsx: workbookType,
   stdout: 'application/octet-stream',
 } as const;
 
@@ -38,7 +40,7 @@ const resultsQuery = {
     enum: Object.keys(forms),
     default: 'full',
     description:
-      'full: one result per line. json: one value per line. typed: as full, with tags for types that JSON lacks, such as {"$date": "2026-05-01T12:00:00.000Z"}. encoded: as typed, with Python values left encoded for lull.py. csv: a table, once the job has ended. stdout: the raw output of compiled programs.',
+      'full: one result per line. json: one value per line. typed: as full, with tags for types that JSON lacks, such as {"$date": "2026-05-01T12:00:00.000Z"}. encoded: as typed, with Python values left encoded for lull.py. csv: a table, once the job has ended. xlsx: that table as a workbook. stdout: the raw output of compiled programs.',
   },
   partial: {
     enum: ['on', 'off'],
@@ -60,7 +62,7 @@ const resultsQuery = {
     enum: ['input', 'completed'],
     default: 'input',
     description:
-      'completed: as the items finish; use the form full, typed or encoded to get the index of each item. csv is always in input order.',
+      'completed: as the items finish; use the form full, typed or encoded to get the index of each item. Tables are always in input order.',
   },
   attached: {
     enum: ['on', 'off'],
@@ -74,6 +76,7 @@ const results = {
     'For typed and encoded, if Accept prefers it. A line "#<length>" and that many bytes are an attachment of the next result, in which a number in "$bytes" or "$file" refers to it, counted from 0.',
   ),
   'text/csv': text(),
+  [workbookType]: text(),
   'application/octet-stream': text(),
 };
 

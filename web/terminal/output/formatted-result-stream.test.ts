@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Job } from '../../client/api/types.ts';
 import { unknownInput } from '../../data/text/csv/missing-result.ts';
+import { readUnambiguousTable } from '../../data/text/table/read-table.ts';
+import { rowsIn } from '../../data/text/testing/read-text.ts';
 import { ItemReport } from './item-report.ts';
 import { FormattedResultStream, type ResultFormat } from './formatted-result-stream.ts';
 
@@ -26,6 +28,25 @@ async function printed(form: ResultFormat, input: unknown, value: unknown) {
   }
   return { text, notices };
 }
+
+test('a CSV says when it has changed a cell, and a workbook keeps the cell', async () => {
+  expect(await printed('csv', { n: 1 }, '@ada')).toEqual({
+    text: "n,result,error\n1,'@ada,\n1,'@ada,\n",
+    notices: [expect.stringContaining('--xlsx')],
+  });
+  const job = {
+    inputs: async () => [{ n: 1 }],
+    async *stream() {
+      yield { index: 0, value: '@ada' };
+    },
+  };
+  const chunks: Buffer[] = [];
+  for await (const output of new FormattedResultStream(job as unknown as Job, 'xlsx'))
+    chunks.push(...output.chunks.map((chunk) => Buffer.from(chunk)));
+  expect(rowsIn(await readUnambiguousTable(Buffer.concat(chunks), {}))).toEqual([
+    { n: 1, result: '@ada', error: null },
+  ]);
+});
 
 test('a CSV whose input is lost comes with one notice', async () => {
   expect(await printed('csv', { n: 1 }, 5)).toEqual({

@@ -20,7 +20,9 @@ import { splitEffects, withoutBookkeeping } from '../../data/values/python/calls
 const charsMax = 4 * 1024 * 1024;
 
 const inputLost =
-  'The CSV lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
+  'The table lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
+const cellsGuarded =
+  'Text that a spreadsheet would evaluate has got a leading apostrophe. For exact cells, use --xlsx or --no-formula-guard.';
 const outputsNotSaved = 'The results contain files. To save them, repeat the --outputs of the job.';
 
 export interface FailedItem {
@@ -161,6 +163,7 @@ export class FormattedResultStream {
     let [next, count] = [0, 0];
     const order = asCompleted ? 'completed' : 'input';
     const encoded = this.form === 'encoded';
+    const isTable = this.form === 'csv' || this.form === 'xlsx';
     const source =
       encoded || asCompleted
         ? job.stream({ order, encoded, partial: true })
@@ -183,7 +186,7 @@ export class FormattedResultStream {
         this.#hasLeftFiles = true;
       if ('value' in result || this.form === 'logs') this.#addLogs(result);
       // A table's columns are known only after the last result.
-      if (this.form === 'csv') results.push(result);
+      if (isTable) results.push(result);
       else
         await this.#add(
           'error' in result ? { ...result, error: this.#shown(result.error) } : result,
@@ -193,19 +196,27 @@ export class FormattedResultStream {
       if (this.#isStopped) return;
     }
     this.options.checkCount?.(count);
-    if (this.form === 'csv') {
-      for (const { value } of results.filter((result) => 'value' in result))
-        await readFiles(filesIn(value));
-      const { rows, lacksInputs } = await pairedRows(job, results);
-      if (lacksInputs) this.#omissions.add(inputLost);
-      for (const line of resultsCsv(rows, this.options)) {
-        // Unix tools would treat the CR as part of the last cell.
-        this.#push(line.replace(/\r\n$/, '\n'));
-        if (this.#unread.chars >= charsMax) await this.#publish();
-      }
-    }
+    if (isTable) await this.#addTable(job, results);
     this.#isDone = true;
     this.#onData();
+  }
+
+  async #addTable(job: Job, results: readonly Result[]): Promise<void> {
+    for (const { value } of results.filter((result) => 'value' in result))
+      await readFiles(filesIn(value));
+    const { rows, lacksInputs } = await pairedRows(job, results);
+    if (lacksInputs) this.#omissions.add(inputLost);
+    if (this.form === 'xlsx') {
+      const { resultsXlsx } = await import('../../data/text/csv/results-xlsx.ts');
+      for (const chunk of resultsXlsx(rows, this.options)) this.#push(chunk);
+      return;
+    }
+    const onGuard = () => this.#omissions.add(cellsGuarded);
+    for (const line of resultsCsv(rows, { ...this.options, onGuard })) {
+      // Unix tools would treat the CR as part of the last cell.
+      this.#push(line.replace(/\r\n$/, '\n'));
+      if (this.#unread.chars >= charsMax) await this.#publish();
+    }
   }
 
   async #publish(): Promise<void> {

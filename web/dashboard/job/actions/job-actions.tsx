@@ -113,11 +113,12 @@ const labelOf = (kind: DownloadKind, job: Job) =>
 
 const downloadDescriptions: Readonly<Record<DownloadKind, string>> = {
   csv: 'a table for spreadsheets, R and pandas',
+  xlsx: 'a workbook, in which text stays exactly as it is',
   json: 'JSON, with all fields',
   ndjson: 'JSON, one result per line',
   zip: 'text and files in a ZIP',
 };
-const kinds = ['csv', 'json', 'ndjson', 'zip'] as const;
+const kinds = ['csv', 'json', 'xlsx', 'ndjson', 'zip'] as const;
 
 /** The formats that have their own button. */
 const mainKinds = (usual: DownloadKind): readonly DownloadKind[] =>

@@ -2,6 +2,8 @@
 import type { Job, Result } from '../../../client/api/types.ts';
 import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
 import { pairedRows } from '../../../data/text/csv/paired-rows.ts';
+import type { TableLayout, TableRow } from '../../../data/text/csv/result-columns.ts';
+import { workbookType } from '../../../data/text/table/workbook-type.ts';
 import { resultsCsv } from '../../../data/text/csv/results-csv.ts';
 import {
   fileNameOf,
@@ -23,7 +25,7 @@ import { describeActivity } from '../../../data/text/describe-activity.ts';
 export const isPartial = ({ open, progress }: Pick<Job, 'open' | 'progress'>): boolean =>
   open || progress.committed + progress.failed < progress.items;
 
-export type DownloadKind = 'json' | 'csv' | 'ndjson' | 'zip';
+export type DownloadKind = 'json' | 'csv' | 'xlsx' | 'ndjson' | 'zip';
 
 const progressEveryBytes = 1024 * 1024;
 
@@ -79,6 +81,21 @@ export async function downloadResults(
   return `The file has only ${results.length} of ${plural(items, 'result')}. ${note ?? ''}`.trim();
 }
 
+/** `note` says what the file does not keep. */
+async function tableFile(kind: 'csv' | 'xlsx', rows: readonly TableRow[], layout: TableLayout) {
+  if (kind === 'xlsx') {
+    const { resultsXlsx } = await import('../../../data/text/csv/results-xlsx.ts');
+    return { file: new Blob(resultsXlsx(rows, layout), { type: workbookType }), note: '' };
+  }
+  let guardNote = '';
+  const onGuard = () => {
+    guardNote =
+      'Text that a spreadsheet would evaluate has got a leading apostrophe. XLSX, under More, keeps it exactly.';
+  };
+  const file = new Blob([...resultsCsv(rows, { ...layout, onGuard })], { type: 'text/csv' });
+  return { file, note: `${guardNote} ${describeCsvLosses(rows, layout)}`.trim() };
+}
+
 async function saveResults(
   job: Job,
   results: Result[],
@@ -89,13 +106,14 @@ async function saveResults(
 ): Promise<string | void> {
   const name = job.open || results.length < job.progress.items ? `partial ${job.name}` : job.name;
   switch (kind) {
-    case 'csv': {
+    case 'csv':
+    case 'xlsx': {
       const { rows, lacksInputs } = await pairedRows(job, results);
-      const chunks = resultsCsv(rows, layoutOf(columns));
-      save(new Blob([...chunks], { type: 'text/csv' }), fileNameOf(name, 'csv'));
+      const { file, note } = await tableFile(kind, rows, layoutOf(columns));
+      save(file, fileNameOf(name, kind));
       if (lacksInputs)
         throw new Error('The download has the results, but lacks inputs that no online peer has.');
-      return describeCsvLosses(rows, layoutOf(columns));
+      return note;
     }
     case 'ndjson':
       return save(

@@ -27,13 +27,16 @@ export function csvColumnsOf(value: unknown, columns: Set<string>): Set<string> 
 export interface CsvOptions {
   /** Prefixes text that a spreadsheet would evaluate with an apostrophe. Default: true. */
   readonly formulaGuard?: boolean | undefined;
+  /** Gets each text that is prefixed. */
+  readonly onGuard?: (text: string) => void;
 }
 
-export const csvLine = (cells: readonly unknown[], { formulaGuard = true }: CsvOptions = {}) =>
-  `${cells.map((value) => cell(value, formulaGuard)).join(',')}\r\n`;
+export const csvLine = (cells: readonly unknown[], options: CsvOptions = {}) =>
+  `${cells.map((value) => cell(value, options)).join(',')}\r\n`;
 
-function cell(value: unknown, formulaGuard: boolean): string {
+function cell(value: unknown, { formulaGuard = true, onGuard }: CsvOptions): string {
   const text = toText(value);
   const safe = formulaGuard ? guarded(text) : text;
+  if (safe !== text) onGuard?.(text);
   return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }

@@ -1,11 +1,11 @@
 // Reads the cells of a worksheet as text.
-import { excerpt, rowList } from '../note-format.ts';
+import { rowList } from '../note-format.ts';
 import { normalized, TableError, type Grid } from '../parse-grid.ts';
+import { columnName, parseAddress } from './cell-address.ts';
 import { plainNumber } from './number-format.ts';
 import { plainText, unescaped, type Workbook } from './read-workbook.ts';
 import { childOf, isTrue, type XmlElement } from './xml-elements.ts';
 
-const rowsMax = 2 ** 20;
 const cellsMax = 20_000_000;
 
 interface Cell {
@@ -123,18 +123,3 @@ function valueOf(cell: XmlElement, { strings, formatters }: Workbook): Cell | un
   const text = (formatters[Number(style)] ?? plainNumber)(number);
   return { text, isString: false, ...(isLong && text.includes('e') && { digits: value }) };
 }
-
-/** "B3" is [2, 1]. */
-function parseAddress(address: string): [row: number, column: number] {
-  const [, letters, digits] = /^([A-Z]{1,3})([1-9]\d*)$/i.exec(address) ?? [];
-  if (letters === undefined || Number(digits) > rowsMax)
-    throw new Error(`${excerpt(address)} is not a cell address`);
-  let column = 0;
-  for (const letter of letters.toUpperCase()) column = column * 26 + letter.charCodeAt(0) - 64;
-  return [Number(digits) - 1, column - 1];
-}
-
-const columnName = (column: number): string =>
-  column < 0
-    ? ''
-    : columnName(Math.floor(column / 26) - 1) + String.fromCharCode(65 + (column % 26));
