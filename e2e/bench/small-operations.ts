@@ -1,5 +1,5 @@
 // What the checks of NumPy's integers add to a simulation of many small operations. Both sides run
-// the donors' engine in Node, which leaves NumPy as it is for a job of manifest version 2.
+// the donors' engine in Node, which leaves NumPy as it is if the code unpacks the wheel itself.
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
@@ -29,11 +29,26 @@ def run(item, task):
     return min(seconds_of(50) for _ in range(400))
 `;
 
+const unpacking = `
+import glob, sys, zipfile
+zipfile.ZipFile(*glob.glob("*.whl")).extractall("plain")
+sys.path.insert(0, "plain")`;
+
 export async function smallOperations(): Promise<void> {
-  const job = { code, shared: await wheelsOf('numpy'), assets: unpacked(await pythonAssets()) };
+  const semantics = { version: 3 } as const;
+  const job = {
+    code,
+    semantics,
+    shared: await wheelsOf('numpy'),
+    assets: unpacked(await pythonAssets()),
+  };
   const checked = await EngineInNode.start('engines/python.ts');
   const plain = await EngineInNode.start('engines/python.ts');
-  await Promise.all([checked.open({ ...job, semantics: { version: 3 } }), plain.open(job)]);
+  const asData = job.shared.map((wheel) => ({ ...wheel, role: 'data' as const }));
+  await Promise.all([
+    checked.open(job),
+    plain.open({ ...job, code: unpacking + code, shared: asData }),
+  ]);
   const seconds = async (engine: EngineInNode) =>
     Number(decodeValue(await engine.runEncoded(encodeValue(0), 0)));
   const ratios: number[] = [];

@@ -51,6 +51,7 @@ export const since = {
   raisedCalls: 13,
   reruns: 13,
   itemPieces: 14,
+  currentIntegers: 16,
   withdrawals: 17,
   reusedResults: 18,
   storedValues: 19,

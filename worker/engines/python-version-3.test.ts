@@ -69,18 +69,6 @@ def run(item):
   });
 });
 
-test('JavaScript reads the same values as in version 2', async () => {
-  const expression = `[
-    None, __import__("math").nan, 2.0, -0.0, 2**53 + 1, -(10**30), "é😀", b"ab", bytearray(2), (1, (2,)), [0.5] * 20, range(5, 0, -2), frozenset([1]),
-    {1: "x", (1, 2): None}, {"10": 1, "9": 2}, {"9": 1, "a": 3}, {"__proto__": 1}, Counter("aab"), defaultdict(lambda: 0, a=1),
-    date(26, 1, 2), datetime(2026, 1, 2, 3, 4, 5, 6000, timezone(timedelta(hours=1))), array("d", [1.5]), array("h", [1]),
-    memoryview(b"a"), Color.RED, Point(1), namedtuple("P", "x")(1), js.Float32Array.new(2), js.BigInt(1), [[1]] * 2]`;
-  await python.open({ code: evaluating, shared: [], assets });
-  const before = await python.run(expression);
-  await open(evaluating);
-  expect(await python.run(expression)).toStrictEqual(before);
-});
-
 test('a reduce step and table rows get exact types', async () => {
   await open(evaluating);
   const expressions = ['2.0', '1000000000000000000', '(1,)', "'a'", 'None', 'Point(x=1)'];

@@ -126,35 +126,25 @@ describe('values', () => {
       ['array("d", [1.5])', new Float64Array([1.5])],
       ['Color.RED', 1],
       ['Point(1, [2])', { x: 1, y: [2] }],
-      ['Frame(), Scalar()', [[{ a: 1 }], 2.5]],
-      ['{"fig": Figure()}', "ResultError: The result cannot be sent: result['fig'] is a Figure."],
+      ['namedtuple("P", "x")(1)', [1]],
+      ['memoryview(b"a")', bytes('a')],
+      ['1j', { real: 0, imag: 1 }],
       [
         '[0, {"a": (x for x in ())}]',
         "ResultError: The result cannot be sent: result[1]['a'] is a generator (make it a list).",
       ],
-      ['{"a": 1j}', "ResultError: The result cannot be sent: result['a'] is a complex."],
-      ['loop', 'RecursionError: maximum recursion depth exceeded'],
     ];
     const before = `
 from array import array
-from collections import Counter
+from collections import Counter, namedtuple
 from dataclasses import dataclass
 from datetime import *
 from enum import IntEnum
-class Figure: pass
-class Frame:
-    columns = ["a"]
-    def to_dict(self, how): return [{"a": 1}]
-class Scalar:
-    dtype, ndim = None, 0
-    def item(self): return 2.5
 class Color(IntEnum): RED = 1
 @dataclass
 class Point:
     x: int
     y: list
-loop = []
-loop.append(loop)
 `;
     const values = await valuesOf(
       given.map(([python]) => `(${python})`),
@@ -288,6 +278,11 @@ def run(block):
   });
 });
 
+test('the items of a job with former integers fail, and say how to compute them', async () => {
+  await open('def run(item):\n    return item', { semantics: { formerIntegers: true } });
+  await expect(python.run(1)).rejects.toThrow('Edit and rerun the failed items');
+});
+
 describe('errors', () => {
   const thrown = (work: Promise<unknown>) =>
     work.then(
@@ -332,7 +327,10 @@ ZeroDivisionError: division by zero`,
     await open(
       'import ctypes, sys\ndef run(item, task):\n    if item == 1: sys.exit(3)\n    if item == 2: ctypes.CFUNCTYPE(None)(123456789)()\n    return item',
     );
-    expect(await thrown(python.run(1))).toMatchObject({ name: 'SystemExit', message: '3' });
+    expect(await thrown(python.run(1))).toMatchObject({
+      name: 'SystemExit',
+      message: 'The code called sys.exit(3) instead of returning a result.',
+    });
     expect(await thrown(python.run(2))).toMatchObject({
       name: 'PythonCrash',
       message: expect.stringContaining('Python itself crashed'),
@@ -358,7 +356,7 @@ def run(item, task):
     'async def run(item, task):\n    await task.checkpoint(item)\n    task.checkpoint({"open": open})',
   );
   await expect(python.run(0)).rejects.toThrow(
-    'The state cannot be saved: is a builtin_function_or_method',
+    "The state cannot be saved: state['open'] is a builtin_function_or_method.",
   );
 });
 

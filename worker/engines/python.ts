@@ -4,7 +4,9 @@
 import { withShimmedFetch, filesUrl, removeShims } from './python/pyodide-global-shims.ts';
 import createPyodideModule from 'pyodide/pyodide.asm.mjs';
 import { loadPyodide } from 'pyodide';
-import type { Engine, EngineContext } from './engine.ts';
+import { decodeItemForPython } from '../../web/data/values/python/decode-item.ts';
+import { LoadError } from '../item/describe-error.ts';
+import type { Engine, EngineContext, Program } from './engine.ts';
 import { redirectGlobals } from './python/redirect-time-and-entropy.ts';
 import { pythonOptions } from './python/pyodide-options.ts';
 import { Interpreter } from './python/interpreter.ts';
@@ -45,6 +47,17 @@ async function start({ asset, log, nextTurn }: EngineContext): Promise<Interpret
   return new Interpreter(python, switcher?.enable(nextTurn) ? switcher : undefined);
 }
 
+/** It fails each item, so that the job ends and its page offers a rerun. */
+const formerProgram: Program = {
+  decode: decodeItemForPython,
+  run() {
+    throw new LoadError(
+      "This Python job is from Lull 0.4.0 or earlier, whose rules for values and integers donors no longer have. It keeps its code, inputs and results. To compute the rest, choose 'Edit and rerun the failed items' on its page, or run the program that submitted it again.",
+    );
+  },
+};
+
 export default {
-  open: (context) => openProgram(context, () => start(context)),
+  open: async (context) =>
+    context.formerIntegers ? formerProgram : openProgram(context, () => start(context)),
 } satisfies Engine;

@@ -108,12 +108,15 @@ for (const format of formats.keys()) {
       if (isDue(format, changedCheckpoints))
         await test.step('items resume from their checkpoints', async () => {
           const { js, python, wasi } = dump.interrupted!;
-          // Before manifest version 3, Python's values were those of JavaScript, and clocks were fake.
+          // Before manifest version 3, clocks were fake.
           const isVersion2 = format === 2;
           expect(await resume(page, js)).toMatchObject({ value: { step: 7, at: new Date(5) } });
-          expect(await resume(page, python)).toMatchObject({
-            value: `{'step': 7, 'pair': ${isVersion2 ? '[1, 2]' : '(1, 2.0)'}}`,
-          });
+          const isComputed = format >= since.currentIntegers;
+          expect(await resume(page, python, isComputed)).toMatchObject(
+            isComputed
+              ? { value: "{'step': 7, 'pair': (1, 2.0)}" }
+              : { error: { message: expect.stringContaining('from Lull 0.4.0 or earlier') } },
+          );
           await page.evaluate(async (job) => (await globalThis.lull.find(job)).setLayers([]), wasi);
           const program = await resume(page, wasi, isVersion2);
           expect(program).toMatchObject({

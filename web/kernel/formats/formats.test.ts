@@ -6,7 +6,7 @@ import { pack, unpack } from '../lib/bytes/packed-list.ts';
 import { encodeWire } from '../lib/encoding/wire-codec.ts';
 import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
 import { objectMetadataSchema } from '../protocol/objects/object-manifest.ts';
-import { fitsItsVersion, formerIntegersOf } from './job-rules.ts';
+import { fitsItsVersion, hasFormerIntegers } from './job-rules.ts';
 import {
   decodeResultBlob,
   encodeResultBlob,
@@ -69,15 +69,12 @@ test.each([
 });
 
 test.each([
-  [{ integers: 3 }, undefined],
-  [{ integers: 2 }, 'narrow-copies'],
-  [{ runtime: 'js' }, undefined],
-  [{ autoRelease: true }, 'checked'],
-  [{ expires: 9 }, 'checked'],
-  [{}, 'unchecked'],
-])('default integers in a Python job with %j were %s', (fields, rules) => {
-  const manifest = { runtime: 'python', createdAt: 5, expires: 5 + 14 * 86_400_000, ...fields };
-  expect(formerIntegersOf(manifest as JobManifest)).toBe(rules);
+  [{ integers: 3 }, false],
+  [{ integers: 2 }, true],
+  [{ runtime: 'js' }, false],
+  [{}, true],
+])('a Python job with %j has former integers: %s', (fields, isFormer) => {
+  expect(hasFormerIntegers({ runtime: 'python', ...fields } as JobManifest)).toBe(isFormer);
 });
 
 const files = [{ path: 'a.txt', opened: 1, readBytes: 2, writtenBytes: 0 }];

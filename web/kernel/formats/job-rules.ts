@@ -1,7 +1,7 @@
 // The rules that differ for jobs with an earlier manifest version. A stored job keeps the rules
 // under which it was submitted, because its events were written under them.
+import { integersVersion } from '../limits.ts';
 import { isVoted, hasCheckpoints, type JobManifest } from '../protocol/jobs/job-manifest.ts';
-import type { Semantics } from '../protocol/sandbox/sandbox-types.ts';
 
 const fieldsSinceVersion2: readonly (keyof JobManifest)[] = [
   'purpose',
@@ -48,16 +48,9 @@ export const hasLanes = (manifest: JobManifest): boolean =>
 /** Before version 5, a JavaScript result lost `undefined`, references and classes, as JSON does. */
 export const hasFormerValues = ({ v, runtime }: JobManifest): boolean => v < 5 && runtime === 'js';
 
-/** The default life of a job before `autoRelease`. */
-const formerLifeMs = 14 * 86_400_000;
-
 /**
- * The rules for default integers under which an older Python job seems to have begun.
- * Donors have checked them only since `autoRelease`, which is the default unless an expiry is chosen.
+ * Whether a Python job began under other rules for default integers. Its remaining items fail,
+ * because their answers might disagree with those that it has.
  */
-export function formerIntegersOf(manifest: JobManifest): Semantics['formerIntegers'] {
-  const { runtime, integers, autoRelease, createdAt, expires } = manifest;
-  if (integers === 2) return 'narrow-copies';
-  if (runtime !== 'python' || integers !== undefined) return undefined;
-  return autoRelease || expires !== createdAt + formerLifeMs ? 'checked' : 'unchecked';
-}
+export const hasFormerIntegers = ({ runtime, integers }: JobManifest): boolean =>
+  runtime === 'python' && integers !== integersVersion;

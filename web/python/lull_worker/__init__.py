@@ -1,4 +1,4 @@
-"""The donor's side of Python jobs of manifest version 3. It runs in the sandbox."""
+"""The donor's side of Python jobs. It runs in the sandbox."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ from lull_worker.withheld_libraries import withhold_libraries
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
-__all__ += ["skip_items", "take_contexts", "take_increments", "track_draws", "track_uses"]
+__all__ += ["skip_items", "take_contexts", "track_draws", "track_uses"]
 __all__ += ["job_args_of", "read_time_zone"]
 __all__ += ["keep_generators", "match_local_generators"]
 
@@ -99,7 +99,7 @@ _CHECKPOINT_NOTICE = (
 _loader = DonorLoader()
 _call_files: CallFiles | None = None
 _overflows: OverflowReports | None = None
-_takes_increments = _takes_contexts = False
+_takes_contexts = False
 _changes = ChangedVariables(_loader)
 _output: OutputRecorder | None = None
 _worker: Worker
@@ -115,7 +115,7 @@ def load(
     global _code
     repeat_early_lookups()
     sources = [source[1:-1] for source in sources]
-    if _takes_increments:
+    if _takes_contexts:
         path = None if file is None else pathlib.Path(file).absolute()
 
         def load_own() -> None:
@@ -137,16 +137,10 @@ def load(
     return run
 
 
-def take_increments() -> None:
-    """Called before `load`, in a job whose calls may bring further code."""
-    global _takes_increments
-    _takes_increments = True
-
-
 def take_contexts() -> None:
-    """Like `take_increments`, but calls bring a whole `CallContext`."""
-    global _takes_increments, _takes_contexts
-    _takes_increments = _takes_contexts = True
+    """Called before `load`, in a job whose calls bring a `CallContext`, with any further code."""
+    global _takes_contexts
+    _takes_contexts = True
 
 
 def record_effects(**settings: Any) -> None:
@@ -222,7 +216,7 @@ def call_runner(initializer: int | None, *_stored: object, **_also_stored: objec
 
 
 @functools.cache
-def import_numpy(former_rules: str | None) -> OverflowReports | None:
+def import_numpy() -> OverflowReports | None:
     """Several jobs may start from the state that this leaves, so it must depend on none of them."""
     sys.modules["random"] = random
     importlib.import_module("numpy.random")
@@ -231,7 +225,7 @@ def import_numpy(former_rules: str | None) -> OverflowReports | None:
     # A wheel of the user's may have other internals.
     with contextlib.suppress(ImportError, AttributeError):
         raise_linalg_errors()
-    return adapt_numpy(former_rules)
+    return adapt_numpy()
 
 
 def _arrange_files(outputs: Iterable[str] = (), reports_reads: bool = False, **layout: Any) -> None:
@@ -307,7 +301,6 @@ class Worker:
         seeded: bool,
         checked: bool,
         sandbox: Any = None,
-        former_integers: str | None = None,
     ) -> None:
         global _call_files, _overflows, _worker
         _worker, self.is_checked = self, checked
@@ -331,7 +324,7 @@ class Worker:
         # Imported in the middle of an item, these would seed themselves differently in each worker.
         sys.modules["random"] = random
         _seed_default_generators()
-        _overflows = import_numpy(former_integers) if is_installed("numpy") else None
+        _overflows = import_numpy() if is_installed("numpy") else None
         self.randomness = ItemRandomness(_loader, seeded, checked)
 
     def preload(self, modules: Iterable[str]) -> bool:
@@ -376,8 +369,8 @@ class Worker:
         if _code is None:
             return self._decode_input(data)
         code, call = split_code(data)
-        context = CallContext(*unpack(code)) if _takes_contexts else None
-        code, changes = (context.code, context.changes) if context else (code, [])
+        context = CallContext(*unpack(code))
+        code, changes = context.code, context.changes
         if (
             isinstance(_guard, TraceGuard)
             and _guard.mutation
@@ -391,7 +384,7 @@ class Worker:
             if _changes.apply([]):
                 self._on_load()
             _code.require(code, self._on_load)
-        if context and _changes.apply(context.changes):
+        if _changes.apply(changes):
             self._on_load()
         self._start(context)
         return self._decode_input(call)

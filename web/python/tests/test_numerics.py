@@ -316,43 +316,6 @@ def test_a_wrap_fails_only_its_own_call_in_a_pool(scientific_gateway, script):
         assert masked.result() == main.wrap(0)
 
 
-# As the last release without `integers` in its manifests answered, which was not always right.
-FORMER_ANSWERS = {
-    "int(np.arange(100_000).sum())": 4_999_950_000,
-    "(saved(int32s) * 2**30).tolist()": [0, 2**30, 2**31, 3 * 2**30],
-    "(np.full(1, 3, 'f8,i4')['f1'] * 2**30).tolist()": [3 * 2**30],
-    "np.iinfo(int).max": 2**31 - 1,
-}
-
-
-def as_former(donor, rules):
-    """Seeded, so that it gets an interpreter of its own, as on a donor."""
-    engine = donor.donor
-    donor.donor = lambda semantics, **job: engine(
-        semantics={**semantics, "formerIntegers": rules, "seeded": True}, **job
-    )
-
-
-def test_a_job_from_before_an_upgrade_keeps_its_answers(donor, script):
-    as_former(donor, "checked")
-    assert lull.map(script(EVALUATE).evaluate, FORMER_ANSWERS) == list(FORMER_ANSWERS.values())
-
-
-@pytest.mark.soak_only
-def test_a_job_of_the_second_rules_keeps_narrow_copies_of_a_limit(donor, script):
-    as_former(donor, "narrow-copies")
-    source = "(far := np.iinfo(int).max), np.full(1, far).tolist()"
-    assert lull.map(script(EVALUATE).evaluate, [source]) == [(2**63 - 1, [2**31 - 1])]
-
-
-@pytest.mark.soak_only
-def test_a_job_that_may_have_begun_unchecked_fails_where_it_would_differ(donor, script):
-    as_former(donor, "unchecked")
-    *errors, limit = lull.map(script(EVALUATE).evaluate, FORMER_ANSWERS, return_exceptions=True)
-    assert ["Submit the job again" in str(error) for error in errors] == [True] * 3
-    assert limit == 2**31 - 1
-
-
 def products(dtype):
     """Of small whole numbers, so that they are exact in any order of addition."""
     draw = np.random.default_rng(1).integers

@@ -3,14 +3,12 @@
 import inspect
 import io
 import linecache
-import pickle
 import sys
 import traceback
 import types
 from array import array
 from collections.abc import Callable
-from datetime import date, datetime, time, timezone
-from importlib import import_module
+from datetime import datetime, timedelta, timezone
 from importlib.util import find_spec
 from time import monotonic
 
@@ -26,6 +24,7 @@ webloop.can_run_sync = lambda: False
 
 FILE = "job.py"
 PLAIN = frozenset((int, float, str, bool))
+EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 FRAMES_MAX = 30
 STACK_CHARS_MAX = 2_000
 LINE_CHARS_MAX = 2_000
@@ -48,42 +47,9 @@ CODES = {
 outside = None  # the functions of program.ts
 resumed = None  # the checkpoint that the next item resumes from
 preparation_error = None  # reported when the job loads
+worker = None  # created by `preload` or `open_job`
 entry = None
 takes_task = True
-
-
-class FormerWorker:
-    """Stands in for `Worker` before manifest version 3: values pass through JavaScript's, and only the default generators follow the item."""
-
-    def begin_item(self, _index, checkpoint):
-        for name in ("random", "numpy.random"):
-            if name in sys.modules:
-                sys.modules[name].seed()
-        state, drawn = checkpoint or (None, None)
-        own, numpy = pickle.loads(drawn) if drawn else (None, None)
-        if own is not None:
-            import_module("random").setstate(own)
-        if numpy is not None:
-            import_module("numpy.random").set_state(numpy)
-        return state
-
-    def checkpoint(self, state, _callers):
-        own, numpy = sys.modules.get("random"), sys.modules.get("numpy.random")
-        return sent([state, pickle.dumps((own and own.getstate(), numpy and numpy.get_state()))])
-
-    def end_item(self, _index, value):
-        return value
-
-    def encode_result(self, value):
-        return sent(value)
-
-    def ignore(self, *_):
-        pass
-
-    begin_job = prepare = placeholder = resume_generators = abandon_item = ignore
-
-
-worker = FormerWorker()
 
 
 class Task:
@@ -130,8 +96,6 @@ class Task:
                 outside.checkpoint(to_js(parts))
         except UnsupportedValue as error:
             raise TypeError(f"The state cannot be saved: {error.describe('state')}.") from None
-        except ResultError as error:
-            raise TypeError(f"The state cannot be saved: {error.words}.") from None
         return SAVED
 
     def read(self, path):
@@ -243,7 +207,7 @@ def unwrapped(wrapped, convert, cache):
     if kind == "row":
         return {name: float(cell) if is_float else cell for name, cell, is_float in content.to_py()}
     if kind == "date":
-        return datetime.fromtimestamp(content / 1000, timezone.utc)
+        return EPOCH + timedelta(milliseconds=content)
     if kind == "file":
         return File(wrapped.name, content.to_bytes(), wrapped.type)
     if kind == "set":
@@ -269,17 +233,6 @@ def hashable(value):
 # Values that leave
 
 
-class ResultError(TypeError):
-    """The result has something in it that is no data. `place` says where, from the inside out."""
-
-    def __init__(self, words):
-        self.words = words
-        self.place = []
-
-    def __str__(self):
-        return f"The result cannot be sent: result{''.join(reversed(self.place))} {self.words}."
-
-
 def result(value: object) -> object:
     """What program.ts gets for an item's return value."""
     printed.end_item()
@@ -299,136 +252,6 @@ def reduce_foreign(value: object) -> tuple | None:
     return None
 
 
-def sent(value):
-    """The value as JavaScript has it."""
-    value = plain(value)
-    return value if value is jsnull or type(value) in PLAIN else to_js(value, create_pyproxies=False)
-
-
-def plain(value):
-    """The same out of what `to_js` takes as it is meant."""
-    kind = type(value)
-    if kind in PLAIN:
-        return value
-    if value is None:
-        return jsnull
-    if kind is dict:
-        return from_dict(value)
-    if kind is list or kind is tuple:
-        return from_list(value)
-    return from_other(value)
-
-
-def at(place, value):
-    try:
-        return plain(value)
-    except ResultError as error:
-        error.place.append(f"[{place!r}]")
-        raise
-
-
-def from_list(value):
-    if PLAIN.issuperset(map(type, value)):
-        return value
-    return [at(place, one) for place, one in enumerate(value)]
-
-
-def from_dict(value):
-    if all(isinstance(key, str) for key in value) and in_order(value) and "__proto__" not in value:
-        if PLAIN.issuperset(map(type, value.values())):
-            return value
-        return {key: at(key, one) for key, one in value.items()}
-    return outside.map(to_js([[plain(key), at(key, one)] for key, one in value.items()], create_pyproxies=False))
-
-
-def in_order(keys):
-    """Whether an object of JavaScript keeps this order: there, whole numbers come first, the smallest first."""
-    last = -1
-    for key in keys:
-        if key[:1].isdigit() and key.isdecimal():
-            if last is None or int(key) <= last:
-                return False
-            last = int(key)
-        else:
-            last = None
-    return True
-
-
-def from_other(value):
-    if isinstance(value, JsBigInt):
-        return value
-    if isinstance(value, int):
-        return int(value)
-    if isinstance(value, float):
-        return float(value)
-    if isinstance(value, str):
-        return str.__str__(value)
-    if isinstance(value, (bytes, bytearray, memoryview, JsProxy)) or value is jsnull:
-        return value
-    if isinstance(value, array):
-        return value.tounicode() if value.typecode in "uw" else value
-    if isinstance(value, dict):
-        return from_dict(value)
-    if isinstance(value, (list, tuple, range)):
-        return from_list(list(value))
-    if isinstance(value, (set, frozenset)):
-        return outside.set(to_js([plain(one) for one in value], create_pyproxies=False))
-    if isinstance(value, date):
-        return from_date(value)
-    if isinstance(value, File):
-        return outside.file(to_js(value.bytes()), value.name, value.type)
-    if hasattr(value, "to_dict") or type(value).__name__ == "NAType":
-        return from_pandas(value)
-    if hasattr(value, "dtype"):
-        return from_numpy(value)
-    if hasattr(value, "__dataclass_fields__") and not isinstance(value, type):
-        return from_dict({name: getattr(value, name) for name in value.__dataclass_fields__})
-    raise ResultError(words_for(value))
-
-
-def from_date(value):
-    if value != value:  # pandas' NaT
-        return jsnull
-    if not isinstance(value, datetime):
-        value = datetime.combine(value, time())
-    if value.tzinfo is None:
-        value = value.replace(tzinfo=timezone.utc)
-    return outside.date(value.timestamp() * 1000)
-
-
-# NumPy and pandas need not be there, so what belongs to them is known by how it behaves.
-
-
-def from_pandas(value):
-    if not hasattr(value, "to_dict"):  # pandas.NA
-        return jsnull
-    if hasattr(value, "columns"):
-        return from_list(value.to_dict("records"))
-    # A column is a list; a row, or what was grouped or counted, is known by its labels.
-    return from_list(value.tolist()) if type(value.index).__name__ == "RangeIndex" else from_dict(value.to_dict())
-
-
-def from_numpy(value):
-    kind = getattr(value.dtype, "kind", "O")
-    if kind in "Mm":
-        value = value.astype(f"{kind}8[us]")  # Python's own dates know no nanoseconds
-    if getattr(value, "ndim", 1) == 0:
-        return float(value) if kind == "f" else plain(value.item())
-    if kind not in "iuf" or hasattr(value, "mask") or not hasattr(value, "itemsize"):
-        return from_list(value.tolist())
-    if kind == "f" and value.itemsize not in (4, 8):
-        return value.astype("f4" if value.itemsize == 2 else "f8")
-    return value if value.dtype.isnative else value.astype(value.dtype.newbyteorder("="))
-
-
-def words_for(value):
-    name = type(value).__name__
-    words = f"is {'an' if name[:1].lower() in 'aeiou' else 'a'} {name}"
-    if hasattr(value, "__next__") or name.startswith("dict_"):
-        return f"{words} (make it a list)"
-    return words
-
-
 # Code that fails
 
 
@@ -437,9 +260,8 @@ def tell(error):
     if is_out_of_memory(error):
         outside.outOfMemory()
     printed.end_item()
-    error = worker.abandon_item(error) or error
-    if isinstance(error, ResultError):
-        return outside.fail("ResultError", str(error), "")
+    if worker is not None:
+        error = worker.abandon_item(error) or error
     if isinstance(error, UnsupportedValue):
         return outside.fail("ResultError", f"The result cannot be sent: {error.describe('result')}.", "")
     if isinstance(error, SyntaxError) and error.filename == FILE:
@@ -456,7 +278,7 @@ def tell(error):
         message = str(error)
     except Exception:
         message = "The exception cannot be shown."
-    if isinstance(worker, Worker) and isinstance(error, SystemExit):
+    if isinstance(error, SystemExit):
         message = f"The code called sys.exit({message and repr(error.code)}) instead of returning a result."
     return outside.fail(type(error).__name__, "\n".join([message, *notes]), stack)
 
@@ -476,7 +298,7 @@ def prepare_for_reuse(on_javascript_import: Callable[[], None]) -> None:
     global preparation_error
     try:
         if find_spec("numpy"):
-            import_numpy(None)
+            import_numpy()
     except BaseException as error:
         preparation_error = error
     for name in [name for name in sys.modules if name.partition(".")[0] in jsfinder.jsproxies]:
@@ -503,7 +325,7 @@ def preload(functions: JsProxy, *modules: str) -> bool:
         return False  # The job's own import reports it.
 
 
-def open_job(source, functions, version, checked, seeded, former_integers, secret_seed, epoch_ms):
+def open_job(source, functions, version, checked, seeded, secret_seed, epoch_ms):
     """Runs the user's module and finds its function. Returns how many items one interpreter may run, if that is limited."""
     global outside, worker, entry, takes_task
     outside = functions
@@ -516,10 +338,10 @@ def open_job(source, functions, version, checked, seeded, former_integers, secre
     try:
         if preparation_error:
             raise preparation_error
-        if isinstance(worker, Worker):
+        if worker is None:
+            worker = Worker(reduce_foreign, seeded, checked, outside)
+        else:
             worker.renew()
-        elif version >= 3:
-            worker = Worker(reduce_foreign, seeded, checked, outside, former_integers)
         if version >= 5:
             read_time_zone(epoch_ms / 1000)
             worker.randomness.entropy.salt = secret_seed.encode()

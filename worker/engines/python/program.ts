@@ -33,7 +33,6 @@ interface Task {
   readonly restored: unknown;
 }
 
-/** From manifest version 3 on. In older jobs, a checkpoint is the list from program.py. */
 interface Checkpoint {
   readonly state: unknown;
   readonly clock?: ClockState | undefined;
@@ -47,7 +46,6 @@ interface ProgramModule extends PyProxy {
     version: number,
     checked: boolean,
     seeded: boolean,
-    formerIntegers: string | undefined,
     secretSeed: string,
     epochMs: number,
   ): unknown;
@@ -169,7 +167,7 @@ export async function openProgram(
   await untilNothingIsMissed(opened);
   return {
     meter: new Meter({ memory: true }),
-    ...(context.version && { decode: decodeItemForPython }),
+    decode: decodeItemForPython,
     clockReadsNow: true,
     memoryBytes: () => interpreter.memoryBytes,
     canPause: interpreter.switcher !== undefined,
@@ -219,7 +217,6 @@ async function programIn(
     throw thrown;
   };
   const program = python.pyimport('lull_program') as ProgramModule;
-  const isExact = context.version !== undefined;
   const functions = {
     fail: (name: string, message: string, stack: string) =>
       void (failure ??= { name, message, stack }),
@@ -229,9 +226,7 @@ async function programIn(
     log: (line: string) => void (isValid() && context.log(line)),
     checkpoint: (state: unknown) => {
       if (!isValid()) return;
-      void task?.checkpoint(
-        isExact ? ({ state, clock: environment.clockState() } satisfies Checkpoint) : state,
-      );
+      void task?.checkpoint({ state, clock: environment.clockState() } satisfies Checkpoint);
     },
     suspend: (ms: number) =>
       switcher?.blockOn(ms > 0 ? new Promise((wake) => setTimeout(wake, ms)) : undefined),
@@ -241,19 +236,13 @@ async function programIn(
     encode: encodePlain,
     now: () => task?.now() ?? 0,
     random: () => task?.random() ?? 0,
-    date: (ms: number) => new Date(ms),
-    map: (entries: [unknown, unknown][]) => new Map(entries),
-    set: (values: unknown[]) => new Set(values),
-    file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) =>
-      new File([bytes], name, { type }),
   };
   const itemsMax = await interpreter.suspendable(program.open_job)(
     context.code,
     functions,
-    context.version ?? 2,
+    context.version ?? 3,
     context.checked === true,
     context.seeded === true,
-    context.formerIntegers,
     context.secretSeed ?? context.seed,
     context.epochMs,
   );
@@ -261,7 +250,7 @@ async function programIn(
 
   const run = interpreter.suspendable(program.run);
   const resultOf = (value: unknown) =>
-    isExact && value instanceof Uint8Array ? encodedPythonValue(value) : value;
+    value instanceof Uint8Array ? encodedPythonValue(value) : value;
   // Python exceptions arrive through `fail`, so whatever is thrown is a crash.
   const crash = (thrown: unknown): never => {
     onUnusable();
@@ -313,7 +302,7 @@ async function programIn(
   /** The slow path: for items with files, the first item, a resumed item and the one after it. */
   async function withFiles(item: unknown, itemTask: Task) {
     const { args, restored } = itemTask;
-    const checkpoint = isExact ? (restored as Checkpoint | undefined) : { state: restored };
+    const checkpoint = restored as Checkpoint | undefined;
     if (!argsAreSet) await interpreter.suspendable(program.set_args)(await forPython(args));
     check();
     argsAreSet = true;

@@ -52,7 +52,7 @@ export interface Semantics extends Partial<LocalSettings> {
   /** A reduce step: the code is loaded and called only once. */
   readonly runsOnce?: true;
   /** A Python job from before the current rules for default integers (formats/job-rules.ts). */
-  readonly formerIntegers?: 'checked' | 'unchecked' | 'narrow-copies';
+  readonly formerIntegers?: true;
   /** A JavaScript job whose results are encoded by JSON's rules (formats/job-rules.ts). */
   readonly formerValues?: true;
 }

@@ -1,7 +1,7 @@
 // Converts a job's manifest and input to what its sandbox receives.
 import type { JobId } from '../../lib/ids.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
-import { formerIntegersOf, hasFormerValues } from '../../formats/job-rules.ts';
+import { hasFormerIntegers, hasFormerValues } from '../../formats/job-rules.ts';
 import { semanticsOf } from '../../protocol/sandbox/clock-and-seed-semantics.ts';
 import {
   hasCheckpoints,
@@ -24,13 +24,12 @@ export function loadableOf(
 ): LoadableJob {
   const shared = sharedFilesOf(manifest);
   const modules = preloadedModulesOf(manifest);
-  const formerIntegers = formerIntegersOf(manifest);
   const job: LoadableJob['job'] = {
     runtime: manifest.runtime,
     code,
     args: manifest.args,
     ...semanticsOf(id, manifest),
-    ...(formerIntegers && { formerIntegers }),
+    ...(hasFormerIntegers(manifest) && { formerIntegers: true as const }),
     ...(hasFormerValues(manifest) && { formerValues: true as const }),
     itemMs: manifest.itemMs,
     ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),

@@ -477,9 +477,9 @@ test.each<[string, object, object]>([
   expect(await startsIn('12', { 1: first, 2: second }, { segments })).toBe(2);
 });
 
-test('jobs with former rules for default integers retain them, each in its own sandbox', async () => {
-  const { sandbox } = await inTurn('12', { manifestOf: () => ({ v: 4, autoRelease: true }) });
-  expect(sandbox.opened.map((job) => job.formerIntegers)).toEqual(['checked', 'checked']);
+test('jobs with former rules for default integers are marked, each in its own sandbox', async () => {
+  const { sandbox } = await inTurn('12', { manifestOf: () => ({ v: 4 }) });
+  expect(sandbox.opened.map((job) => job.formerIntegers)).toEqual([true, true]);
 });
 
 test('two uploads of one wheel share a sandbox', async () => {

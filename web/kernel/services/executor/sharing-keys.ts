@@ -1,7 +1,7 @@
 // Decides which jobs share what makes them start faster. A job can tamper with all of it, so no key
 // is the same for two submitters. A job that must be repeatable has none: a cache hit changes the
 // addresses of objects, and with them the order of some sets.
-import { formerIntegersOf } from '../../formats/job-rules.ts';
+import { hasFormerIntegers } from '../../formats/job-rules.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { staysWarm } from '../../lib/jobs/runtimes.ts';
 import { isChecked, sharedFilesOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
@@ -19,12 +19,12 @@ export function codeCacheKeyOf(manifest: JobManifest): string | undefined {
   return JSON.stringify([manifest.submitter, ...packages.map(({ path }) => path)]);
 }
 
-/** Jobs without a `version` are all repeatable. A shared sandbox has the current rules for integers. */
+/** Jobs without a `version` are all repeatable. One with former integers starts no interpreter. */
 export const mayShareSandbox = (id: JobId, manifest: JobManifest): boolean =>
   staysWarm(manifest) &&
   !isRepeatable(manifest) &&
   semanticsOf(id, manifest).version !== undefined &&
-  formerIntegersOf(manifest) === undefined;
+  !hasFormerIntegers(manifest);
 
 /** For a sandbox that is rewound between jobs. @throws FaultError */
 export async function reuseKeyOf(

@@ -9,8 +9,7 @@ from typing import NamedTuple
 
 from lull._values.msgpack import pack, unpack
 
-# An item is ["with-code", bytes, call]. Those bytes are a packed `CallContext`, or before revision
-# 10 a packed list of increments.
+# An item is ["with-code", bytes, call]. Those bytes are a packed `CallContext`.
 _WITH_CODE = pack(["with-code", b"", None])[:-5]
 _LENGTH_BYTES = 4
 _CONTEXT_HEAD = pack([b"", None, None, None])[:2]

@@ -3,8 +3,8 @@
 REVISION = 13
 """The revision of the protocol between the client and `lull_worker`.
 
-Increase it with each new loader method or value tag. Stored jobs call the methods of earlier
-revisions, so those must stay.
+Increase it with each new loader method or value tag. Stored jobs of 0.5.0 and later call the
+methods of earlier revisions, so those must stay.
 """
 
 REVISION_CHECK = f"""\

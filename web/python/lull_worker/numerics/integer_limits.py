@@ -26,12 +26,11 @@ _LIMIT_NOTICE = (
 class DefaultLimit(int):
     """A sentinel that fits into the default arrays, but compares and returns as int64's limit."""
 
-    tracks_copies = True
     has_copies = False
 
     def __int__(self) -> int:
         """NumPy calls this to store it, after which it is a number like any other."""
-        self.has_copies = self.tracks_copies
+        self.has_copies = True
         return self.real
 
     @property

@@ -15,15 +15,14 @@ from lull_worker.numerics.dtype_tests import names_default
 from lull_worker.numerics.native import Native
 
 
-def widen_in_libraries(native: Native, is_former: bool) -> None:
+def widen_in_libraries(native: Native) -> None:
     numpy = native.numpy
     adapt_when_imported("scipy.ndimage", _widen_in_ndimage, numpy)
     adapt_when_imported("scipy.signal", _widen_in_signal, numpy)
     adapt_when_imported("scipy.sparse", _widen_in_sparse, numpy)
-    if not is_former:
-        adapt_when_imported("scipy.io.matlab", _widen_in_matlab, numpy)
-        adapt_when_imported("scipy.spatial", _widen_in_spatial, native)
-        adapt_when_imported("pandas", _widen_in_pandas, numpy)
+    adapt_when_imported("scipy.io.matlab", _widen_in_matlab, numpy)
+    adapt_when_imported("scipy.spatial", _widen_in_spatial, native)
+    adapt_when_imported("pandas", _widen_in_pandas, numpy)
 
 
 def adapt_when_imported(name: str, change: Callable[[Any, Any], None], given: Any) -> None:

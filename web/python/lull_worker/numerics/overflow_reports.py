@@ -18,15 +18,11 @@ _WIDENING = (
     "NumPy's default integer exceeded 32 bits, so the result has 64, as on other machines. "
     "If it should wrap instead, use .astype(np.int32)."
 )
-_UPGRADE = (
-    "NumPy's default integer exceeded 32 bits, and this job is from before an upgrade of Lull, "
-    "so its earlier items may have wrapped here. Submit the job again."
-)
 
 
 class OverflowReports:
-    def __init__(self, wrapped: WrappedArrays, refuses_overflows: bool) -> None:
-        self._wrapped, self._refuses_overflows = wrapped, refuses_overflows
+    def __init__(self, wrapped: WrappedArrays) -> None:
+        self._wrapped = wrapped
         self.refuses_wraps = False
         """Whether even a masked overflow fails its call, which a local worker then runs."""
         self._last_refusal: OverflowError | None = None
@@ -80,8 +76,6 @@ class OverflowReports:
 
     def note_widening(self) -> None:
         """A few ways to get an int32, such as an image's pixels, look like the default."""
-        if self._refuses_overflows:
-            raise OverflowError(_located(_user_frame(), _UPGRADE))
         if not self._has_noted_widening and (frame := user_calling_numpy()):
             self._has_noted_widening = True
             log_once(f"Lull: {_located(frame, _WIDENING)}")

@@ -25,10 +25,10 @@ _SCALAR_MASKS = {operator.and_: "bitwise_and", operator.mod: "remainder"}
 
 
 class Widening:
-    def __init__(self, native: Native, refuses_overflows: bool) -> None:
+    def __init__(self, native: Native) -> None:
         self._awaits_mask = native.slot("AwaitsMask")
         wrapped = WrappedArrays(native, self._awaits_mask)
-        self.reports = OverflowReports(wrapped, refuses_overflows)
+        self.reports = OverflowReports(wrapped)
         self._native, self._numpy = native, native.numpy
         self._overflowed = native.slot("Overflowed")
 
