@@ -141,9 +141,9 @@ def test_a_process_that_died_just_after_its_result_is_replaced(script, kind):
 
 def test_each_pool_of_a_seeded_program_has_its_own_numbers(start):
     source = """
-        import multiprocessing, os
+        import multiprocessing, random
         for _ in range(2):
-            with multiprocessing.Pool(1) as pool: print(pool.apply(lambda: os.urandom(8).hex()))
+            with multiprocessing.Pool(1) as pool: print(pool.apply(lambda: random.random()))
     """
     first, second = (start(source, "-m", "lull", "--seed=1").communicate()[0] for _ in range(2))
     assert first == second and len(set(first.split())) == 2
