@@ -25,6 +25,13 @@ describeEachClient((connect) => {
     return { net: await connect(network), network, warnings: () => warn.mock.calls.flat() };
   }
 
+  test("readers get a Python item's value without its report on files", async () => {
+    const { net } = await open();
+    const job = net.map((n: number) => ({ 'lull:effects': [n, { missing: ['a.txt'] }] }), [7]);
+    expect(await job.values()).toEqual([7]);
+    expect(await job.results()).toMatchObject([{ value: 7 }]);
+  });
+
   test('every reader of a cancelled job throws, after the results that exist', async () => {
     const { net, network, warnings } = await open();
     const job = net.map(slowly, { range: [0, 200] });

@@ -1,5 +1,6 @@
 // The ways to read a job's results, for local and remote handles. They are all made of `stream`, and
 // acknowledge the job once their caller has everything.
+import { withoutBookkeeping } from '../../../data/values/python/calls.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type {
   EachOptions,
@@ -93,7 +94,7 @@ export abstract class JobResults {
 
   /** If an item has failed, the caller gets none of the values. */
   async values(this: Handle): Promise<unknown[]> {
-    const values = await allValues(this, this.stream());
+    const values = await allValues(this, bare(this.stream()));
     acknowledge(this);
     return values;
   }
@@ -145,9 +146,16 @@ function rethrow(error: ItemError): never {
 /** The caller does not wait for this. If it fails, the job merely stays until it expires. */
 const acknowledge = (job: Job): void => void job.acknowledge().catch(() => undefined);
 
+/** A Python item's report on the files that it used is meant only for its submitter's client. */
+async function* bare(results: AsyncIterable<Result>): AsyncGenerator<Result, void> {
+  for await (const result of results)
+    yield 'value' in result ? { ...result, value: withoutBookkeeping(result.value) } : result;
+}
+
 async function* acknowledging(job: Job, options: StreamOptions): AsyncGenerator<Result, void> {
   let received = 0;
-  for await (const result of job.stream(options)) {
+  const results = job.stream(options);
+  for await (const result of options.encoded ? results : bare(results)) {
     yield result;
     received++;
   }
