@@ -28,9 +28,8 @@ def compare(open_gateway, tmp_path):
         expected = run_python(path).stdout
         path.write_text(source.replace(before, after))
         changed = run_python(path)
-        # Whether a job gets advice depends on how long it takes.
         usual = re.compile(
-            "default integer|watch the job at|further jobs are listed|donors' time"
+            "default integer|watch the job at|further jobs are listed"
             "|donors run the site's|from your Python environment"
         )
         notices = [line for line in changed.stderr.splitlines() if not usual.search(line)]

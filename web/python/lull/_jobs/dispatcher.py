@@ -28,7 +28,6 @@ from lull._jobs.job_code import BundleCode, is_load_failure, job_key
 from lull._jobs.open_job import CALLS_PER_JOB_MAX, OpenJob, job_registry, send_calls
 from lull._jobs.pieces import joined_parts
 from lull._options.options import Options
-from lull._progress.advice import show_advice
 from lull._progress.job_links import show_link
 from lull._progress.resume_suggestion import resume_suggestion
 from lull._receiving.result_decoder import Outcome
@@ -73,7 +72,6 @@ class Dispatcher(CallEncoder):
         # This lock makes checking a call's files and writing its outputs one step.
         self._applying = threading.Lock()
         self._activity: Activity | None = None
-        self._began_at = time.monotonic()
         self._last_job: OpenJob | None = None
 
     def request(self, *inputs: Iterable[object]) -> DonorRequest:
@@ -151,7 +149,7 @@ class Dispatcher(CallEncoder):
             with self.blocking():
                 if finished := self._finished:
                     wait_interruptibly(finished.wait)
-                self._after_wait()
+                self._last_job = None
 
     def close(self) -> None:
         with self._changed:
@@ -162,11 +160,6 @@ class Dispatcher(CallEncoder):
         """Cancels the unfinished calls when a joblib loop or a Dask graph ends, for any reason."""
         self.cancel_all()
         self.wait()
-
-    def _after_wait(self) -> None:
-        job, self._last_job = self._last_job, None
-        if job is not None and self.options.shows_links and sys.exc_info()[1] is None:
-            show_advice(job.status, self._began_at)
 
     def _enqueue(self, call: Call) -> None:
         with self._changed:

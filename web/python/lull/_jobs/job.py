@@ -6,7 +6,6 @@ import contextlib
 import datetime
 import itertools
 import json
-import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -17,7 +16,6 @@ from lull._jobs.results import Results, raise_first_failure, refuse_if_nothing_c
 from lull._jobs.submit import post_job
 from lull._options.front_ends import MAP
 from lull._options.options import Options
-from lull._progress.advice import show_advice
 from lull._progress.display import Display, activity_kind
 from lull._progress.job_links import show_link
 from lull._progress.resume_suggestion import resume_suggestion
@@ -91,7 +89,6 @@ class Job:
         unfinished item.
         """
         outcomes: list[Any] = []
-        began_at = time.monotonic()
         try:
             with Display(self.status, progress) as display:
                 for index, outcome in self._outcomes(display):
@@ -111,8 +108,6 @@ class Job:
             if is_kept and not all(isinstance(outcome, ItemError) for outcome in outcomes):
                 error.args = (f"{error} {self._recovery_advice()}",)
             raise
-        if progress:
-            show_advice(self.status, began_at)
         results = Results(outcomes, self, self._labelled)
         if not (return_exceptions or partial):
             raise_first_failure(results)

@@ -1,1 +1,1 @@
-"""Shows progress, links and advice to the user while calls run."""
+"""Shows progress and links to the user while calls run."""
