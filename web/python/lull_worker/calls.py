@@ -13,10 +13,9 @@ from lull._shipping.loader import Loader
 from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue
 from lull_worker.codecs import ResultEncoder
-from lull_worker.diagnostics.error_notes import add_error_notes
+from lull_worker.diagnostics.error_notes import add_error_notes, is_out_of_memory
 from lull_worker.item_randomness import ItemRandomness
 from lull_worker.numerics.overflow_reports import OverflowReports
-from lull_worker.out_of_memory import is_out_of_memory
 from lull_worker.tracebacks import format_traceback
 
 _TRACEBACK_FRAMES_MAX = 50

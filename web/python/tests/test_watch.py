@@ -67,7 +67,6 @@ def test_a_trace_is_named(phrase, outputs):
     with contextlib.ExitStack() as undo, Watch(outputs) as watch:
         TRACES[phrase](undo)
     assert phrase in watch.trace
-    assert bool(watch.unshared_path) == ("outputs" in phrase)
 
 
 def test_a_write_that_stays_in_the_buffer_of_an_open_file_is_a_trace(outputs):

@@ -135,8 +135,7 @@ class Job:
     @property
     def expires_at(self) -> datetime.datetime:
         """The time, in UTC, at which the job and its results will be deleted."""
-        if (milliseconds := self.status().get("expiresAt")) is None:
-            raise LullError("The gateway is too old for this. Update it.", "not-built")
+        milliseconds = self.status()["expiresAt"]
         return datetime.datetime.fromtimestamp(milliseconds / 1000, datetime.timezone.utc)
 
     def extend(self, until: datetime.date | None = None) -> None:

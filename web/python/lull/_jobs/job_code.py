@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import re
 from typing import Any, NamedTuple
 
 from lull._base.errors import LullError
@@ -14,6 +13,7 @@ from lull._shipping.bundle import PICKLE_FILE
 from lull._shipping.call_bundle import CallBundle, CodeSnapshot
 from lull._shipping.local_packages import local_version
 from lull._shipping.session import JobNeeds, Session
+from lull._shipping.specifiers import canonical_name
 from lull._transport.gateway import Gateway
 from lull._values.msgpack import pack
 
@@ -149,7 +149,7 @@ class JobCode:
         try:
             # The job may have a library because another depends on it.
             return all(
-                _normalized((local_version(module) or (module,))[0]) in self._packages
+                canonical_name((local_version(module) or (module,))[0]) in self._packages
                 for module, _ in key.code.imports - own.code.imports
             )
         except LullError:
@@ -158,15 +158,11 @@ class JobCode:
     @functools.cached_property
     def _packages(self) -> set[str]:
         source = self._own.gateway.request("GET", f"/jobs/{self._job_id}/source")
-        return {_normalized(wheel.partition("-")[0]) for wheel in source.get("packages", ())}
+        return {canonical_name(wheel.partition("-")[0]) for wheel in source.get("packages", ())}
 
 
 def is_load_failure(line: dict[str, Any]) -> bool:
     return bool(line.get("error", {}).get("name") == CodeLoadError.__name__)
-
-
-def _normalized(package: str) -> str:
-    return re.sub(r"[-_.]+", "_", package).lower()
 
 
 def _increment(code: CodeSnapshot, earlier: CodeSnapshot | None) -> list[ItemPart]:

@@ -148,7 +148,7 @@ def show_expiry(status: Any, show: Callable[[str], None] = notify) -> None:
 
 
 def activity_kind(status: Any) -> str:
-    """Returns what a job is doing, such as "uploading", or "unknown" if the gateway is too old."""
+    """Returns what a job is doing, such as "uploading", or "unknown" if its status has none."""
     return str(status.get("activity", {}).get("kind", "unknown"))
 
 

@@ -74,10 +74,6 @@ class FileLedger:
             change = FileChange(*fields)
             self._index(change) if self._is_committed(change) else self._uncommitted.append(change)
 
-    @property
-    def has_lasting_changes(self) -> bool:
-        return bool(self._lasting)
-
     def name_of(self, path: str) -> str:
         """Returns the name under which a file is logged, after resolving symbolic links.
 

@@ -50,8 +50,6 @@ class Watch:
     def __init__(self, outputs: Sequence[str]) -> None:
         self.trace = ""
         """The call's first side effect, as a phrase such as "started a program", or ""."""
-        self.unshared_path = ""
-        """If the call's side effect is a file written outside `outputs=`, this is its path."""
         self.written: dict[str, WrittenFile] = {}
         """The files that the call wrote within its `outputs=`, by their real paths."""
         self._paths = ChangedPaths(outputs)
@@ -80,7 +78,7 @@ class Watch:
         if path := self._paths.removed():
             self._note(f"removed {path}")
         if not self.trace and (path := self._paths.outside_outputs()):
-            self.trace, self.unshared_path = f"wrote {path}, which is not in the outputs", path
+            self.trace = f"wrote {path}, which is not in the outputs"
         self.written = self._paths.written()
 
     def _note(self, phrase: str) -> None:

@@ -51,6 +51,11 @@ def add_error_notes(error: BaseException, is_call: bool = False) -> list[str]:
     return notes
 
 
+def is_out_of_memory(error: BaseException) -> bool:
+    """Whether an error is a MemoryError, even one that a library has wrapped in its own."""
+    return any(isinstance(link, MemoryError) for link in _exception_chain(error))
+
+
 def _platform_notes(error: BaseException) -> Iterator[str]:
     for (cls, text), explanation in _EXPLANATIONS.items():
         if isinstance(error, cls) and text in str(error):
@@ -118,7 +123,7 @@ def _exception_chain(error: BaseException | None) -> Iterator[BaseException]:
     while error is not None and id(error) not in seen:
         seen.add(id(error))
         yield error
-        error = error.__cause__ or error.__context__
+        error = error.__context__ if error.__cause__ is None else error.__cause__
 
 
 @functools.cache
