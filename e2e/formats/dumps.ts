@@ -31,6 +31,7 @@ export const formats = new Map([
   [21, '2c9f71ec'],
   [22, '4dfaa173'],
   [23, '2f3301a6'],
+  [24, 'f4344fc6'],
 ]);
 
 /** The first format that has each of these. */
@@ -59,6 +60,9 @@ export const since = {
   errorFields: 20,
   attachedJobs: 22,
   roster: 23,
+  valueGraphs: 24,
+  localSettings: 24,
+  fileDates: 24,
 } as const;
 
 /** Longer than one segment. */

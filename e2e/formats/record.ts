@@ -199,6 +199,21 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
       code: 'export default ({ code, cause }) => { throw Object.assign(new Error("No data.", { cause: new Error(cause) }), { code }); };',
       inputs: { items: [errorFields] },
     });
+  if (has('valueGraphs'))
+    await run({
+      name: 'Shared values',
+      code: 'export default (item) => { const bytes = Uint8Array.of(1, 2, 3); return [item, item, undefined, bytes, bytes.subarray(1)]; };',
+      inputs: { items: [{ absent: undefined }] },
+    });
+  if (has('localSettings'))
+    await run({
+      name: 'In Berlin',
+      code: 'export default (ms) => new Date(ms).toLocaleString();',
+      inputs: { items: [0] },
+      timeZone: 'Europe/Berlin',
+      locale: 'de-DE',
+    });
+  if (has('fileDates')) await read(await shareDatedFile(page));
   if (has('attachedJobs')) {
     const id = await submitOpenRange(page, 'Attached', waitingCode(1), 2);
     await page.evaluate(async (job) => {
@@ -254,6 +269,18 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
     await donate(page);
   }
   return finished;
+}
+
+function shareDatedFile(page: Page): Promise<string> {
+  return page.evaluate(async () => {
+    const job = await globalThis.lull.submit({
+      name: 'With a dated file',
+      code: 'export default (name, task) => task.text(name);',
+      inputs: { items: ['tide'] },
+      shared: { tide: new File(['six'], 'tide', { lastModified: 1e12 }) },
+    });
+    return job.id;
+  });
 }
 
 async function learnName(page: Page, donor: Page): Promise<void> {
