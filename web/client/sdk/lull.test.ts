@@ -91,7 +91,7 @@ describe('the public API', () => {
     const manifestOf = async (id: string) =>
       (await group.summary(submitter, id as never))!.manifest;
     const plain = await manifestOf((await group.clock.finish(lull.submit(spec))).id);
-    expect(plain.v).toBe(4);
+    expect(plain.v).toBe(5);
     const purpose = {
       text: 'Finds out which numbers are even.',
       link: 'https://lull.example/even',

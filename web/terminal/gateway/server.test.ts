@@ -324,7 +324,7 @@ describe('requests', () => {
       '/jobs?form=xml',
       400,
       'bad-input',
-      'form must be one of full, json, typed, encoded, csv, stdout.',
+      'form must be one of full, json, typed, encoded, csv, xlsx, stdout.',
     ],
     ['/jobs?from=1', 400, 'bad-input', 'Unknown query parameter "from". Did you mean "form"?'],
     ['/job', 404, 'not-found', 'No route for POST /job: see /openapi.json.'],

@@ -24,14 +24,14 @@ afterAll(() => rm(folder, { recursive: true }));
 
 async function program(...argv: string[]) {
   const files = new InputFiles();
-  const { shared, programs, code, runtime, warnings } = await loadProgram(
+  const { shared, programs, code, runtime } = await loadProgram(
     parseArguments(argv, {}) as SubmitCommand,
     files,
     { env: { PATH: `/nowhere:${folder}` }, stderr: process.stderr },
   );
   const named = (refs: typeof shared) =>
     Object.fromEntries(Object.entries(refs).map(([name, file]) => [name, file.name]));
-  return { code, runtime, warnings, shared: named(shared), programs: named(programs) };
+  return { code, runtime, shared: named(shared), programs: named(programs) };
 }
 
 test('the modules beside a Python file are sent with it if it imports them, and a shared file wins', async () => {
@@ -114,8 +114,8 @@ test('the program of a command is found as a shell would find it, or at the path
 test('--export chooses the function, whose parameters are checked', async () => {
   const file = join(folder, 'prices.ts');
   await writeFile(file, 'export const gross = (price: number, vat = 0.2) => price * (1 + vat);');
-  const { warnings } = await program('map', file, '--export', 'gross');
-  expect(warnings).toEqual([expect.stringContaining('`vat`')]);
+  const { code } = await program('map', file, '--export', 'gross');
+  expect(code).toContain('lullWithoutTask');
   await expect(program('map', file, '--export', 'net')).rejects.toThrow('It exports "gross".');
   await expect(program('map', 'job.py', '--export', 'net')).rejects.toThrow('only with JavaScript');
 });

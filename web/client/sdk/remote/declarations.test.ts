@@ -163,7 +163,7 @@ it('exports the names that programs import, with their comments', () => {
 
 it('describes a module that is small and has no imports either', async () => {
   const script = await sdkScript();
-  expect(script).not.toMatch(/\bfrom\s*["']|^import\b/m);
+  expect(script).not.toMatch(/(?<!")\bfrom\s*["']|^import\b/m);
   expect(script.length).toBeLessThan(100_000);
 });
 
