@@ -258,8 +258,6 @@ def _start_guard(rules: GuardRules, retire: Callable[[], None]) -> None:
         _guard = TraceGuard(_call_files, _worker.randomness.managed_ids)
     else:
         _guard = CallGuard(rules, _loader, retire)
-    if _overflows is not None:
-        _overflows.refuses_wraps = has_local_worker
     _loader.hash = vars(sys.modules["job"])["hash"] = (
         refused_hash if has_local_worker else wide_hash
     )
@@ -342,6 +340,8 @@ class Worker:
         withhold_libraries()
         if rules := declared_rules(code):
             _start_guard(rules, retire)
+        elif _overflows is not None:
+            _overflows.discard_arrays = retire
         self.use_recorder(_item_recorder(rules))
         self._recorder.begin()
 
@@ -400,11 +400,11 @@ class Worker:
     def checkpoint(self, state: Any, callers: Iterable[FrameType]) -> list[bytes] | None:
         """None if resuming from this state could change the item's result."""
         raise_swallowed_use()
+        if _overflows is not None and _overflows.has_failed():
+            return None
         encoded = self._encode_checkpoint(state)
         if _call_files is not None and _call_files.has_written_outputs:
             log_once(_CHECKPOINT_NOTICE)
-            return None
-        if _overflows is not None and _overflows.awaits_mask:
             return None
         if not self._local_generators.can_resume_from(encoded, callers):
             return None

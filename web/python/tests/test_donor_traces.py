@@ -108,6 +108,7 @@ def test_a_trace_or_a_caught_limit_fails_the_call(run, pyodide, statement, reaso
             "floating-point errors",
         ),
         ("hasattr(np, 'float96')", "float96"),
+        ("x = np.full(2, 2**30); x *= 4", "dtype=np.int64"),
     ],
 )
 def test_what_numpy_lacks_on_donors_fails_the_call(run, with_wheels, statement, reason):

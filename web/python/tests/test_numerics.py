@@ -126,168 +126,66 @@ def test_other_integers_are_as_here_without_a_notice(donor, script, capsys):
 
 
 IN_PLACE = """
-    import numpy as np
+    import concurrent.futures, numpy as np
     def overflow(case):
         counts = np.full(2, 2**30)
         if case == 0: counts *= 4
         if case == 1: counts[[0]] = counts[:1] * 4
         if case == 2: np.add.at(counts, [0, 0], counts)
-        if case == 3: counts *= 4; counts %= 1000; counts[0] %= 1000; (counts > 0) & (counts < 9)
+        if case == 3: counts *= 4; counts &= 0xFFFF
         if case == 4: np.repeat([1], np.int64([2**32 + 1]))
         if case == 5: counts[0] = 2**40
-        if case == 6: return np.frombuffer(bytes(8), int)
-        if case == 7:
-            try: counts[:] = np.full(2, 1e12)
-            except Exception: return "caught"
-    def mask_another(case):
-        x, other = np.array([3000, 4000]), np.arange(2)
-        x *= 10**6
-        if case == 0: return x[other % 2 == 0]
-        if case == 1: return x[x % 2 == 0]
-        if case == 2: other &= 1; other[0] &= 1; other.astype(np.uint8)
-        if case == 3: x[0] &= 0xFF
-        if case == 4: x[:1] %= 256
-        if case == 5: x = x & (2**40 - 1)
-        if case == 6: x = (x >> 16) & 0xFFFFFF
-        if case == 7: other = x & 0xFF
-        if case == 8: other = x[0] % 2, x[1] % 2
-        return x.sum()
-    def wrap(case):
-        x = np.arange(5, 9)
+        if case == 6: counts[0] *= 4
+    def catch(case):
+        try: overflow(case)
+        except Exception: return "caught"
+    def catch_in_library(case):
+        future = concurrent.futures.Future()
+        future.add_done_callback(lambda _: overflow(case))
+        future.set_result(None)
+    def generate(dtype):
+        x = np.arange(5, 9, dtype=dtype)
         for _ in range(3):
-            if case < 4: x *= 1103515245; x += 12345
-            if case == 0: x &= 0x7FFFFFFF
-            if case == 1: x %= 2**20
-            if case == 2: x = x & 0xFFFFFFFF
-            if case == 3: x = x.astype(np.uint16).astype(int)
-            if case == 4: x[0] *= 1103515245; x[0] &= 0xFFFF
-            if case == 5: x[1:] = x[1:] * 1103515245; x[1:] &= 0xFFFF
-            if case == 6:
-                x *= 1103515245
-                for row in x.reshape(2, 2): row &= 0xFFFF
-            if case == 7: x[[0, 2]] *= 1103515245; x[[0, 2]] %= 256
-            if case == 8: x *= 1103515245; x = 0x7FFF & ((x + 12345) >> 16)
-        if case == 9:
-            x *= 1103515245
-            low = x % 256
-            return low.tolist()
+            if dtype is int: x = (x * 1103515245 + 12345) & 0x7FFFFFFF
+            else: x *= 1103515245; x += 12345; x &= 0x7FFFFFFF
         return x.tolist()
 """
 
 
-def test_what_cannot_be_widened_is_reported_unless_it_is_masked(donor, script, capsys):
-    main = script(IN_PLACE)
-    calls = [(main.overflow, case) for case in range(8)] + [(main.wrap, case) for case in range(10)]
-    results = lull.map(lambda call: call[0](call[1]), calls, return_exceptions=True)
-    for case, error in enumerate(results[:6]):
+def test_what_cannot_be_widened_is_refused_at_its_line(donor, script):
+    errors = lull.map(script(IN_PLACE).overflow, range(7), return_exceptions=True)
+    for case, error in enumerate(errors):
         assert "OverflowError" in str(error) and "dtype=np.int64" in str(error)
         assert re.search(rf'main.py"?, line {case + 5}\b', f"{error} {error.__cause__}")
-    assert isinstance(results[7], lull.LullError) and "line 13: a value" in str(results[7])
-    assert results[8:] == [*map(main.wrap, range(10))]
-    assert capsys.readouterr().err.count("line 31: a value does not fit") == 1
 
 
-def test_a_mask_excuses_only_the_wrapped_elements(donor, script):
-    results = lull.map(script(IN_PLACE).mask_another, range(9), return_exceptions=True)
-    assert [error for error in results if "line 17: a value does not" not in str(error)] == []
+@pytest.mark.parametrize("options", [{}, {"strict": False}])
+def test_catching_an_overflow_gives_no_result(donor, script, options):
+    main = script(IN_PLACE)
+    calls = [(main.catch, 0), (main.catch, 5), (main.catch_in_library, 0), (main.generate, int)]
+    *errors, later = lull.map(
+        lambda call: call[0](call[1]), calls, return_exceptions=True, **options
+    )
+    assert [error for error in errors if "dtype=np.int64" not in str(error)] == []
+    assert later == main.generate(int)
 
 
-MASKED_PARTS = """
-return int(x[0] & 0xFFFF)
-return x[0] % 256, x[1] % 256, len(x), x.shape
-v = x[1] >> 16; return v & 0x7FFF
-return [v & 255 for v in x]
-return sum(v & 255 for v in x)
-return x[:1] & 255
-y = x[[1]]; return y & 255
-return (lambda v: v & 255)(x[0])
-box = {0: x}; return box[0][1] & 255
-x += 1; np.bitwise_and(x, 255, out=x); return x
-x = (lambda v: v & 255)(x); return x
-x[0] &= 255; t = int(x[0]); x[1] &= 255; return t, x
-for i in range(len(x)): x[i] += 1; for i in range(x.size): x[i] &= 255; return x
-if x is None: print(x); t = np.int64(10**6); low = x[0] & 255; return t, low
-o = lambda: 0; o.x = x; o.x = o.x + 1; o.x &= 255; return o.x
-return [i + (v & 255) for i, v in enumerate(x)]
-return (lambda *a, **k: (lambda m, v: v & m)(*a, **k))(255, v=x)
-y = np.array([7, 8]); y *= 1103515245; return (x ^ y) & 255
-x[:] = np.cumsum(x); x %= 256; return x
-x[:] = (x + 1).cumprod(axis=0); x &= 255; return x
-return np.add.accumulate(x) & 255, np.multiply.outer(x, x) & 255, np.prod(x) & 255
-return np.dot(x, [3, 4]) & 255, x.dot(x) & 255, x @ np.eye(2, dtype=int) & 255
-return np.concatenate([x[1:], np.diff(x), np.roll(x, 1), np.where([1, 0], x, 7)]) & 255
-return np.convolve(x, [1, 2]) & 255, np.polyval([1, 2], x) & 255, np.tile(x >> 8, 2) & 255
-y = np.zeros(2, np.int64); y[:] = np.flip(x + 1); y %= 256; x %= 256; return x, y
-t = int(x.sum()) * 31; t += x[1].item(); x &= 255; return t % 65536, 255 & t, x
-"""
-UNMASKED_PARTS = """
-x &= 255; x[0] = 0; x[1] *= 1103515245; x[:] = np.roll(x, 1); x[1] &= 255; return int(x[0])
-return x[0] % 1000
-low = x[0] & 255; try: 1 / 0; except Exception: return int(x[1])
-x &= 255; t = int(np.multiply(x, 1103515245, out=x)[1]); x &= 255; return t
-x ^= x >> 16; x &= 0x7FFFFFFF; return x
-low = x[0] & 255; return (x[1] // 7) & 255
-total = lambda: x.sum(); low = x[0] & 255; return total()
-for i in range(2): t = int(x[1]) if i else x[0] & 255; return t
-return x[0] & 255, x[1]
-total = x.sum(); return total, np.arange(4) % 2
-total = x.sum(); low = x[0] & 255; return total
-box = {0: x}; low = x[0] & 255; return box
-low = (lambda v: v & 255)(x[0]); return x
-"""
-USES_BEFORE_A_MASK = """
-t = int(x.sum())
-t = float(x[1])
-t = x[1].item()
-t = x.tolist()
-t = x > 0
-t = print(x)
-t = f"{x[1]}"
-t = x[1]
-t = x + 1
-t = x[1] % 1000
-t = np.array(x)
-t = [v for v in x]
-t = 1 if x[1] > 0 else 0
-_, v = x; t = int(v)
-t = (lambda: int(x[1]))()
-t = (lambda v: v // 7)(x[1])
-box = {0: x}; t = box[0].max()
-t = np.zeros(2); t[0] = x[1]
-t = np.zeros(2); t += x
-t = np.arange(2); np.add(x, 1, out=t)
-t = (x[1] >> 16) & 0xFFFFFF
-t = np.cumsum(x)
-t = (1 << x) & 255
-t = np.prod(x) % 1000
-t = int(x[1]); t = (t // 7) & 255
-t = int(x[1]) % 1000 & 255
-t = int(x[1]) >> 24
-t = np.sort(x) & 255
-t = np.abs(x) & 255
-t = np.floor_divide(x, 2) & 255
-t = np.append(np.repeat(x[0], 999), x[1]).max() & 255
-t = np.gcd(x, 1103515245) & 255
-t = np.cumsum(x >> 16) & 0xFFFFFF
-t = np.zeros(2, np.int64); np.cumsum(x, out=t)
-t = np.zeros(2, np.int64); t[:] = x + 1
-"""
+def test_a_later_item_does_not_read_a_wrapped_array(donor, script):
+    main = script("""
+        import numpy as np
+        kept = {}
+        def scale(factor):
+            counts = kept.setdefault("counts", np.full(2, 2**30))
+            counts *= factor
+            return counts.tolist()
+    """)
+    error, later = lull.map(main.scale, [4, 1], return_exceptions=True, strict=False)
+    assert "dtype=np.int64" in str(error) and later == [2**30, 2**30]
 
 
-def test_a_masked_part_is_enough_if_the_rest_is_not_read(donor):
-    def run(body):
-        lines = f"def f():; x = np.array([5, 6]); x *= 1103515245; {body}"
-        exec(lines.replace("; ", "\n "), scope := {"np": np})
-        return scope["f"]()
-
-    assert_like_here(run, MASKED_PARTS)
-    wrong = UNMASKED_PARTS.strip().splitlines() + [
-        f"{use}; {mask}; return t"
-        for use in USES_BEFORE_A_MASK.strip().splitlines()
-        for mask in ("low = x[0] & 255", "x &= 255", "x = x % 256")
-    ]
-    errors = zip(wrong, lull.map(run, wrong, return_exceptions=True))
-    assert [case for case in errors if "a value does not fit" not in str(case[1])] == []
+def test_a_generator_works_with_new_values_or_a_declared_type(donor, script):
+    generate, dtypes = script(IN_PLACE).generate, [int, np.int32, np.uint32, np.int64]
+    assert lull.map(generate, dtypes) == [*map(generate, dtypes)]
 
 
 REPORTED = {
@@ -310,10 +208,10 @@ def test_other_differences_of_32_bits_are_reported(donor, script, capsys):
 def test_a_wrap_fails_only_its_own_call_in_a_pool(scientific_gateway, script):
     main = script(IN_PLACE)
     with lull.Executor() as pool:
-        wrapped, masked = pool.submit(main.overflow, 0), pool.submit(main.wrap, 0)
+        wrapped, later = pool.submit(main.overflow, 0), pool.submit(main.generate, int)
         with pytest.raises(OverflowError, match="line 5: a value does not fit"):
             wrapped.result()
-        assert masked.result() == main.wrap(0)
+        assert later.result() == main.generate(int)
 
 
 def products(dtype):

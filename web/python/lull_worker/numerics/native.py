@@ -11,17 +11,15 @@ import gc
 import importlib
 import os
 import sys
-from types import FrameType
 from typing import Any, Callable
 
 # As in `Slot` of memory.ts.
 _SLOTS = (
     "Overflowed",
-    "AwaitsMask",
     "OverflowError",
     "RecoverUfunc",
     "RecoverScalars",
-    "RecoverAssignment",
+    "RefuseAssignment",
     "RefuseCast",
     "AssignItems",
     "UfuncVectorcall",
@@ -45,8 +43,6 @@ _GET_ARRAY_FUNCTIONS = 365
 _UFUNC_LOOPS = 6
 _DOT_FUNCTION = 27
 _DISPATCHER_IMPLEMENTATION = 5
-# In CPython's `PyFrameObject` and `_PyInterpreterFrame`.
-_INTERPRETER_FRAME, _STACK_POINTER = 3, 8
 
 Wrap = Callable[[Any], Callable[..., Any]]
 
@@ -70,13 +66,6 @@ class Native:
 
     def object_at(self, address: int) -> Any:
         return self.ctypes.cast(address, self.ctypes.py_object).value
-
-    def operands(self, frame: FrameType, count: int) -> list[Any]:
-        """The top of a frame's stack while `sys.monitoring` holds it. A NULL is given as None."""
-        top = self.words(self.words(id(frame))[_INTERPRETER_FRAME])[_STACK_POINTER]
-        # The lowest bit of a reference says whether it is borrowed.
-        addresses = (word & ~1 for word in self.words(top - 4 * count)[:count])
-        return [self.object_at(address) if address else None for address in addresses]
 
     def keep(self, value: Any) -> int:
         """The address of an object that is never freed."""

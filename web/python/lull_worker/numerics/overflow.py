@@ -111,7 +111,7 @@ def _watch_casts(native: Native, widening: Widening) -> None:
 
 
 def _watch_assignments(native: Native, widening: Widening) -> None:
-    native.slot("RecoverAssignment").value = native.keep(widening.recover_assignment)
+    native.slot("RefuseAssignment").value = native.keep(widening.refuse_assignment)
     mapping = native.words(native.words(id(native.numpy.ndarray))[_TYPE_MAPPING_METHODS])
     native.slot("AssignItems").value = mapping[_MAPPING_ASSIGN]
     # Subclasses take the function from the descriptor.

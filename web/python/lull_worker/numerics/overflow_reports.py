@@ -5,10 +5,9 @@ from __future__ import annotations
 import os
 import sys
 from types import FrameType
-from typing import Any
+from typing import Callable, NoReturn
 
-from lull_worker.notices import is_user_frame, log_difference, log_once, note_difference
-from lull_worker.numerics.wrapped_arrays import WrappedArrays
+from lull_worker.notices import is_user_frame, log_once, note_difference
 
 _REFUSAL = (
     "a value does not fit in an array of NumPy's default integers, which have 32 bits on donors. "
@@ -21,58 +20,63 @@ _WIDENING = (
 
 
 class OverflowReports:
-    def __init__(self, wrapped: WrappedArrays) -> None:
-        self._wrapped = wrapped
-        self.refuses_wraps = False
-        """Whether even a masked overflow fails its call, which a local worker then runs."""
+    def __init__(self) -> None:
+        self.discard_arrays: Callable[[], None] = lambda: None
+        """Keeps later calls from reading an array that has wrapped, unless a guard does that."""
         self._last_refusal: OverflowError | None = None
+        self._failure: OverflowError | None = None
         self._has_noted_widening = False
 
-    def refuse(self) -> None:
-        """For a value that cannot be widened, because it is written to an existing array."""
-        self._log_caught_refusal()
-        self._last_refusal = OverflowError(_located(_user_frame(), _REFUSAL))
-        raise self._last_refusal
+    def refuse(self) -> NoReturn:
+        """For a value that cannot be widened, because it is written to an existing array.
 
-    def note_wrap(self, array: Any, key: Any = ...) -> None:
-        """For an array that wrapped in place, which a mask may still make right."""
-        if _is_called_by_numpy():
-            self.refuse()
-        message = _located(_user_frame(), _REFUSAL)
-        self._wrapped.add(array, key, message, _user_frame())
-        # A library that holds the array could read it unnoticed.
-        if self.refuses_wraps:
-            note_difference(message)
-        else:
-            log_once(f"Lull: {message}")
+        A library may catch this error, and then use a wider type.
+        """
+        raise self._new_refusal()
 
-    def note_operation(self, name: str, a: Any, b: Any, result: Any) -> None:
-        self._wrapped.note_operation(name, a, b, result, _user_frame())
+    def refuse_wrap(self) -> NoReturn:
+        """For an array whose values are now wrong, so that the call fails whoever catches this."""
+        error = self._new_refusal()
+        # NumPy's functions write to arrays of their own, and some are then repeated in 64 bits.
+        if not _is_called_by_numpy():
+            self._fail_call(error)
+            self.discard_arrays()
+        raise error
 
-    def note_assignment(self, array: Any, key: Any, values: Any) -> None:
-        self._wrapped.note_assignment(array, key, values, _user_frame())
-
-    @property
-    def awaits_mask(self) -> bool:
-        return self._wrapped.message is not None
+    def has_failed(self) -> bool:
+        """Whether the running call has carried on after an overflow."""
+        self._note_caught_refusal()
+        return self._failure is not None
 
     def end_call(self) -> None:
-        """Raises if the call's result may hold a wrapped value."""
-        self._log_caught_refusal()
-        if error := self._wrapped.take_error():
-            raise OverflowError(error)
+        """Raises if the call has carried on after an overflow."""
+        self._note_caught_refusal()
+        error, self._failure = self._failure, None
+        if error:
+            raise error
 
     def abandon_call(self) -> None:
-        self._wrapped.clear()
+        self._note_caught_refusal()
+        self._failure = None
 
     def is_refusal(self, error: BaseException) -> bool:
         return error is self._last_refusal
 
-    def _log_caught_refusal(self) -> None:
-        """The code may have taken it for an error in its own data, and carried on."""
+    def _new_refusal(self) -> OverflowError:
+        self._note_caught_refusal()
+        self._last_refusal = OverflowError(_located(_user_frame(), _REFUSAL))
+        return self._last_refusal
+
+    def _note_caught_refusal(self) -> None:
+        """The user's code may have taken it for an error in its own data."""
         error, self._last_refusal = self._last_refusal, None
         if error and error.__traceback__ and is_user_frame(error.__traceback__.tb_frame):
-            log_difference(f"Lull: {error}")
+            self._fail_call(error)
+
+    def _fail_call(self, error: OverflowError) -> None:
+        if self._failure is None:
+            self._failure = error
+            note_difference(str(error), error)
 
     def note_widening(self) -> None:
         """A few ways to get an int32, such as an image's pixels, look like the default."""

@@ -1,34 +1,28 @@
 """Repeats an operation in 64 bits when NumPy's default integer has overflowed in it.
 
 Results that fit stay as they are, since compiled libraries expect the default to be the type of
-indexes. An existing array cannot be widened, so writing too large a value to it is reported.
+indexes. An existing array cannot be widened, so writing too large a value to it is refused.
 """
 
 from __future__ import annotations
 
-import operator
 from typing import Any, Callable
 
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.explicit_int32 import explicit_dtype
 from lull_worker.numerics.native import Native, Wrap
 from lull_worker.numerics.overflow_reports import OverflowReports
-from lull_worker.numerics.wrapped_arrays import WrappedArrays
 
 _PRODUCTS = ("dot", "inner", "vdot", "convolve", "correlate", "cross")
 # With the position of `dtype` after the array. `out` follows it.
 _REDUCTIONS = {"reduce": 1, "accumulate": 1, "reduceat": 2}
 # What `sum` and `prod` compute in on other machines. NumPy chooses the rest correctly.
 _ACCUMULATORS = {"i": "l", "B": "Q", "H": "Q", "I": "Q", "L": "Q"}
-_TRUNCATING_TYPES = "bBhHiI"
-_SCALAR_MASKS = {operator.and_: "bitwise_and", operator.mod: "remainder"}
 
 
 class Widening:
     def __init__(self, native: Native) -> None:
-        self._awaits_mask = native.slot("AwaitsMask")
-        wrapped = WrappedArrays(native, self._awaits_mask)
-        self.reports = OverflowReports(wrapped)
+        self.reports = OverflowReports()
         self._native, self._numpy = native, native.numpy
         self._overflowed = native.slot("Overflowed")
 
@@ -49,35 +43,27 @@ class Widening:
         native.wrap_method(numpy.ndarray, "view", self._view)
 
     def recover_ufunc(self, ufunc: Any, outcome: Any, /, *args: Any, **kwargs: Any) -> Any:
-        """`outcome` is the wrapped result, an OverflowError, or any result while a mask is due."""
-        if self._overflowed.value or isinstance(outcome, OverflowError):
-            outcome = self._recover(ufunc, ufunc.nin, outcome, args, kwargs)
-        if self._awaits_mask.value and ufunc.nin == 2:
-            self.reports.note_operation(ufunc.__name__, args[0], args[1], outcome)
-        return outcome
+        """`outcome` is the wrapped result, or an OverflowError."""
+        return self._recover(ufunc, ufunc.nin, outcome, args, kwargs)
 
-    def recover_assignment(self, array: Any, key: Any, values: Any, error: Any = None) -> None:
-        """`x[i] *= a` assigns a product that has been widened. Without an error, a mask is due."""
-        if error is None:
-            return self.reports.note_assignment(array, key, values)
+    def refuse_assignment(self, array: Any, values: Any, error: OverflowError) -> None:
+        """Replaces NumPy's own error, which does not name the remedy."""
         numpy = self._numpy
-        is_wide = isinstance(values, (numpy.ndarray, numpy.integer)) and values.dtype.char == "q"
-        if not self._is_default(array.dtype) or (self.reports.is_refusal(error) and not is_wide):
+        if not self._is_default(array.dtype):
             raise error
-        if not is_wide:
-            self.reports.refuse()
-        numpy.ndarray.__setitem__(array, key, values.astype(numpy.intc))
-        self.reports.note_wrap(array, key)
+        # `x[i] *= a` assigns a product that has been widened.
+        if isinstance(values, (numpy.ndarray, numpy.integer)) and values.dtype.char == "q":
+            self.reports.refuse_wrap()
+        if self.reports.is_refusal(error):
+            raise error
+        self.reports.refuse()
 
     def on_scalars(self, operate: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
         default, int64 = self._numpy.long, self._numpy.int64
 
         def recover(a: Any, b: Any) -> Any:
             result = operate(int64(a), b) if issubclass(type(a), default) else operate(a, int64(b))
-            if self._awaits_mask.value and operate in _SCALAR_MASKS:
-                self.reports.note_operation(_SCALAR_MASKS[operate], a, b, result)
-            else:
-                self.reports.note_widening()
+            self.reports.note_widening()
             return result
 
         return recover
@@ -105,8 +91,7 @@ class Widening:
             ):
                 raise outcome
         elif any(map(self._is_default, dtypes)):
-            self.reports.note_wrap(outputs[0])
-            return outcome
+            self.reports.refuse_wrap()
         elif any(dtype.kind in "iu" and dtype.itemsize <= 4 for dtype in dtypes):
             # Other machines would cut the exact result to the same bits.
             return outcome
@@ -135,7 +120,7 @@ class Widening:
             result = original(ufunc, array, *args)
             # An explicit int32 wraps on every machine.
             if self._take_overflow() and array.dtype.char != "i":
-                self.reports.note_wrap(array, args[0])
+                self.reports.refuse_wrap()
             return result
 
         return at
@@ -230,8 +215,6 @@ class Widening:
                 if not self._is_default(dtype):
                     raise
                 return original(array, self._wider(dtype), *args, **kwargs)
-            if self._awaits_mask.value and result.dtype.char in _TRUNCATING_TYPES:
-                self.reports.note_operation("bitwise_and", array, 256**result.itemsize - 1, result)
             # With `copy=False`, NumPy sees no difference between int32 and the default.
             if result is array and array.dtype.char in "il":
                 return self._numpy.asanyarray(array, dtype)

@@ -39,24 +39,19 @@ export function checkedCast(
   return -1;
 }
 
-/** CPython's `objobjargproc`. It may call `RecoverAssignment(array, key, values, error?)`. */
+/** CPython's `objobjargproc`. It may call `RefuseAssignment(array, values, error)`, which raises. */
 export function assignItems(array: usize, key: usize, values: usize): i32 {
   const status = call_indirect<i32>(getSlot(Slot.AssignItems) as u32, array, key, values);
   // The status overlooks a failed cast in `array[indexes] = values`.
-  const hasFailed = PyErr_Occurred() !== 0;
-  if (!hasFailed && getSlot(Slot.AwaitsMask) === 0) return status;
-  if (values === 0 || (hasFailed && !PyErr_ExceptionMatches(getSlot(Slot.OverflowError))))
-    return -1;
+  if (PyErr_Occurred() === 0) return status;
+  if (values === 0 || !PyErr_ExceptionMatches(getSlot(Slot.OverflowError))) return -1;
   const error = PyErr_GetRaisedException();
   store<usize>(scratch(), array);
-  store<usize>(scratch(), key, 4);
-  store<usize>(scratch(), values, 8);
-  store<usize>(scratch(), error, 12);
-  const count = hasFailed ? 4 : 3;
-  const result = PyObject_Vectorcall(getSlot(Slot.RecoverAssignment), scratch(), count, 0);
+  store<usize>(scratch(), values, 4);
+  store<usize>(scratch(), error, 8);
+  PyObject_Vectorcall(getSlot(Slot.RefuseAssignment), scratch(), 3, 0);
   Py_DecRef(error);
-  Py_DecRef(result);
-  return result === 0 ? -1 : 0;
+  return -1;
 }
 
 function anyOverflows(type: TypeNumber, at: usize, step: usize, count: usize): bool {

@@ -5,12 +5,10 @@ import { __memory_base } from './env';
 export enum Slot {
   /** Set by a loop in which a default integer has wrapped. */
   Overflowed,
-  /** Set while an array that wrapped in place waits for a mask, which makes its bits right. */
-  AwaitsMask,
   OverflowError,
   RecoverUfunc,
   RecoverScalars,
-  RecoverAssignment,
+  RefuseAssignment,
   RefuseCast,
   AssignItems,
   UfuncVectorcall,
@@ -20,7 +18,6 @@ export enum Slot {
   DefaultType,
   DefaultMethods,
   Int32Methods,
-  /** Null in a job with former rules, where a copy keeps the type of its original. */
   ArrayType,
   Int64Type,
   Int64Dtype,

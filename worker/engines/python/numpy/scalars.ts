@@ -24,7 +24,6 @@ export function scalarMultiply(a: usize, b: usize): usize {
 }
 
 export function scalarRemainder(a: usize, b: usize): usize {
-  if (mayMask(a, b)) return recover(3, a, b);
   return binary(3, Operation.Bounded, a, b);
 }
 
@@ -33,7 +32,6 @@ export function scalarLeftShift(a: usize, b: usize): usize {
 }
 
 export function scalarAnd(a: usize, b: usize): usize {
-  if (mayMask(a, b)) return recover(13, a, b);
   return binary(13, Operation.Bounded, a, b);
 }
 
@@ -52,10 +50,6 @@ export function scalarFloorDivide(a: usize, b: usize): usize {
 export function scalarPower(a: usize, b: usize, modulus: usize): usize {
   if (overflows(Operation.Power, a, b)) return recover(5, a, b);
   return call_indirect<usize>(original(5, a, b), a, b, modulus);
-}
-
-function mayMask(a: usize, b: usize): bool {
-  return getSlot(Slot.AwaitsMask) !== 0 && isDefault(a) && isInteger(b);
 }
 
 function binary(position: i32, operation: Operation, a: usize, b: usize): usize {

@@ -22,7 +22,7 @@ export function callUfunc(ufunc: usize, args: usize, count: usize, names: usize)
     count,
     names,
   );
-  if (outcome !== 0 && (getSlot(Slot.Overflowed) | getSlot(Slot.AwaitsMask)) === 0) return outcome;
+  if (outcome !== 0 && getSlot(Slot.Overflowed) === 0) return outcome;
   if (outcome === 0) {
     if (!PyErr_ExceptionMatches(getSlot(Slot.OverflowError))) return 0;
     outcome = PyErr_GetRaisedException();
