@@ -253,17 +253,18 @@ def _item_recorder(rules: GuardRules | None) -> EffectRecorder:
 
 def _start_guard(rules: GuardRules, retire: Callable[[], None]) -> None:
     global _guard
-    differences.are_refused, has_local_worker = True, rules.counterpart == "local worker"
-    if has_local_worker:
+    differences.are_refused = True
+    if rules.counterpart == "local worker":
         _guard = TraceGuard(_call_files, _worker.randomness.managed_ids)
     else:
         _guard = CallGuard(rules, _loader, retire)
-    _loader.hash = vars(sys.modules["job"])["hash"] = (
-        refused_hash if has_local_worker else wide_hash
-    )
     watch_missing_features()
     watch_platform_errors()
-    _watch_imports()
+
+
+def _replace_hash() -> None:
+    replacement = refused_hash if isinstance(_guard, TraceGuard) else wide_hash
+    _loader.hash = vars(sys.modules["job"])["hash"] = replacement
 
 
 def _watch_imports() -> None:
@@ -335,13 +336,20 @@ class Worker:
         _seed_default_generators()
         renew_authentication_key()
 
-    def begin_job(self, code: str, retire: Callable[[], None]) -> None:
-        """`retire` has the interpreter replaced before the next item."""
+    def begin_job(self, code: str, retire: Callable[[], None], is_former: bool) -> None:
+        """`retire` has the interpreter replaced before the next item.
+
+        A job `is_former` if it is from Lull 0.6.0 or earlier. It keeps the `hash` of 32 bits.
+        """
+        differences.is_former_job = is_former
         withhold_libraries()
         if rules := declared_rules(code):
             _start_guard(rules, retire)
         elif _overflows is not None:
             _overflows.discard_arrays = retire
+        if not is_former:
+            _replace_hash()
+            _watch_imports()
         self.use_recorder(_item_recorder(rules))
         self._recorder.begin()
 

@@ -29,7 +29,6 @@ from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath, input_path
 from lull_worker.notices import log_once
-from lull_worker.numerics.integer_limits import DefaultLimit, default_limit, widen_copies
 from lull_worker.result_pickler import dump_result
 
 register("input-path", input_path, str)
@@ -122,14 +121,6 @@ class ResultEncoder(WorkerEncoder):
             del error.path[-2:]
             raise
 
-    def tree(self, value: Any) -> Any:
-        default_limit.cache_clear()
-        self._copied_limits: set[DefaultLimit] = set()
-        tree = super().tree(value)
-        for limit in self._copied_limits:
-            widen_copies(tree, limit)
-        return tree
-
     def _pickled(self, value: Any) -> Any:
         if not self._loader.pickles_results:
             return value
@@ -144,10 +135,6 @@ class ResultEncoder(WorkerEncoder):
         return _Pickled(dump_result(value, self._loader.numbers), page_label(value))
 
     def reduce(self, value: Any) -> Reduced | None:
-        if type(value) is DefaultLimit:
-            if value.has_copies:
-                self._copied_limits.add(value)
-            return "int", hex(value.wide)
         if type(value) is _Pickled:
             return "pickle", *value
         is_new_method = type(value) is types.MethodType and self.reference(value) is None
@@ -167,8 +154,6 @@ class CheckpointEncoder(WorkerEncoder):
     """Refuses what would be restored as a substitute."""
 
     def reduce(self, value: Any) -> Reduced | None:
-        if type(value) is DefaultLimit:
-            return "int", hex(value)
         if isinstance(value, InputPath):
             return "input-path", str(value)
         reduced = super().reduce(value)

@@ -12,6 +12,8 @@ class Differences:
     def __init__(self) -> None:
         self.are_refused = False
         """Whether the job has a guard. Otherwise no Python is there to compare with."""
+        self.is_former_job = False
+        """Whether the job is from Lull 0.6.0 or earlier, and so began with 32-bit limits."""
         self.found: list[tuple[str, BaseException | None]] = []
         """Each has a sentence for the user, and the exception that revealed it, if any."""
         self.variables: set[str] = set()

@@ -11,6 +11,7 @@ from typing import Any, Callable, NoReturn
 
 from lull._base.import_hooks import when_imported
 from lull._shipping.loader import Loader
+from lull_worker.notices import differences
 from lull_worker.wide_hash import uses_hash_values
 
 _BINARY_OPERATORS = "add sub mul matmul truediv floordiv mod divmod pow lshift rshift and xor or"
@@ -41,6 +42,15 @@ def refuse_use(message: str) -> NoReturn:
     if not _is_unpickling and not _unreported_uses:
         _unreported_uses.append(error)
     raise error
+
+
+def refuse_in_former_job(name: str) -> None:
+    """Keeps a job's remaining items from getting other values than its finished ones had."""
+    if differences.is_former_job:
+        refuse_use(
+            f"This job is from Lull 0.6.0 or earlier, where {name} had 32 bits instead of 64. "
+            "Rerun its failed items from its page, or submit it again."
+        )
 
 
 def raise_swallowed_use() -> None:

@@ -55,7 +55,7 @@ def run(script):
         items = [{"lull:python": context + call} for context, call in zip(contexts, encoded)]
         bundle.update_code()
         code = bundle.prelude(None) + donor_prelude(False, False) + bundle.code
-        semantics = {"version": 3, "seed": "0" * 64, "seeded": False}
+        semantics = {"version": 5, "seed": "0" * 64, "seeded": False}
         lines = donor(
             code=code, args=None, shared=[], semantics=semantics, items=[*enumerate(items)]
         )

@@ -105,18 +105,19 @@ def donor(network, with_wheels):
     return network
 
 
-def assert_like_here(evaluate, cases, known=()):
+def assert_like_here(evaluate, cases, known=(), **options):
     """`known` has the values of further cases, which cannot be evaluated here."""
     expected = {text: evaluate(text) for text in cases.splitlines() if text} | dict(known)
-    for text, got in zip(expected, lull.map(evaluate, list(expected))):
+    for text, got in zip(expected, lull.map(evaluate, list(expected), **options)):
         try:
             assert_same(got, expected[text])
         except AssertionError as error:
             raise AssertionError(text) from error
 
 
-def test_an_overflow_gives_the_answer_of_64_bits(donor, script, capsys):
-    assert_like_here(script(EVALUATE).evaluate, OVERFLOWING)
+@pytest.mark.parametrize("options", [{}, {"strict": False}])
+def test_an_overflow_gives_the_answer_of_64_bits(donor, script, capsys, options):
+    assert_like_here(script(EVALUATE).evaluate, OVERFLOWING, **options)
     assert capsys.readouterr().err.count("line 1: NumPy's default integer exceeded 32 bits") == 1
 
 
@@ -212,6 +213,17 @@ def test_a_wrap_fails_only_its_own_call_in_a_pool(scientific_gateway, script):
         with pytest.raises(OverflowError, match="line 5: a value does not fit"):
             wrapped.result()
         assert later.result() == main.generate(int)
+
+
+def test_a_job_of_an_earlier_release_never_gets_other_limits(with_wheels):
+    code = "import sys, numpy as np\ndef run(text): return eval(text)"
+    texts = ["sys.maxsize", "np.iinfo(int).max", "np.arange(1).tobytes()", "hash(2**31)"]
+    semantics = {"version": 3, "seed": "0" * 64, "seeded": False}
+    *refused, kept = with_wheels(
+        code=code, args=None, shared=[], semantics=semantics, items=[*enumerate(texts)]
+    )
+    assert [line for line in refused if "0.6.0 or earlier" not in str(line)] == []
+    assert kept["value"] == 1
 
 
 def products(dtype):

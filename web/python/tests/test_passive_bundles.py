@@ -100,7 +100,7 @@ def job_of(tmp_path):
 
 def on_donor(pyodide, job):
     item = {"lull:python": base64.b64decode(job["item"])}
-    semantics = {"version": 3, "seed": "0" * 64, "seeded": False}
+    semantics = {"version": 5, "seed": "0" * 64, "seeded": False}
     [line] = pyodide(code=job["code"], args=None, shared=[], semantics=semantics, items=[(0, item)])
     return load_typed(json.dumps(line))
 

@@ -24,14 +24,16 @@ def test_each_interpreter_has_its_own_process_id(network, script, capsys):
         lull.map(fn, range(2), seed=1)
 
 
-def test_only_the_users_code_gets_the_wide_maxsize(network, script):
+@pytest.mark.parametrize("options", [{}, {"strict": False}])
+def test_only_the_users_code_gets_the_wide_maxsize(network, script, options):
     main = script("""
         import sys as system
         def fn(n):
             import gzip
             return system.maxsize if n else gzip.GzipFile(fileobj=gzip.io.BytesIO()).read()
     """)
-    assert lull.map(main.fn, range(2)) == [b"", sys.maxsize]
+    assert lull.map(main.fn, range(2), **options) == [b"", sys.maxsize]
+    assert lull.map(lambda n: hash(n), [2**70], **options) == [hash(2**70)]
 
 
 def test_a_variable_that_a_library_misses_is_refused(network, script):

@@ -345,7 +345,7 @@ def open_job(source, functions, version, checked, seeded, secret_seed, epoch_ms)
         if version >= 5:
             read_time_zone(epoch_ms / 1000)
             worker.randomness.entropy.salt = secret_seed.encode()
-        worker.begin_job(source, outside.retire)
+        worker.begin_job(source, outside.retire, version < 5)
         if checked:
             report_sleeps()
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)

@@ -13,18 +13,11 @@ from typing import Any
 
 from lull._base.import_hooks import when_imported
 from lull._protocol.effects import ARGV_NAME, PATH_CHARS_MAX
-from lull_worker.notices import (
-    differences,
-    is_called_by_user,
-    log_difference,
-    log_once,
-    note_difference,
-)
-from lull_worker.placeholders import refuse_use, withheld_variables
+from lull_worker.notices import differences, is_called_by_user, log_difference, note_difference
+from lull_worker.placeholders import refuse_in_former_job, refuse_use, withheld_variables
 
 # As on Linux. Code multiplies it into 32-bit seeds.
 _PROCESS_ID_MAX = 2**22
-_MAXSIZE_NOTICE = "Lull: sys.maxsize is only 2**31 - 1 on donors. For a bound, use math.inf."
 _PROCESS_ID_NOTICE = (
     "Lull: in a seeded or checked job, os.getpid() is the same on all donors. "
     "For seeds and names, use uuid.uuid4()."
@@ -56,10 +49,9 @@ def _watch_sys() -> None:
         if name not in hidden:
             raise AttributeError(f"module 'sys' has no attribute {name!r}")
         if name == "maxsize" and is_called_by_user():
-            if differences.are_refused:
-                return 2**63 - 1
-            log_once(_MAXSIZE_NOTICE)
-        elif name == "argv" and (is_called_by_user() or _is_parsing_arguments(sys._getframe(1))):
+            refuse_in_former_job("sys.maxsize")
+            return 2**63 - 1
+        if name == "argv" and (is_called_by_user() or _is_parsing_arguments(sys._getframe(1))):
             _note_variable(ARGV_NAME)
         return hidden[name]
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 import functools
 from typing import Any, Callable
 
-from lull_worker.notices import differences, is_called_by_user, log_difference
+from lull_worker.notices import is_called_by_user, log_difference
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.native import Native
+from lull_worker.placeholders import refuse_in_former_job
 
 _RAW_INTEGERS_NOTICE = (
     "Lull: in {}(), NumPy's default integer takes 4 bytes on donors, but 8 on your machine. "
@@ -27,7 +28,8 @@ def watch_raw_integers(native: Native) -> None:
             if (is_named or given is numpy.dtype(int)) and is_called_by_user():
                 # An array's own buffer still has 4 bytes for each.
                 is_array = args and isinstance(args[0], (numpy.ndarray, memoryview))
-                if differences.are_refused and not is_array:
+                if not is_array:
+                    refuse_in_former_job(f"the default integer in {name}()")
                     args, kwargs = dtype.replaced_in(args, kwargs, numpy.int64)
                 elif is_named:
                     log_difference(_RAW_INTEGERS_NOTICE.format(name))
@@ -38,10 +40,8 @@ def watch_raw_integers(native: Native) -> None:
     def writing(original: Any) -> Callable[..., Any]:
         def write(array: Any, /, *args: Any, **kwargs: Any) -> Any:
             if array.dtype.char == "l" and is_called_by_user():
-                if differences.are_refused:
-                    array = array.astype(numpy.int64)
-                else:
-                    log_difference(_RAW_INTEGERS_NOTICE.format(original.__name__))
+                refuse_in_former_job(f"the default integer in {original.__name__}()")
+                array = array.astype(numpy.int64)
             return original(array, *args, **kwargs)
 
         return write
