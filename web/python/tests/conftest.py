@@ -19,7 +19,6 @@ from stub_gateway import StubGateway
 import lull
 from lull._checking import sample_check
 from lull._jobs.open_job import job_registry
-from lull._progress.resume_suggestion import resume_suggestion
 from lull._shipping.local_packages import LocalPackage
 from lull._traces.file_watch import _writable_descriptors
 from lull._transport.runtimes import _DENO_FLAGS
@@ -47,7 +46,6 @@ def no_pip_for_the_environments_packages(monkeypatch):
 
 @pytest.fixture(autouse=True)
 def no_reports_of_earlier_tests(monkeypatch):
-    monkeypatch.setattr(resume_suggestion, "_began_at", None)
     monkeypatch.setattr(lull._transport.sole_copies, "_uncollected", {})
     # As in a script that has shown all of its links.
     monkeypatch.setattr(lull._progress.job_links, "_numbers", itertools.count(100))

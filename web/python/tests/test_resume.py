@@ -19,7 +19,6 @@ from open_gateway import encoded, sent
 import lull
 from lull._files.file_session import FileSession
 from lull._options.file_rules import FileRules
-from lull._progress import resume_suggestion as suggestion
 from lull._protocol.effects import WITH_EFFECTS
 from lull._protocol.report import RAISED
 from lull._resume.file_state import FileState
@@ -380,14 +379,12 @@ def test_a_pickle_in_the_journal_is_not_loaded(donor):
 
 
 @pytest.mark.parametrize("resume", ["saved", None])
-def test_after_ctrl_c_a_notebook_goes_on_or_learns_how(donor, monkeypatch, capsys, resume):
-    monkeypatch.setattr(suggestion, "_LONG_RUN_SECONDS", 0)
+def test_after_ctrl_c_a_notebook_goes_on_or_starts_again(donor, resume):
     for _ in range(2):
         with pytest.raises(KeyboardInterrupt), lull.Executor(resume=resume) as pool:
             pool.submit(abs, 0).result()
             raise KeyboardInterrupt
     assert donor.count == (1 if resume else 2)
-    assert ('resume="folder"' in capsys.readouterr().err) == (resume is None)
 
 
 def test_a_damaged_or_torn_record_costs_only_itself(folder, capsys):

@@ -29,7 +29,6 @@ from lull._jobs.open_job import CALLS_PER_JOB_MAX, OpenJob, job_registry, send_c
 from lull._jobs.pieces import joined_parts
 from lull._options.options import Options
 from lull._progress.job_links import show_link
-from lull._progress.resume_suggestion import resume_suggestion
 from lull._receiving.result_decoder import Outcome
 
 # A batch leaves when no call has come for this long, or when it has waited for the maximum.
@@ -127,13 +126,10 @@ class Dispatcher(CallEncoder):
     def leave(self) -> None:
         """Prepares for a retry if the script is leaving the pool by Ctrl-C or an exception.
 
-        With `resume=`, repeating the calls then reuses their saved results. Without `resume=`, Lull
-        may suggest that option to the user.
+        With `resume=`, repeating the calls then reuses their saved results.
         """
-        if is_interrupted() or isinstance(sys.exc_info()[1], Exception):
-            resume_suggestion.on_interruption()
-            if is_interrupted() or self._has_failure:
-                self.receiver.abandon()
+        if is_interrupted() or (self._has_failure and isinstance(sys.exc_info()[1], Exception)):
+            self.receiver.abandon()
 
     @contextlib.contextmanager
     def blocking(self) -> Iterator[None]:

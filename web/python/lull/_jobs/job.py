@@ -18,7 +18,6 @@ from lull._options.front_ends import MAP
 from lull._options.options import Options
 from lull._progress.display import Display, activity_kind
 from lull._progress.job_links import show_link
-from lull._progress.resume_suggestion import resume_suggestion
 from lull._receiving.item_stream import ItemStream
 from lull._receiving.receiver import Receiver
 from lull._receiving.result_decoder import Outcome, ResultDecoder
@@ -181,7 +180,6 @@ class Job:
             else:
                 outcome = "is cancelled" if is_cancelled else "had already ended"
                 notify(f"the job {outcome}. {self._recovery_advice()}")
-            resume_suggestion.on_interruption()
             raise
 
     def start(self, spec: dict[str, Any], is_detached: bool = False) -> None:

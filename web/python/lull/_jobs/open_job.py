@@ -19,7 +19,6 @@ from lull._jobs.call import CallThread, JobCall, fail_all
 from lull._jobs.job_code import JobCode, JobKey
 from lull._jobs.pieces import Carriers, ItemPart, SplitItem
 from lull._jobs.submit import post_job
-from lull._progress.resume_suggestion import resume_suggestion
 from lull._protocol.increments import OWN_CODE
 from lull._resume.reuse import ReusedResults
 from lull._transport.lines import follow_results
@@ -342,7 +341,6 @@ class _JobRegistry:
         for job in list(self._all):
             if job.has_pending:
                 job.cancel()
-                resume_suggestion.on_interruption()
             else:
                 job.close()
 

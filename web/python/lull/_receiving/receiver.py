@@ -12,7 +12,6 @@ from lull._checking.sample_check import CrossCheck
 from lull._files.job_outputs import JobOutputs
 from lull._files.workspace import Workspace
 from lull._options.options import Options
-from lull._progress.resume_suggestion import resume_suggestion
 from lull._receiving.result_decoder import Outcome, ResultDecoder
 from lull._receiving.saved_call import SavedCall
 from lull._resume.identity import CallIdentity
@@ -63,8 +62,6 @@ class Receiver:
         # The folder of `resume=` must exist before files are listed, as it will in the next run.
         self.saved = SavedResults(options.resume, session) if options.resume else None
         self.reused = ReusedResults()
-        if self.saved is None and not options.is_local:
-            resume_suggestion.begin()
         self.outputs = None if options.front_end.is_pool else JobOutputs(session.files)
         self.check = CrossCheck(_obstacle(options)) if options.cross_checks else None
 
