@@ -332,10 +332,9 @@ const fileAt = (path: string) =>
     value: path,
   });
 
-// The form has no settings or names, and takes one folder at a time.
-const folderCases = casesFor().flatMap(({ name, shared, setting, sent }) => {
-  const [folder] =
-    Array.isArray(shared) && setting === undefined && shared.length === 1 ? shared : [];
+// The form has no names, and takes one folder at a time.
+const folderCases = casesFor().flatMap(({ name, shared, sent }) => {
+  const [folder] = Array.isArray(shared) && shared.length === 1 ? shared : [];
   const paths = table.files.filter((path) => path.startsWith(`${folder}/`));
   const hasLinks = Object.keys(table.links).some((path) => path.startsWith(`${folder}/`));
   return paths.length > 0 && !hasLinks ? [{ name, paths, sent }] : [];
