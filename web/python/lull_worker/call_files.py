@@ -26,7 +26,7 @@ from lull._protocol.effects import NO_EFFECTS, PATH_CHARS_MAX, Effects
 from lull._protocol.use_chain import UseChain
 from lull_worker.memory_maps import replace_mmap, save_mappings
 from lull_worker.name_rules import name_rules
-from lull_worker.notices import log_difference, note_difference
+from lull_worker.notices import differences, log_difference, note_difference
 
 # In the sandbox. Not all of /tmp, because the user's folders may be mirrored there.
 _SCRATCH = "/tmp/lull-scratch"
@@ -119,6 +119,9 @@ class CallFiles:
                 left_behind.append(path)
             elif not os.listdir(path) and self._reported([path]):
                 log_difference(_EMPTY_FOLDER_NOTICE)
+                if differences.are_refused:
+                    # Otherwise the next attempt would find the folder, and succeed.
+                    os.rmdir(path)
         self._trace = self._unreported_use(entries, [path for path, *_ in changes])
         self._left_in_scratch = [path for path in left_behind if is_within(path, self._scratch)]
         if self.use_chain is not None:

@@ -6,7 +6,7 @@ import types
 from collections.abc import Iterable, Mapping
 from typing import Any, Callable, Optional
 
-from lull._protocol.effects import TraceError
+from lull._protocol.effects import PATH_CHARS_MAX, TraceError
 from lull._protocol.guard_rules import GuardRules
 from lull._shipping.loader import Loader
 from lull._traces.buffers import ATOM_TYPES
@@ -19,10 +19,6 @@ from lull_worker.notices import differences
 GuardedArguments = tuple[Iterable[object], Optional[Mapping[str, object]]]
 """The `args` and `kwargs` of a call, or for a chunk the arguments of all its calls, and None."""
 
-_LOST_CHANGE = (
-    "A call changed {}, but donors have only a copy, so your script would miss the change. "
-    "Return the new values instead, or change a copy that the function makes."
-)
 _RETURNED_PARTS_MAX = 16
 
 
@@ -72,9 +68,10 @@ class CallGuard:
         return self._has_cached
 
     def end(self, value: object, raised: BaseException | None) -> dict[str, Any]:
-        """Raises TraceError if the call's outcome must not count.
+        """Raises TraceError if the call has met a limit of donors.
 
-        Otherwise it returns which arguments were changed, as a field of the call's `Effects`.
+        Otherwise it returns what the call has changed, as fields of its `Effects`. An error would
+        have the item tried again, which would find the change already made, and succeed.
         """
         if differences.found or self._of_loading:
             self._refuse_difference(raised)
@@ -87,11 +84,11 @@ class CallGuard:
         changed = [
             at for at, one, watch in watched if watch.changed() and not _has_part(value, one)
         ]
-        if name and not is_loop:
-            # The next graph runs in the same job, and must find the script's values.
+        if name and (raised is not None or not is_loop):
+            # The next attempt, or the next graph of the same job, must find the script's values.
             self._retire()
         if (name or (changed and is_loop)) and raised is None:
-            raise TraceError(_LOST_CHANGE.format(name or "its item"))
+            return {"changed": [name[:PATH_CHARS_MAX] or "its item"]}
         # Only the client knows whether anything else holds a task's arguments.
         return {"changed_arguments": changed} if changed else {}
 

@@ -145,6 +145,15 @@ def test_a_map_refuses_a_change_that_a_loop_would_keep(network, case):
     assert last == 1
 
 
+@pytest.mark.parametrize(
+    ("expression", "cause"),
+    [("record(1)", "changed table.*lull.Pool"), ("os.makedirs('new', exist_ok=True)", "folder")],
+)
+def test_a_second_attempt_does_not_hide_a_loss(open_gateway, case, expression, cause):
+    with pytest.raises(lull.LullError, match=cause):
+        lull.map(case(expression), [0])
+
+
 @pytest.mark.parametrize("front_end", FRONT_ENDS)
 def test_only_what_processes_lose_too_may_be_lost(front_end, open_gateway, case):
     is_kept = front_end in (lull_map, dask_graphs)

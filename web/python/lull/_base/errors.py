@@ -70,7 +70,7 @@ def describe_failure(error: dict[str, Any]) -> str:
     # Stored failures have no code. A message that ends in parentheses suggests a remedy itself.
     elif name == "ResultError" and " is a" in message and not message.endswith(")."):
         message += f" Return plain values or arrays instead. {UNPICKLE_REMEDY}"
-    return message if name == "TraceError" else f"{name}: {message}"
+    return message if name in ("FileError", "TraceError") else f"{name}: {message}"
 
 
 class RemoteTraceback(Exception):

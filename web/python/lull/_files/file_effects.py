@@ -54,6 +54,10 @@ class _Difference(enum.Enum):
         "or use glob with a pattern that leaves it out."
     )
     VARIABLE = "reads {}, which is set here but not on donors. Pass its value as an argument."
+    CHANGED = (
+        "changed {}, but donors have only a copy. Return the new values, or change a copy that the "
+        "function makes. If nothing needs the change, use lull.Pool, which drops it."
+    )
 
 
 _REMEDIED_BY_SHARING = {
@@ -158,6 +162,7 @@ def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[
                 for entry in filter(matches, entries):
                     if reason := _why_unlisted(entry, workspace):
                         yield reason, os.path.join(path, entry.name)
+    yield from ((_Difference.CHANGED, name) for name in effects.changed)
     for name in effects.variables:
         if name == ARGV_NAME and len(sys.argv) > 1:
             yield _Difference.VARIABLE, name

@@ -56,6 +56,8 @@ class Effects(NamedTuple):
     """
     variables: Sequence[str] = ()
     """The environment variables that the user's code has read, and perhaps `ARGV_NAME`."""
+    changed: Sequence[str] = ()
+    """The variable or item that the call has changed, if the user's own run would keep that."""
     read: Sequence[str] = ()
     left_behind: Sequence[str] = ()
     removed: Sequence[str] = ()
