@@ -214,6 +214,14 @@ def test_the_options_of_libraries_reach_donors(scientific, script):
     assert main.run(lull.map) == main.run(map)
 
 
+def test_what_strict_false_has_saved_is_not_reused_without_it(open_gateway, case):
+    work = case("os.path.exists('run.ini')")
+    with pytest.raises(lull.ItemError):
+        lull.map(work, [0, 1], strict=False, resume="saved")
+    with pytest.raises(lull.LullError, match=r"Item 0.*run.ini"):
+        lull.map(work, [0, 1], resume="saved")
+
+
 def test_strict_false_accepts_what_donors_compute(network, case):
     work = case("os.path.exists('run.ini'), scale(), seen.append(1), open('new', 'w').close()")
     assert lull.map(work, [0], strict=False) == [(False, "1", None, None)]

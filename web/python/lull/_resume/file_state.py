@@ -65,7 +65,8 @@ class FileState:
         pairs = *workspace.layout.get("moves", ()), *workspace.layout.get("aliases", ())
         moves = [[relative_path(path, workspace.cwd) for path in pair] for pair in pairs]
         rules = outputs, moves, workspace.rules.mirrors, workspace.rules.watches_reads
-        self.ingredients = {"an option for files": digest_of(rules)}
+        strictness = () if workspace.rules.is_strict else ("strict=False",)
+        self.ingredients = {"an option for files": digest_of(rules, *strictness)}
         for name, digest in sorted(fixed.items()):
             label = f"the shared {name}" if len(fixed) <= _FILES_NAMED_MAX else "a shared file"
             self.ingredients[label] = digest_of(self.ingredients.get(label), name, digest)
