@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import types
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 from typing import Any, Callable, Optional
 
 from lull._protocol.effects import PATH_CHARS_MAX, TraceError
@@ -34,6 +34,7 @@ class CallGuard:
         self._keeps_changes = rules.counterpart != "processes"
         self._all = self._kept = ChangeWatch(())
         self._caches: set[str] = set()
+        self._allows_fits = False
         self._has_cached: bool | None = None
         self._arguments: list[tuple[int, object, ChangeWatch]] = []
         self._of_loading: list[tuple[str, BaseException | None]] = []
@@ -48,7 +49,8 @@ class CallGuard:
         self._all = ChangeWatch(roots)
         if self._keeps_changes:
             self._caches = cache_names(loader.sources)
-            self._kept = ChangeWatch(roots, self._caches)
+            self._allows_fits = not any("partial_fit" in one for one in loader.sources)
+            self._kept = self._watch(roots)
 
     def begin(self, function: object, arguments: GuardedArguments) -> None:
         if self._keeps_changes and self._rules.keeps_items:
@@ -56,7 +58,7 @@ class CallGuard:
             own = None if type(function) is types.FunctionType else function
             known = self._kept.visited
             self._arguments = [
-                (position, one, ChangeWatch([("its item", one)], self._caches, known))
+                (position, one, self._watch([("its item", one)], known))
                 for position, one in enumerate([own, *argument_parts(*arguments)], -1)
                 if type(one) not in ATOM_TYPES
             ]
@@ -91,6 +93,11 @@ class CallGuard:
             return {"changed": [name[:PATH_CHARS_MAX] or "its item"]}
         # Only the client knows whether anything else holds a task's arguments.
         return {"changed_arguments": changed} if changed else {}
+
+    def _watch(
+        self, roots: Iterable[tuple[str, object]], known: Container[int] = ()
+    ) -> ChangeWatch:
+        return ChangeWatch(roots, self._caches, known, self._allows_fits)
 
     def _refuse_difference(self, raised: BaseException | None) -> None:
         found, differences.found = [*self._of_loading, *differences.found], []

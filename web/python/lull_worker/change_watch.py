@@ -11,6 +11,7 @@ import functools
 import gc
 import math
 import operator
+import sys
 import time
 import types
 from collections.abc import Container, Iterable, Iterator
@@ -42,6 +43,7 @@ class ChangeWatch:
     With `caches`, it leaves out the variables and attributes of those names, and `functools`
     caches. Without, it includes all caches, but reads no digests. It does not enter the objects
     whose ids are in `known`. Drawing random numbers is no change, since each call has its own.
+    Nor is fitting a new estimator of scikit-learn, with `allows_fits`.
     """
 
     def __init__(
@@ -49,6 +51,7 @@ class ChangeWatch:
         roots: Iterable[tuple[str, object]],
         caches: Container[str] | None = None,
         known: Container[int] = (),
+        allows_fits: bool = False,
     ) -> None:
         # An enum's flag caches its inverse.
         self._caches, self._skipped = caches, {"_inverted_"}
@@ -57,6 +60,7 @@ class ChangeWatch:
         self._instances: list[object] = []
         self._copies: list[tuple[str, dict[Any, object]]] = []
         self._opaque: list[tuple[str, Any]] = []
+        self._allows_fits, self._estimators = allows_fits, set[int]()
         self._room, self._digest_at = _MEMBERS_COMPARED_MAX, -math.inf
         pending = list(roots)
         for name, value in pending:
@@ -104,7 +108,9 @@ class ChangeWatch:
             return [(name, part) for part in gc.get_referents(value)]
         if issubclass(kind, type):
             return self._enter_class(value) if is_own_class(value) else ()
-        if _has_only_attributes(kind):
+        if self._allows_fits and _is_blank_estimator(value):
+            self._estimators.add(id(value))
+        elif _has_only_attributes(kind):
             attributes = object.__getattribute__(value, "__dict__")
             # The garbage collector may see the attributes only in the object itself.
             self._instances.append(value)
@@ -161,11 +167,34 @@ class ChangeWatch:
 
     def _read_digests(self) -> list[bytes | None]:
         began_at = time.monotonic()
-        digests = [ValueWalk((), {}).read([value]).digest for _, value in self._opaque]
+        digests = [self._digest_of(value) for _, value in self._opaque]
         earliest = began_at - _FREE_DIGEST_SECONDS / _DIGEST_TIME_SHARE
         self._digest_at = max(self._digest_at, earliest)
         self._digest_at += (time.monotonic() - began_at) / _DIGEST_TIME_SHARE
         return digests
+
+    def _digest_of(self, value: Any) -> bytes | None:
+        if id(value) in self._estimators:
+            value = sys.modules["sklearn.base"].clone(value)
+        return ValueWalk((), {}).read([value]).digest
+
+
+def _is_blank_estimator(value: Any) -> bool:
+    """Whether fitting this object loses nothing in silence, so that only its parameters count.
+
+    Each fit starts afresh, and the script's own estimator still refuses to predict.
+    """
+    validation = sys.modules.get("sklearn.utils.validation")
+    if validation is None or not str(type(value).__module__).startswith("sklearn."):
+        return False
+    try:
+        parameters = value.get_params()
+        if any(one for name, one in parameters.items() if name.endswith("warm_start")):
+            return False
+        validation.check_is_fitted(value)
+    except Exception as error:
+        return type(error) is validation.NotFittedError
+    return False
 
 
 @functools.lru_cache(1024)

@@ -214,6 +214,19 @@ def test_the_options_of_libraries_reach_donors(scientific, script):
     assert main.run(lull.map) == main.run(map)
 
 
+def test_a_map_may_fit_an_estimator_afresh(scientific, script):
+    main = script("""
+        from sklearn.linear_model import Lasso
+        X, y = [[0.0], [1.0], [2.0]], [0.0, 1.0, 3.0]
+        new, tuned, warm, fitted = Lasso(), Lasso(), Lasso(warm_start=True), Lasso().fit(X, y)
+        def work(at):
+            model = [new, new, tuned, warm, fitted][at]
+            model.set_params(alpha=0.5 if model is tuned else 1.0).fit(X, [5.0, 9.0, 30.0])
+    """)
+    results = lull.map(main.work, range(5), return_exceptions=True)
+    assert [isinstance(one, lull.LullError) for one in results] == [False] * 2 + [True] * 3
+
+
 def test_what_strict_false_has_saved_is_not_reused_without_it(open_gateway, case):
     work = case("os.path.exists('run.ini')")
     with pytest.raises(lull.ItemError):
