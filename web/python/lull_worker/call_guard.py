@@ -15,6 +15,7 @@ from lull._traces.variables import own_modules
 from lull_worker.cache_names import cache_names
 from lull_worker.change_watch import ChangeWatch
 from lull_worker.notices import differences
+from lull_worker.open_figures import close_unsaved_figures, watch_figures
 
 GuardedArguments = tuple[Iterable[object], Optional[Mapping[str, object]]]
 """The `args` and `kwargs` of a call, or for a chunk the arguments of all its calls, and None."""
@@ -38,6 +39,8 @@ class CallGuard:
         self._has_cached: bool | None = None
         self._arguments: list[tuple[int, object, ChangeWatch]] = []
         self._of_loading: list[tuple[str, BaseException | None]] = []
+        if self._keeps_changes:
+            watch_figures()
 
     def on_load(self) -> None:
         """Must be called when code or variables have been loaded."""
@@ -83,6 +86,8 @@ class CallGuard:
         watched, self._arguments = self._arguments, []
         is_loop = self._rules.counterpart == "loop"
         name = self._kept.changed()
+        if close_unsaved_figures():
+            name = name or "pyplot's figure"
         changed = [
             at for at, one, watch in watched if watch.changed() and not _has_part(value, one)
         ]

@@ -227,6 +227,17 @@ def test_a_map_may_fit_an_estimator_afresh(scientific, script):
     assert [isinstance(one, lull.LullError) for one in results] == [False] * 2 + [True] * 3
 
 
+def test_a_plot_that_stays_in_pyplot_is_refused(scientific, script):
+    main = script("""
+        import io, matplotlib.pyplot as plt
+        def work(is_saved):
+            plt.plot([0, 1])
+            if is_saved: plt.savefig(io.BytesIO(), format="svg")
+    """)
+    refused, saved = lull.map(main.work, [False, True], return_exceptions=True)
+    assert "pyplot's figure" in str(refused) and saved is None
+
+
 def test_what_strict_false_has_saved_is_not_reused_without_it(open_gateway, case):
     work = case("os.path.exists('run.ini')")
     with pytest.raises(lull.ItemError):
