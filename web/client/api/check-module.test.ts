@@ -101,6 +101,8 @@ describe('the task', () => {
 describe('a generator with a fixed seed', () => {
   const lcg = 'const make = (s) => () => (s = (s * 48271) % 2147483647);';
   const draws = 'export default () => rng();';
+  const required = (exporting: string) =>
+    `var require_dice = __commonJSMin((exports, module) => { let s = 1; const next = () => (s = (s * 75) % 7), seed = (to) => (s = to); ${exporting}; });`;
 
   it.each([
     `const rng = mulberry32(42); ${draws}`,
@@ -119,6 +121,13 @@ describe('a generator with a fixed seed', () => {
     'export default () => (globalThis.rng ??= mulberry32(42))();',
     'Math.random = sfc32(1, 2, 3, 4); export default () => Math.random();',
     'faker.seed(7); export default () => faker.person.name();',
+    `${required('module.exports = next')} const rng = require_dice(); ${draws}`,
+    `${required('exports.rng = next')} const { rng } = require_dice(); ${draws}`,
+    `${required('module.exports = { next }')} const dice = require_dice(); export default () => dice.next();`,
+    'import make from "seedrandom"; const next = make("a"); export default () => next();',
+    'import sr from "seedrandom"; sr("a", { global: true }); export default () => Math.random();',
+    'import { randomLcg as make } from "d3"; const next = make(1); export default () => next();',
+    'const lib = __require("random-seed"), g = lib.create(1); export default () => g.range(6);',
     'const make = () => { const rng = alea(1); return () => rng(); }; export default make();',
   ])('is refused in %s', (code) => {
     expect(outcomeOf(code)).toContain('is a generator with a fixed seed');
@@ -144,7 +153,11 @@ describe('a generator with a fixed seed', () => {
     'let seed = 42; export default (n) => mulberry32(seed + n)();',
     'let calls = 0, table; export default (n) => (calls++, (table ??= primes(1000))[n] * 3 % 7);',
     `const rng = mulberry32(42); export const allowRandomAtLoad = true; ${draws}`,
-    `//#region node_modules/a.js\nconst rng = alea(1);\n//#endregion\n${draws}`,
+    `${required('module.exports = { next, seed }')} const dice = require_dice(); export default (n) => (dice.seed(n), dice.next());`,
+    `${required('module.exports = { next, half: (n) => n / 2 }')} const dice = require_dice(); export default (n) => dice.half(n);`,
+    `import { randomNormal } from "d3"; const rng = randomNormal(0, 1); ${draws}`,
+    `import random from "random"; const rng = random.uniform(1, 6); ${draws}`,
+    'import sr from "seedrandom"; sr(1, { global: true }); export default (n) => (sr(n, { global: true }), Math.random());',
   ])('is accepted in %s', (code) => {
     expect(outcomeOf(code)).toBe('passed');
   });

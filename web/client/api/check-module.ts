@@ -15,6 +15,8 @@ export interface CalledFunction {
   readonly exportName?: string | undefined;
   /** The function's own text, if the module has been loaded. It settles which one is called. */
   readonly text?: string | undefined;
+  /** For a bundle: the same module without its packages, whose generators serve for pivots and hashes. */
+  readonly ownCode?: string | undefined;
 }
 
 export interface ModuleCheck {
@@ -37,7 +39,7 @@ export function checkModule(
   const byText = alone && role !== 'call' ? checkParameters(alone, '', role, {}) : undefined;
   const isSettled = byText?.refusals.length === 0 && byText.taskPositions === undefined;
   const parameters = isSettled ? byText : checkParameters(parseWhole(), source, role, called);
-  const own = role === 'item' || role === 'call' ? withoutPackages(source) : '';
+  const own = role === 'item' || role === 'call' ? (called.ownCode ?? source) : '';
   if (!mayHaveGenerator(own) || /\ballowRandomAtLoad\b/.test(source)) return parameters;
   const generator = generatorOf(own === source ? parseWhole() : parse(own), own, role, called);
   if (generator === undefined) return parameters;
@@ -69,7 +71,9 @@ function generatorOf(
   called: CalledFunction,
 ): string | undefined {
   if (module === undefined) return undefined;
-  const { callees } = locate(module, source, role, called);
+  // CommonJS declares no names, but its bundle's default export leads to the named function.
+  const isDeclared = exportOf(module, called.exportName ?? 'default') !== undefined;
+  const { callees } = locate(module, source, role, isDeclared ? called : { text: called.text });
   return sharedGeneratorOf(
     module,
     callees.map(([fn]) => fn),
@@ -113,10 +117,6 @@ function isGlobal(module: ParsedModule, node: AnyNode | undefined): boolean {
   if (node?.type === 'MemberExpression') return isGlobal(module, node.object);
   return node?.type === 'Identifier' && module.declarationOf(node) === undefined;
 }
-
-/** Removes a bundle's packages, whose own generators serve for pivots and hashes. */
-const withoutPackages = (source: string) =>
-  source.replaceAll(/^\/\/#region [^\n]*(?:node_modules\/|\blull[:-])[^]*?^\/\/#endregion$/gm, '');
 
 function parse(source: string): ParsedModule | undefined {
   try {

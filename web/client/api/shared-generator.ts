@@ -12,7 +12,7 @@ import { full } from 'acorn-walk';
 import { functionsOf, nameOf, resultsOf } from '../../data/text/code/find-functions.ts';
 import { isFunction, type ParsedModule } from '../../data/text/code/parsed-module.ts';
 
-/** The search takes more than linear time. Longer code is a bundle whose packages are not marked. */
+/** The search takes more than linear time. Longer code is generated, or has its packages inlined. */
 const searchedCharsMax = 300_000;
 
 /** Whether the code could have a generator that can be found, and so is worth parsing. */
@@ -23,15 +23,18 @@ export const mayHaveGenerator = (code: string): boolean =>
   );
 
 const generatorWord =
-  /^(?:p?rng|mulberry|xo(?:r|ro)?shi\w*|alea|mersenne|twister|lcg|splitmix|sfc|jsf|pcg|seedrandom)$/;
+  /^(?:p?rng|mulberry|xo(?:r|ro)?shi\w*|alea|mersenne|twister|lcg|splitmix|sfc|jsf|pcg|seedrandom|prando)$/;
 const wordsOf = (name = '') =>
   name.split(/[^A-Za-z]+|(?<=[a-z])(?=[A-Z])/).map((word) => word.toLowerCase());
 const namesGenerator = (name: string | undefined) =>
   wordsOf(name).some((word) => generatorWord.test(word)) ||
-  /^(?:make|create)?_?(?:seeded)?_?(?:rand(?:om)?|chance)$/i.test(name ?? '');
+  /^(?:make|create)?_?(?:seed(?:ed)?)?[_-]?(?:rand(?:om)?|chance)(?:-seed)?$/i.test(name ?? '');
 /** Such a name may as well be that of data, as `randomPoints` is. */
 const hintsAtGenerator = (name: string | undefined) =>
   wordsOf(name).some((word) => /^(?:rand|seed|p?rng)/.test(word));
+/** The arguments of `d3.randomNormal(0, 1)` or `random.uniform(1, 6)` are no seed. */
+const distribution =
+  /^random(?:uniform|int|(?:log)?normal|exponential|poisson|binomial|bernoulli|geometric|gamma|beta|pareto|weibull|cauchy|logistic|bates|irwinhall)$/i;
 const seeds = (method: string | undefined) => /seed|^init|^reset/i.test(method ?? '');
 
 function nodesIn(root: AnyNode): AnyNode[] {
@@ -45,6 +48,9 @@ const isCall = (node: AnyNode | undefined) =>
 /** A bundler writes `(0, lib.f)(x)`. */
 const calleeNameOf = ({ callee }: { readonly callee: AnyNode }) =>
   nameOf(callee.type === 'SequenceExpression' ? callee.expressions.at(-1) : callee);
+const isDistribution = (call: { readonly callee: AnyNode }) =>
+  distribution.test(calleeNameOf(call) ?? '') ||
+  (call.callee.type === 'MemberExpression' && distribution.test(`random${nameOf(call.callee)}`));
 const rootOf = (node: AnyNode): AnyNode =>
   node.type === 'MemberExpression' ? rootOf(node.object) : node;
 
@@ -53,7 +59,7 @@ export const sharedGeneratorOf = (module: ParsedModule, called: readonly Functio
   new GeneratorSearch(module, called).find();
 
 class GeneratorSearch {
-  /** The functions around the called ones, which run while the module loads. */
+  /** The functions around the called ones and around CommonJS files, which run while the module loads. */
   readonly #loaders: ReadonlySet<AnyNode>;
   /** The code that items may run. */
   readonly #reached = new Set<AnyNode>();
@@ -66,9 +72,10 @@ class GeneratorSearch {
     private readonly module: ParsedModule,
     called: readonly FunctionNode[],
   ) {
-    this.#loaders = new Set(
-      called.flatMap((fn) => module.ancestorsOf(fn as AnyNode).filter(isFunction)),
-    );
+    this.#loaders = new Set([
+      ...called.flatMap((fn) => module.ancestorsOf(fn as AnyNode).filter(isFunction)),
+      ...module.nodes.filter((node) => this.#isCommonJsFile(node)),
+    ]);
     // A set that grows during a loop over it is its own queue.
     const roots = new Set(called as readonly AnyNode[]);
     for (const root of roots)
@@ -81,6 +88,7 @@ class GeneratorSearch {
         if (declared !== undefined && !this.#outlivesItems(declared)) continue;
         if (!this.#uses.has(node.name)) this.#uses.set(node.name, []);
         const isFirst = this.#uses.get(node.name)!.push(node) === 1;
+        if (declared) for (const code of this.#requiredBy(node, declared)) roots.add(code);
         if (declared && isFirst) for (const code of this.#codeOf(declared)) roots.add(code);
       }
   }
@@ -124,6 +132,30 @@ class GeneratorSearch {
     });
   }
 
+  /** The bundler wraps each CommonJS file in a function, and names that `require_<file>`. */
+  #isCommonJsFile(node: AnyNode): boolean {
+    return isFunction(node) && (this.module.calleeOf(node) ?? '').startsWith('__commonJS');
+  }
+
+  /** The functions of a CommonJS file that this use of a required variable stands for. */
+  #requiredBy(use: Identifier, declared: Identifier): AnyNode[] {
+    const { module } = this;
+    const withDefinition = (node: AnyNode) => {
+      const isFile = node.type === 'Identifier' && node.name.startsWith('require_');
+      const file = isFile ? module.declarationOf(node) : undefined;
+      return file ? module.valuesOf(file).flatMap(nodesIn) : [node];
+    };
+    const parts = module.valuesOf(declared).filter(isCall).flatMap(nodesIn).flatMap(withDefinition);
+    if (!parts.some((node) => this.#isCommonJsFile(node))) return [];
+    const member = module.memberOf(use);
+    const exported = parts.flatMap((node) =>
+      node.type === 'AssignmentExpression' && nameOf(node.left) === 'exports' ? [node.right] : [],
+    );
+    const isWhole = member === undefined || member === 'default';
+    const values = isWhole ? [use, ...exported] : [module.parentOf(use)];
+    return values.flatMap((value) => functionsOf(module, value) as AnyNode[]);
+  }
+
   #isGenerator(declared: Identifier, uses: readonly Identifier[]): boolean {
     const { module } = this;
     const calls = uses
@@ -144,7 +176,10 @@ class GeneratorSearch {
         const mayBeGenerator = value.type === 'CallExpression' || this.#hasFixedSeed(value);
         if (mayBeGenerator && this.#advances(value))
           return value.arguments.every((each) => this.#isConstant(each));
-        if (this.#hasFixedSeed(value) && (namesGenerator(callee) || namesGenerator(declared.name)))
+        if (
+          this.#isSeededCall(value) ||
+          (this.#hasFixedSeed(value) && namesGenerator(declared.name))
+        )
           return mayDraw;
         const isSeeded = (node: AnyNode) =>
           node.type === 'Identifier'
@@ -157,7 +192,38 @@ class GeneratorSearch {
   }
 
   #isSeededCall(node: AnyNode, isName = namesGenerator): boolean {
-    return isCall(node) && isName(calleeNameOf(node)) && this.#hasFixedSeed(node);
+    return isCall(node) && this.#namesOf(node).some(isName) && this.#hasFixedSeed(node);
+  }
+
+  /** What the code calls the callee, and what it is called where it is imported from. */
+  #namesOf(call: { readonly callee: AnyNode }): (string | undefined)[] {
+    return [calleeNameOf(call), this.#importedNameOf(call.callee)];
+  }
+
+  /** The name of a named import, or else that of the package. */
+  #importedNameOf(node: AnyNode | null | undefined, seen = new Set<AnyNode>()): string | undefined {
+    if (!node || seen.has(node)) return undefined;
+    seen.add(node);
+    if (node.type === 'CallExpression')
+      return /^_*require$/.test(calleeNameOf(node) ?? '') ? nameOf(node.arguments[0]) : undefined;
+    if (node.type === 'MemberExpression' && /^(?:default|create)$/.test(nameOf(node) ?? ''))
+      return this.#importedNameOf(node.object, seen);
+    const declared = node.type === 'Identifier' ? this.module.declarationOf(node) : undefined;
+    if (declared === undefined) return undefined;
+    for (const statement of this.module.nodes) {
+      if (statement.type !== 'ImportDeclaration') continue;
+      const specifier = statement.specifiers.find(({ local }) => local === declared);
+      if (specifier)
+        return nameOf(specifier.type === 'ImportSpecifier' ? specifier.imported : statement.source);
+    }
+    const parent = this.module.parentOf(declared);
+    return parent?.type === 'VariableDeclarator'
+      ? this.#importedNameOf(parent.init, seen)
+      : undefined;
+  }
+
+  #callsSeedrandom(node: AnyNode): boolean {
+    return isCall(node) && this.#namesOf(node).some((name) => /seed-?random/.test(name ?? ''));
   }
 
   #isSeededVariable(use: Identifier): boolean {
@@ -168,8 +234,10 @@ class GeneratorSearch {
     );
   }
 
-  #hasFixedSeed(call: { readonly arguments: readonly AnyNode[] }): boolean {
-    return call.arguments.length > 0 && this.#isConstant(call.arguments[0]!);
+  #hasFixedSeed(call: CallExpression | NewExpression): boolean {
+    return (
+      call.arguments.length > 0 && !isDistribution(call) && this.#isConstant(call.arguments[0]!)
+    );
   }
 
   #isConstant(node: AnyNode, seen = new Set<AnyNode>()): boolean {
@@ -270,7 +338,7 @@ class GeneratorSearch {
       !this.#runsAtLoad(node)
     )
       return undefined;
-    if (/seedrandom/.test(calleeNameOf(node) ?? ''))
+    if (this.#callsSeedrandom(node))
       return this.#isMathShared(drawsFromMath()) ? 'Math.random' : undefined;
     if (node.callee.type !== 'MemberExpression' || !/seed/i.test(nameOf(node.callee) ?? ''))
       return undefined;
@@ -280,11 +348,10 @@ class GeneratorSearch {
   }
 
   #isMathShared(isDrawnFrom: boolean): boolean {
-    const reseeds = (node: AnyNode) => isCall(node) && /seedrandom/.test(calleeNameOf(node) ?? '');
     return (
       isDrawnFrom &&
       !this.#isSeededByItems(this.#uses.get('Math')!) &&
-      ![...this.#reached].some(reseeds)
+      ![...this.#reached].some((node) => this.#callsSeedrandom(node))
     );
   }
 }

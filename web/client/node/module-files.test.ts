@@ -33,6 +33,16 @@ export default (_: unknown) => {
   'dice.cjs': `const twice = require('twice');
 let seed = 1;
 module.exports = () => twice((seed = (seed * 48271) % 65537));`,
+  'node_modules/seedrandom/index.js': 'module.exports = () => Math.random;',
+  'node_modules/long/index.js': `module.exports = (n) => n + '${'-'.repeat(300_000)}'.length;`,
+  'node_modules/pivot/index.js': `let seed = 1;
+export const sorted = (list) => ((seed = (seed * 48271) % 65537), list.toSorted());`,
+  'draws.mjs': `import make from 'seedrandom'; import long from 'long';
+const next = make('a');
+export default () => long(next());`,
+  'draws.cjs': `const next = require('seedrandom')('a'); exports.draw = () => next();`,
+  'rolls.cjs': `const roll = require('./dice.cjs'); module.exports = () => roll() + 1;`,
+  'sorts.mjs': `import { sorted } from 'pivot'; export default (list) => sorted(list);`,
   'typo.ts': `import twice from 'twiec'; export default twice;`,
 })) {
   await mkdir(dirname(join(folder, name)), { recursive: true });
@@ -64,6 +74,8 @@ test("a wrapped module gets the call's arguments, then the task", async () => {
 test.each([
   [urlOf('typo.ts'), 'typo.ts imports "twiec", which is not installed'],
   [urlOf('dice.cjs'), '`seed` is a generator with a fixed seed'],
+  [urlOf('rolls.cjs'), '`seed` is a generator with a fixed seed'],
+  [urlOf('draws.mjs'), '`next` is a generator with a fixed seed'],
   [urlOf('none.ts'), 'none.ts cannot be read'],
   [new URL('https://example.invalid/job.js'), 'A module must be a file'],
 ])('a module that cannot work is refused before the upload: %#', async (url, message) => {
@@ -72,6 +84,14 @@ test.each([
   await expect(net.map(url, [1]).ready).rejects.toMatchObject(refusal);
   await expect(net.wrap(url)(1)).rejects.toMatchObject(refusal);
   expect(net.jobs()).toEqual([]);
+});
+
+test('a generator is refused behind a name that CommonJS exports, but not in a package', async () => {
+  const net = await connect();
+  await expect(net.map(urlOf('draws.cjs'), [1], { export: 'draw' }).ready).rejects.toThrow(
+    '`next`',
+  );
+  expect(await net.map(urlOf('sorts.mjs'), [[2, 1]]).values()).toEqual([[1, 2]]);
 });
 
 test('a parameter that is not meant for the task does not get it, however it is exported', async () => {

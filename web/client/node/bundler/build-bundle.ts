@@ -38,6 +38,8 @@ export interface BundledModule {
 export interface BuiltBundle extends Omit<BundledModule, 'jobCode'> {
   /** The text of the function that items call, if the trial has found it. */
   readonly calledText?: string | undefined;
+  /** A bundle of the user's own files alone, which imports the packages. It is only read. */
+  readonly ownCode?: string | undefined;
 }
 
 export interface BundleOptions {
@@ -80,12 +82,13 @@ export async function buildBundle(
     new AssetCollector(entry, Object.keys(shared), async (input) => (await bundle(input)).code);
   const sizes = new Map(Object.entries(shared ?? {}).map(([path, data]) => [path, sizeOf(data)]));
   const modules = new Map([[entry, () => text]]).set('\0lull:files', () => jobFilesModule(sizes));
+  const sources: Plugin = {
+    name: 'lull:sources',
+    resolveId: (source) => (source === 'virtual:job-files' ? '\0lull:files' : undefined),
+    load: (id) => modules.get(id)?.(),
+  };
   const plugins: Plugin[] = [
-    {
-      name: 'lull:sources',
-      resolveId: (source) => (source === 'virtual:job-files' ? '\0lull:files' : undefined),
-      load: (id) => modules.get(id)?.(),
-    },
+    sources,
     assignedGlobalsPlugin(),
     polyfillPlugin,
     packageDefaultsPlugin,
@@ -167,7 +170,15 @@ export async function buildBundle(
       const place = locate(line, column);
       return place ? `${relative(folder, place.file)}:${place.line}:${place.column}` : before;
     });
-  return { code, assets, mapStack, calledText: functions?.get(exportName ?? 'default') };
+  modules.set(jobId, () => jobModule(entry, [], options));
+  // If the files do not bundle without the other plugins, the checks read the whole bundle.
+  const own = await runBundler(options.spreadsItems || exportName !== undefined ? jobId : entry, {
+    folder,
+    build,
+    plugins: [sources, assignedGlobalsPlugin(), imports.withoutPackages],
+  }).catch(() => undefined);
+  const calledText = functions?.get(exportName ?? 'default');
+  return { code, assets, mapStack, calledText, ownCode: own?.code };
 }
 
 const preloadModule = (paths: readonly string[]) =>

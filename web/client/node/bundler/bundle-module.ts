@@ -17,7 +17,7 @@ export async function bundleModule(
   text: string,
   options: BundleOptions = {},
 ): Promise<BundledModule> {
-  const [{ calledText, ...bundle }, { checkModule }] = await Promise.all([
+  const [{ calledText, ownCode, ...bundle }, { checkModule }] = await Promise.all([
     bundleOf(file, text, options),
     import('../../api/check-module.ts'),
   ]);
@@ -27,6 +27,7 @@ export async function bundleModule(
     const { refusals, taskPositions } = checkModule(bundle.code, role, {
       exportName,
       text: calledText,
+      ownCode,
     });
     if (refusals.length > 0) throw badInput(refusals.join('\n'));
     return withTaskAt(bundle.code, taskPositions, spreadsItems);

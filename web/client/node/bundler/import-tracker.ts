@@ -57,6 +57,20 @@ export class ImportTracker {
     };
   }
 
+  /** For a later run: leaves as imports all but the scripts that have turned out to be the user's. */
+  get withoutPackages(): Plugin {
+    const files = this.#ownFiles;
+    return {
+      name: 'lull:without-packages',
+      async resolveId(source, importer, options) {
+        if (importer === undefined) return source;
+        const found = await this.resolve(source, importer, { ...options, skipSelf: true });
+        const isOwnScript = found && files.has(found.id) && /\.[cm]?[jt]sx?$/.test(found.id);
+        return isOwnScript ? found : { id: source, external: true };
+      },
+    };
+  }
+
   /** The text of the user's own files. */
   get ownCode(): string {
     return [...this.#ownFiles.values()].join('\n');

@@ -68,7 +68,13 @@ function valuesOfVariable(module: ParsedModule, use: Identifier): (AnyNode | nul
   const declared = module.declarationOf(use);
   const parent = declared && module.parentOf(declared);
   if (!declared || !parent) return [];
-  if (parent.type === 'Property') return valuesOfMember(module, nameOf(parent.key));
+  // The walk skips the properties of a pattern, so the pattern itself is the parent.
+  if (parent.type === 'ObjectPattern')
+    return parent.properties.flatMap((each) =>
+      each.type === 'Property' && each.value === declared
+        ? valuesOfMember(module, nameOf(each.key))
+        : [],
+    );
   if (parent.type === 'VariableDeclarator') return module.valuesOf(declared);
   if (!isFunction(parent) || parent.id === declared) return [parent];
   const owner = parent.id ?? declaratorIdOf(module.parentOf(parent));
