@@ -20,6 +20,7 @@ const taskMembers: Record<keyof Task, 'distinctive' | 'data' | 'method'> = {
 };
 const isTaskMember = (name: string | undefined): name is keyof Task =>
   Object.hasOwn(taskMembers, name ?? '');
+const givesValues = (member: keyof Task) => /^(?:random|now|read|text)$/.test(member);
 
 /**
  * What a use shows. 'other' makes no sense for the task, and 'optional' allows for a missing value.
@@ -103,6 +104,9 @@ function evidenceOfPattern(
       // `{ log = false }` is an option that has a member's name. `{ index = 0 }` may be either.
       if (value.type === 'AssignmentPattern' && isConstant(value.right))
         return taskMembers[key] === 'method' ? 'other' : ['task', 'other'];
+      // The task's member would replace a source of values that the author has chosen.
+      if (value.type === 'AssignmentPattern' && givesValues(key) && nameOf(value.right) !== key)
+        return ['task', 'other'];
       const uses = value.type === 'Identifier' ? module.usesOf(value) : [];
       const isFlag = uses.length > 0 && uses.every((use) => isUsedAsData(module, use));
       return taskMembers[key] === 'method' && isFlag ? 'optional' : 'task';
@@ -120,6 +124,7 @@ function evidenceOfUse(module: ParsedModule, use: AnyNode, seen: Set<AnyNode>): 
     if (!isTaskMember(member))
       return member in Object.prototype || module.isAssigned(parent) ? [] : ['other', ...optional];
     if (taskMembers[member] === 'distinctive') return ['certain'];
+    if (member === 'index' && hasConstantFallback(module, parent)) return ['task', 'other'];
     return taskMembers[member] === 'method' && isUsedAsData(module, parent) ? optional : ['task'];
   }
   if (isTested(module, use)) return ['optional'];
@@ -169,10 +174,17 @@ function isTested(module: ParsedModule, node: AnyNode): boolean {
 function isUsedAsData(module: ParsedModule, node: AnyNode): boolean {
   const parent = module.parentOf(node)!;
   if (parent.type === 'ChainExpression') return isUsedAsData(module, parent);
-  if (parent.type === 'LogicalExpression' && isConstant(parent.right)) return true;
+  if (hasConstantFallback(module, node)) return true;
   const member = module.memberOf(node);
   if (member !== undefined) return !/^(?:call|apply|bind)$/.test(member);
   return isTested(module, node) || /^(?:BinaryExpression|TemplateLiteral)$/.test(parent.type);
+}
+
+/** Whether the value is followed by a default, as in `x ?? 7`. */
+function hasConstantFallback(module: ParsedModule, node: AnyNode): boolean {
+  const parent = module.parentOf(node)!;
+  if (parent.type === 'ChainExpression') return hasConstantFallback(module, parent);
+  return parent.type === 'LogicalExpression' && isConstant(parent.right);
 }
 
 const isMissing = (node: AnyNode): boolean =>
