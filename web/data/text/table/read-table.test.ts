@@ -361,6 +361,11 @@ describe('text arrives as it is written:', () => {
   ] as const)('in quotes: %j', (text, cell, options) => {
     expect(rowsOf(text, options)[1]!['x']).toBe(cell);
   });
+
+  it('with its spaces, unless the header shows that they are layout', () => {
+    expect(rowsOf('id,x\n1, bolt \n2,nut')[0]!['x']).toBe(' bolt ');
+    expect(rowsOf('id, x\n1, bolt \n2, nut')[0]!['x']).toBe('bolt');
+  });
 });
 
 describe('lists, versions and addresses', () => {

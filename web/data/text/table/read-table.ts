@@ -275,8 +275,7 @@ function cellOf(
   const written = grid.written[row]![at] ?? '';
   const isQuoted = grid.quoted[row]?.[at] === true;
   const text = (isQuoted ? paddedInQuotes : padded) ? written.trim() : written;
-  if (type === 'text')
-    return { column: name, value: (isQuoted ? text : text.trim()) || null, text, float: false };
+  if (type === 'text') return { column: name, value: text || null, text, float: false };
   const value = (type === 'number' ? parseDeclaredNumber(cell, sign) : parseBoolean(cell)) ?? null;
   const digits =
     decimalCommas && typeof value === 'number' ? text.replaceAll('.', '').replace(',', '.') : text;
