@@ -58,11 +58,16 @@ export function errorOf(
       ? `Its memory had grown to ${mebibytes(memoryBytes)} of the ${memoryMiB} MiB allowed by limits.memoryMiB.`
       : '';
   // Programs probe for many files, so only one that the command names is a likely cause.
-  const missing = [...(machine.watch?.missing ?? [])].find((path) =>
-    process.args.slice(1).some((arg) => `/${arg}`.replace('=', '/').endsWith(`/${path}`)),
-  );
+  const named = process.args.slice(1).map((arg) => `/${arg}`.replace('=', '/'));
+  const missed = [...(machine.watch?.missing ?? [])];
+  const file = missed.find((path) => named.some((arg) => arg.endsWith(`/${path}`)));
+  const folder = missed.find((path) => named.some((arg) => arg.includes(`/${path}/`)));
   const ofFile =
-    missing === undefined ? '' : `It did not find ${missing.slice(-200)}. ${sharingHint}`;
+    file !== undefined
+      ? `It did not find ${file.slice(-200)}. ${sharingHint}`
+      : folder !== undefined
+        ? `Donors have no folder ${folder.slice(-200)}. Write to the folder "out" instead.`
+        : '';
   const end = [reason, ofMemory, ofFile].filter((part) => part !== '').join(' ');
   const output =
     stderr.end(errorMessageCharsMax - name.length - end.length - 1) ||

@@ -99,6 +99,16 @@ test('a failure names a missing file that the command names', async () => {
   );
 });
 
+test("a failure names the missing folder of the command's output", async () => {
+  await expect(ran('open("trees/a", "w")', 'trees/a')).rejects.toThrow('no folder trees. Write to');
+});
+
+test('a write to a shared file fails the item, even if the program ignores the error', async () => {
+  const tries = (mode: string) => ran(`try: open("ref/a.fa", "${mode}")\nexcept OSError: pass`);
+  for (const mode of ['a', 'w']) await expect(tries(mode)).rejects.toThrow('shared file ref/a.fa');
+  expect(await tries('r+')).toMatchObject({ exitCode: 0 });
+});
+
 test('inputs have their own dates', async () => {
   const script = 'print(os.path.getmtime("ref/a.fa"), os.path.getmtime("b"))';
   const { stdout } = await ran(script, '', new File([], 'b', { lastModified: 1_500 }));

@@ -3,6 +3,7 @@
 import {
   done,
   errors,
+  Stopped,
   Exit,
   waitEnds,
   type SyscallResult,
@@ -61,6 +62,11 @@ export function kernel(
       if (fd < 0) fd = open.length;
       if (posix && fd >= openFilesMax) return errors.tooManyOpenFiles;
       const file = openAt(machine, open, call, clock);
+      // A program that ignores this error would lose its output. With `r+`, it may only read.
+      if (file === errors.access && machine.watch && (call.append || call.truncate))
+        throw new Stopped(
+          `The program writes to the shared file ${call.path.slice(1).slice(-200)}, which is read-only. Stop sharing it, or make the program write to the folder "out".`,
+        );
       if (typeof file === 'number') return file;
       open[fd] = file;
       return { fd };

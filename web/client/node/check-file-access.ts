@@ -53,7 +53,7 @@ export class FileAccessCheck {
       for (const path of name === '.' && command === undefined ? [] : placesOf(name)) {
         const lacking = this.#lackOf(path, seen);
         if (lacking !== undefined)
-          return `The program listed the folder "${path}", but donors did not get ${lacking}. Add ${this.#remedy(path, name)}.`;
+          return `The program listed the folder "${path}", but donors did not get ${lacking}. Add ${this.#remedy(path, name)} to send it all.`;
       }
     for (const name of removed) {
       const path = command?.files.find((file) => file.name === name)?.path ?? placesOf(name)[0];

@@ -124,7 +124,7 @@ test.each<[Reply, string]>([
   [{ missing: ['absent', 'a.fa.cal'] }, '--shared ~/data/a.fa.cal=a.fa.cal'],
   [{ missing: ['../rows.csv'] }, '--shared ~/rows.csv=rows.csv'],
   [{ missing: ['docs'] }, 'add --shared docs.'],
-  [{ listed: [['docs/start', ['install.md']]] }, 'Add --shared docs/start.'],
+  [{ listed: [['docs/start', ['install.md']]] }, 'Add --shared docs/start to send it all.'],
   [{ listed: [['docs/start', 2]] }, 'all of its files'],
   [{ removed: ['a.fa'] }, 'removed or renamed ~/data/a.fa'],
   [{ missing: [7 as never] }, 'is invalid'],
