@@ -14,6 +14,8 @@ const hints: readonly (readonly [kind: RegExp, name: string, hint: string])[] = 
   [/Function$/, 'function', ''],
   [/^Symbol$/, 'symbol', ''],
   [/^Error$/, 'error', 'send its message'],
+  [/^RegExp$/, '', 'send its source and flags'],
+  [/^(?:DataView|SharedArrayBuffer)$/, '', 'send its bytes as a Uint8Array'],
   [/^(?:Number|String|Boolean|BigInt)$/, '', 'make it a plain one with its valueOf()'],
 ];
 /** Kinds whose content is not in their properties. */

@@ -101,7 +101,7 @@ it.each([
   ['a symbol at .values()', new Set([Symbol('s')])],
   ['an error (send its message)', new TypeError('t')],
   ['a URL (send its text, as in String(it))', new URL('http://localhost/')],
-  ['a RegExp at .a', { a: /x/ }],
+  ['a RegExp (send its source and flags) at .a', { a: /x/ }],
   [/class Secret that would lose its methods and getters .* at \[0\]$/, [new Secret()]],
   ['class Counter', new Counter()],
   ['an object that would lose', Object.assign(Object.create({ inherited: 1 }), { own: 2 })],
