@@ -105,7 +105,7 @@ test('a generated table matches csv-parse or is reported as ambiguous, and is wr
       let packed = await pack(text);
       if ('message' in packed && packed.message.includes('Say so with')) {
         asked++;
-        packed = await pack(text, { separator: delimiter, header: 1, skip: [] });
+        packed = await pack(text, { separator: delimiter, quote: 'double', header: 1, skip: [] });
       }
       const items = itemsOf(packed, 3);
       const csv = [

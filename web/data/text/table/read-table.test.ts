@@ -297,6 +297,7 @@ describe('stray quotes', () => {
     ['a TSV', 'id\tx\n1\tplain\n2\t"never closed\n3\tplain\n4\ta pipe of 5"'],
     ['the first row', 'id,x\n1,"never closed\n2,plain\n3,plain\n4,a pipe of 5"'],
     ['two columns', 'id,w,x\n1,a,b\n2,"never closed,b\n3,a,b\n4,a,a pipe of 5"'],
+    ['ditto marks', 'id,x\n1,plain\n2,"\n3,"\n4,a pipe of 5"'],
     ['the only column', 'x\nplain\n"never closed\nplain\na pipe of 5"'],
   ])('that swallow rows of %s become a question', (_, text) => {
     expect(readText(text).questions[0]).toMatchObject({ option: 'quote', answered: false });

@@ -34,8 +34,8 @@ export function swallowedRowsQuestion(
   if (first === undefined) return undefined;
   const others = cells.filter((row, i) => !spanning.has(i) && filledCount(row) > 0);
   const fits = fitsAmong(others.slice(0, rowsSampled));
-  if (![...spanning].every((i) => linesAsRows(written[i]!, separator).every(fits)))
-    return undefined;
+  const mayBeRows = (lines: Cells) => lines.length > 1 && lines.every(fits);
+  if (![...spanning].every((i) => mayBeRows(linesAsRows(written[i]!, separator)))) return undefined;
   return {
     option: 'quote',
     message: `Row ${first + 1} has a quoted cell whose lines look like rows of their own: ${excerpt(written[first]!.find(hasLineBreak)!)}. Is it one cell?`,
