@@ -13,7 +13,7 @@ import lull
 
 SCRIPT = """
 import argparse, collections, configparser, contextlib, csv, dataclasses, fractions, functools, glob
-import logging, os, pathlib, random, signal, struct, sys, tempfile
+import itertools, logging, os, pathlib, random, signal, struct, sys, tempfile
 seen, table, counts, total, model, memo = [], {}, {}, 0, None, {}
 large, rng, weights = list(range(5000)), random.Random(), collections.defaultdict(float)
 
@@ -96,6 +96,7 @@ REFUSED = {
 ORDINARY = [
     "fib(30), square(3), square(4), solver.solve(2), solver.size, loaded(), weights['a']",
     "min(sys.maxsize, 5 * 10**9), sys.maxsize",
+    "[*itertools.islice('abc', sys.maxsize)], [*itertools.islice('abcd', 1, sys.maxsize, 2)]",
     "csv.field_size_limit(csv.field_size_limit(sys.maxsize)) > 0",
     "[hash(x) for x in (2**70, -1, 0.1, (1, (2.5,)), frozenset({3, 4}), fractions.Fraction(1, 3))]",
     "hash(Point(1.5)), hash('a') == hash('a'), Point(1) in {Point(1)}",

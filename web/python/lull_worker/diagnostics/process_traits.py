@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import re
 import sys
@@ -57,6 +58,7 @@ def _watch_sys() -> None:
 
     variables["__getattr__"] = read_hidden
     when_imported("csv", _accept_wide_field_limit)
+    vars(itertools)["islice"] = _wide_islice()
 
 
 def _is_parsing_arguments(frame: FrameType) -> bool:
@@ -67,6 +69,20 @@ def _accept_wide_field_limit(csv: Any) -> None:
     """`csv.field_size_limit(sys.maxsize)` is the usual way to lift that limit."""
     set_limit = csv.field_size_limit
     csv.field_size_limit = lambda *limit: set_limit(*(min(one, 2**31 - 1) for one in limit))
+
+
+def _wide_islice() -> type:
+    """Returns an `itertools.islice` that takes a stop like `sys.maxsize` for no bound."""
+    create: Any = itertools.islice.__new__
+
+    def new(cls: type, iterable: object, /, *bounds: Any) -> Any:
+        at = min(len(bounds), 2) - 1
+        if bounds and type(bounds[at]) is int and bounds[at] > 2**62:
+            bounds = *bounds[:at], None, *bounds[at + 1 :]
+        return create(cls, iterable, *bounds)
+
+    members = {"__new__": new, "__slots__": (), "__module__": "itertools"}
+    return type("islice", (itertools.islice,), members)
 
 
 def _note_variable(name: str) -> None:
