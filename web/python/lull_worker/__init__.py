@@ -312,6 +312,7 @@ class Worker:
         self._decode_untrusted = PeerDecoder(_loader.objects).decode
         self.encode_result = ResultEncoder(_loader, reduce_foreign).encode
         self._encode_checkpoint = CheckpointEncoder(_loader, reduce_foreign).encode
+        self._changed_by_item: dict[int, list[str]] = {}
         self._restored: list[Any] = [None]
         """The parts of the item's checkpoint: its state, its generators, and its printed text."""
         os.environ["PYTHONTZPATH"] = os.path.abspath(".lull/zoneinfo")
@@ -465,6 +466,9 @@ class Worker:
             if _call_files is not None:
                 _call_files.check_result(value)
             fields.update(_guard.end(value, _runner.raised if _runner else None))
+            # If an item's result was lost, its repetition finds the change already made.
+            if changed := fields.get("changed") or self._changed_by_item.get(index):
+                fields["changed"] = self._changed_by_item[index] = changed
         if fields:
             result = result if type(result) is ResultWithEffects else ResultWithEffects(result, {})
             result.effects.update(fields)
