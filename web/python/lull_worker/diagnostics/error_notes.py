@@ -20,7 +20,8 @@ _NARROW_INDEXES = (
 )
 _FILES_NOTE = (
     "Lull: donors have only the job's shared files, and the folders of its outputs "
-    "(shared= and outputs=, or --shared and --outputs)."
+    "(shared= and outputs=, or --shared and --outputs). In lull.map, an absolute path also "
+    "needs mirror=True."
 )
 # By the class of an exception and a part of its message.
 _EXPLANATIONS = {
