@@ -50,7 +50,8 @@ describe('while disks hang', () => {
     const { net, lull, code, stallAfter } = await withSlowDisks(tabs);
     stallAfter(0);
     const job = lull.map(code, { range: [0, 3] });
-    await net.clock.advance(6_000);
+    // How long the delay lasts depends on which stores the job's id selects.
+    await net.clock.until(() => job.activity.kind === 'waiting', 6_000);
     expect(job.activity).toEqual(slow);
     expect(await net.settle(job.values())).toEqual(tripled(3));
     await net.settle(job.ready);
