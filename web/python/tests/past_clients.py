@@ -15,12 +15,14 @@ def client_of(release, folder):
         target.mkdir()
         archive = subprocess.check_output(["git", "archive", COMMITS[release], "lull"], cwd=TODAY)
         subprocess.run(["tar", "-xC", target], input=archive, check=True)
-        _pass_version_check(next(target.rglob("*gateway.py")))
+        _pass_version_check(next(target.rglob("*gateway.py")), release)
     return target
 
 
-def _pass_version_check(module):
+def _pass_version_check(module, release):
     """Lets a past client use today's gateway, which would refuse it and lists no features."""
     text = module.read_text().replace("*/*;q=0.5", "application/*;q=0.5")
-    has_feature = 'self._info.get(feature, feature != "pythonVersions")'
+    # Donors no longer read the code that the items of 0.4.0 could bring.
+    lacking = ["pythonVersions", "itemPieces"] if release == "0.4.0" else ["pythonVersions"]
+    has_feature = f"self._info.get(feature, feature not in {lacking})"
     module.write_text(text.replace("self._info.get(feature)", has_feature))
