@@ -1,8 +1,13 @@
 """Donors let an item fill a cache, but not collect values that a loop would keep."""
 
+import pathlib
+import runpy
+
 import pytest
 
-from lull_worker.cache_names import cache_names
+# Importing the donors' package would register its tags with the client of this process.
+MODULE = pathlib.Path(__file__).parents[1] / "lull_worker" / "cache_names.py"
+cache_names = runpy.run_path(str(MODULE))["cache_names"]
 
 
 def is_cache(body):
