@@ -112,6 +112,12 @@ export async function readJobWith(lull: Lull, id: string) {
   const state = await job.done;
   // One job has withdrawn items. Earlier releases ignore the option.
   const results = await job.results({ partial: true });
+  // A File can neither leave the page nor be dumped, so a program's files are read as text.
+  for (const result of results) {
+    const value = 'value' in result ? result.value : undefined;
+    const { files = {} } = Object(value) as { files?: Record<string, Blob | string> };
+    for (const [path, file] of Object.entries(files)) files[path] = await (file as Blob).text();
+  }
   return {
     name: job.name,
     state,
