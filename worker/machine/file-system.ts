@@ -19,7 +19,7 @@ export interface MemoryFile extends Metadata {
   readonly readOnly: boolean;
   /** For standard output: writes always append, up to this size or an item's share of the quota. */
   readonly outputMax?: number;
-  /** For a file of the item, from manifest version 5 on: its name, until its content changes. */
+  /** The name of an item's file, until its content changes. Jobs before version 5 lack it. */
   givenAs?: string | null;
 }
 /** Connects two programs. It is not seekable and reports no size. */

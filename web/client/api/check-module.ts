@@ -15,7 +15,7 @@ export interface CalledFunction {
   readonly exportName?: string | undefined;
   /** The function's own text, if the module has been loaded. It settles which one is called. */
   readonly text?: string | undefined;
-  /** For a bundle: the same module without its packages, whose generators serve for pivots and hashes. */
+  /** A bundle's code without its packages. Their generators mostly choose pivots and hashes. */
   readonly ownCode?: string | undefined;
 }
 

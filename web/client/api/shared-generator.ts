@@ -63,7 +63,7 @@ class GeneratorSearch {
   readonly #loaders: ReadonlySet<AnyNode>;
   /** The code that items may run. */
   readonly #reached = new Set<AnyNode>();
-  /** Its uses of the variables that outlive an item, by name. */
+  /** The item's uses of the variables that outlive an item, by name. */
   readonly #uses = new Map<string, Identifier[]>();
   /** The variables that it advances like a generator's state. */
   readonly #stepped = new Set<Identifier | undefined>();

@@ -57,7 +57,7 @@ export class ImportTracker {
     };
   }
 
-  /** For a later run: leaves as imports all but the scripts that have turned out to be the user's. */
+  /** A plugin for a later run, which bundles only the scripts that have turned out to be the user's. */
   get withoutPackages(): Plugin {
     const files = this.#ownFiles;
     return {

@@ -28,14 +28,14 @@ class OverflowReports:
         self._has_noted_widening = False
 
     def refuse(self) -> NoReturn:
-        """For a value that cannot be widened, because it is written to an existing array.
+        """Refuses a value that cannot be widened, because it is written to an existing array.
 
         A library may catch this error, and then use a wider type.
         """
         raise self._new_refusal()
 
     def refuse_wrap(self) -> NoReturn:
-        """For an array whose values are now wrong, so that the call fails whoever catches this."""
+        """Fails the call, whoever catches the error, because an array's values are now wrong."""
         error = self._new_refusal()
         # NumPy's functions write to arrays of their own, and some are then repeated in 64 bits.
         if not _is_called_by_numpy():
