@@ -14,7 +14,7 @@ export class InputFiles {
   #spooled = 0;
   #spoolFolder: Promise<string> | undefined;
 
-  /** With `keepsFolder`, its name is the whole path. @throws UsageError if it cannot be read */
+  /** `keepsFolder` names the file by its whole path. @throws UsageError if it cannot be read */
   async add(path: string, keepsFolder = false): Promise<File> {
     const found = await stat(path).catch((error: unknown) => throwReadError(error, path));
     if (found.isDirectory()) throw new UsageError(`${path} cannot be read: it is a folder.`);
