@@ -20,6 +20,12 @@ it.each([
   expect(parseJson(text)).toEqual(value);
 });
 
+it('reads a long integer after a string of many megabytes', () => {
+  const text = `${'a'.repeat(20_000_000)}\\`;
+  const [read, integer] = parseJson(`[${JSON.stringify(text)}, 9007199254740993]`) as unknown[];
+  expect([read === text, integer]).toEqual([true, 9007199254740993n]);
+});
+
 it('rejects invalid JSON', () => {
   expect(() => parseJson('{ 12345678901234567890: 1 }')).toThrow(SyntaxError);
   expect(() => parseJson('012345678901234567890')).toThrow(SyntaxError);

@@ -2,10 +2,10 @@
 // becomes a bigint.
 
 /**
- * Matches integers of 16 digits or more. It also matches strings, so that digits inside them are
- * skipped.
+ * Matches integers of 16 digits or more, and the quotes and escapes that tell whether one is inside a
+ * string. A pattern for whole strings would overflow the stack on one of several megabytes.
  */
-const longIntegers = /"(?:[^"\\]|\\.)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
+const tokens = /"|\\.|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 /** Prefixes a string that is to become a bigint. It will not occur by accident. */
 const mark = 'lull: a big integer, ';
 
@@ -16,9 +16,11 @@ const fitsNumber = (digits: string) =>
 export function parseJson(text: string): unknown {
   const rounded: unknown = JSON.parse(text);
   if (!/\d{16}/.test(text)) return rounded;
-  const marked = text.replaceAll(longIntegers, (found) =>
-    found.startsWith('"') || fitsNumber(found) ? found : `"${mark}${found}"`,
-  );
+  let isInString = false;
+  const marked = text.replaceAll(tokens, (token) => {
+    if (token === '"') isInString = !isInString;
+    return token === '"' || isInString || fitsNumber(token) ? token : `"${mark}${token}"`;
+  });
   if (marked === text) return rounded;
   return JSON.parse(marked, (_key, value: unknown) =>
     typeof value === 'string' && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value,
