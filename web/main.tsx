@@ -30,6 +30,7 @@ import { prefetchPages } from './dashboard/shell/lazy-page.tsx';
 import { connectSnapshots, createSnapshotStore } from './dashboard/snapshot-store.ts';
 import { bytesOfHex } from './kernel/lib/bytes/bytes.ts';
 import { replacedLinkMessage } from './kernel/lib/identity/invite-link.ts';
+import { damagedLinkMessage } from './kernel/lib/identity/private-link.ts';
 import { success } from './kernel/lib/outcome.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
@@ -74,11 +75,16 @@ async function run(): Promise<void> {
     signerOf: signerOfSeed,
   });
   const lull = createLull(host, lazyAnalyzer);
+  // A refused page has started too, and waits for an invite link. Its calls reject with the refusal.
+  const ready = lull.ready.catch((error: unknown) => {
+    if (snapshots.getState().siteRefusal === undefined) throw error;
+  });
+  ready.catch(() => undefined);
   // Calls such as `peers()` make no request, but a script that polls them needs a live tab too.
   const api = new Proxy(lull, {
     get(target, name): unknown {
       host.stayOnline();
-      return Reflect.get(target, name);
+      return name === 'ready' ? ready : Reflect.get(target, name);
     },
   });
   // Defined immediately; `lull.ready` resolves when it can be used.
@@ -122,7 +128,7 @@ async function run(): Promise<void> {
     wasm,
   });
 
-  const [site, identity] = await Promise.all([
+  const [site, identity, , link] = await Promise.all([
     loadingSite.then((loaded) => {
       if (!loaded.ok) return loaded;
       // An invitation shows these, and holds up everything else.
@@ -139,7 +145,10 @@ async function run(): Promise<void> {
   ]);
   if (!site.ok) return host.failed(site.fault);
   if (!identity.ok) return host.failed(identity.fault);
-  const siteRefusal = await refusalBy(site.value, profile.joined.networkKey);
+  const siteRefusal =
+    link === 'damaged'
+      ? damagedLinkMessage
+      : await refusalBy(site.value, profile.joined.networkKey);
   snapshots.setState({ isSitePrivate: site.value.isPrivate, siteRefusal });
   const refusal = siteRefusal ?? missingTransport(site.value);
   if (refusal !== undefined) return host.failed({ code: 'refused', message: refusal });

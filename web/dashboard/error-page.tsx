@@ -12,14 +12,20 @@ export function renderErrorPage(root: HTMLElement, error: StartupFailure): void 
   createRoot(root).render(<ErrorPage {...error} />);
 }
 
-export function ErrorPage({ what, toDo }: StartupFailure) {
+const retry = { label: 'Try again', run: (): void => location.reload() };
+
+export function ErrorPage({
+  what,
+  toDo,
+  action = retry,
+}: StartupFailure & { action?: typeof retry }) {
   return (
     <main className="problem">
       <img src="/icons/lull.svg" alt="" width={44} height={44} />
       <h1>{what}</h1>
       <p role="alert">{toDo}</p>
-      <button className="btn ghost" type="button" onClick={() => location.reload()}>
-        Try again
+      <button className="btn ghost" type="button" onClick={action.run}>
+        {action.label}
       </button>
     </main>
   );

@@ -14,6 +14,7 @@ import { PageBoundary } from './shell/page-boundary.tsx';
 import { Heading, Link, navigate, routeOf, usePath, type Route } from './shell/router.tsx';
 import { ErrorPage } from './error-page.tsx';
 import { ControlPrompt } from './settings/control-prompt.tsx';
+import { DamagedLinkPage } from './invitation/damaged-link-page.tsx';
 import { InvitationPage } from './invitation/invitation-page.tsx';
 import { InviteNotice } from './invitation/invite-notice.tsx';
 import { PrivateSitePage } from './invitation/private-site-page.tsx';
@@ -85,7 +86,11 @@ function Dashboard() {
   const siteRefusal = useSnapshot((snapshot) => snapshot.siteRefusal);
   // Pasting the link into a refused tab does not reload it.
   if (siteRefusal !== undefined && invite?.kind !== 'invite')
-    return <PrivateSitePage refusal={siteRefusal} isLinkDamaged={invite?.kind === 'damaged'} />;
+    return invite?.kind === 'damaged' ? (
+      <DamagedLinkPage />
+    ) : (
+      <PrivateSitePage refusal={siteRefusal} />
+    );
   if (startupError !== undefined && siteRefusal === undefined)
     return <ErrorPage what="Lull could not start" toDo={startupError} />;
   if (invite?.kind === 'invite') return <InvitationPage invitation={invite} />;

@@ -8,9 +8,9 @@ import { identityIdOf, webDigest, type Identity } from '../adapters/profile/web-
 import type { PendingInvite, ProfileSource } from '../dashboard/sources/profile-source.ts';
 import { forgetRosterMemory } from '../dashboard/sources/roster-memory.ts';
 import { bytesOfHex, hexOf } from '../kernel/lib/bytes/bytes.ts';
+import { parseControlLink } from '../kernel/lib/identity/control-link.ts';
 import { identityId } from '../kernel/lib/ids.ts';
 import {
-  inviteFragment,
   networkKeyBytes,
   networkTitleOf,
   parseInvite,
@@ -18,6 +18,7 @@ import {
   type InviteAnswer,
   type SavedNetwork,
 } from '../kernel/lib/identity/invite-link.ts';
+import { inviteLink, markedLink, parseLink } from '../kernel/lib/identity/private-link.ts';
 import { publicNetwork } from '../kernel/lib/identity/network-key-derivation.ts';
 import { unwrap, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Random } from '../kernel/platform.ts';
@@ -28,8 +29,11 @@ export interface ProfileSettings extends ProfileSource {
   readonly joined: { readonly network: string; readonly networkKey?: Uint8Array };
   /** The database name for the current network. Each network has its own store. */
   readonly storeName: string;
-  /** Resolves when no invite is pending. Until then the tab joins no network. */
-  answered(): Promise<void>;
+  /**
+   * Resolves when no invite is pending. Until then the tab joins no network, and after 'damaged' it
+   * must not: the page was opened by a private link without its key.
+   */
+  answered(): Promise<'damaged' | undefined>;
   /** The answer to the invitation that has just brought the user here, once. */
   takeAnswer(): InviteAnswer | undefined;
 }
@@ -50,25 +54,43 @@ function takeFragment(): string {
 
 const dropFragment = () => history.replaceState(null, '');
 
+/** Users copy the address bar too, so it has the mark of the tab's network. */
+const markAddress = (network: SavedNetwork | null) =>
+  history.replaceState(history.state, '', markedLink(location.href, network?.key));
+
 export function profileSettings(
   random: Random,
   identity: Promise<Outcome<Identity>>,
 ): ProfileSettings {
   const store = createNetworkStore(webDigest.sha256);
-  const reloader = createProfileReloader();
+  const reload = () => {
+    markAddress(store.current());
+    location.reload();
+  };
+  const reloader = createProfileReloader(reload);
   let network = store.current();
   const own = async () => unwrap(await identity);
 
   let pending: PendingInvite | null = null;
   const listeners = new Set<() => void>();
+  let isRefused = false;
   const setPending = (next: PendingInvite | null) => {
     pending = next;
     if (next === null) dropFragment();
+    if (next === null || next.kind === 'wish') {
+      // A refused page has no kernel.
+      if (isRefused) return reload();
+      markAddress(network);
+    }
     for (const listener of listeners) listener();
   };
   const read = async (fragment: string) => {
-    const invite = parseInvite(fragment);
-    if (invite === undefined) return;
+    // A link of `lull open` brings its own key, and has its own prompt.
+    const link = parseControlLink(location.hash)
+      ? ''
+      : location.pathname + location.search + fragment;
+    const invite = parseLink(link, store.networks());
+    if (invite === undefined) return markAddress(network);
     if (invite === 'damaged') return setPending({ kind: 'damaged' });
     const saved = await store.look(invite);
     const { inUse, ...cause } = inviteOptionsOf(fragment);
@@ -105,7 +127,6 @@ export function profileSettings(
     storeName: storeNameOf(network),
     answered: async () => {
       await first;
-      if (pending?.kind !== 'invite') return;
       await new Promise<void>((resolve) => {
         const listener = () => {
           if (pending?.kind === 'invite') return;
@@ -113,11 +134,14 @@ export function profileSettings(
           resolve();
         };
         listeners.add(listener);
+        listener();
       });
+      isRefused = pending?.kind === 'damaged';
+      return isRefused ? 'damaged' : undefined;
     },
     networks: () => store.networks(),
     takeAnswer: () => store.takeAnswer(),
-    linkOf: (of, path = '/', options) => location.origin + path + inviteFragment(of, options),
+    linkOf: (of, path = '/', options) => inviteLink(location.origin + path, of, options),
     make: (name) =>
       store.look({ key: hexOf(random.bytes(networkKeyBytes)), name: networkTitleOf(name) }),
     moveTo: async (to, answer) => {
@@ -138,7 +162,10 @@ export function profileSettings(
         listeners.add(listener);
         return () => listeners.delete(listener);
       },
-      refuse: () => setPending(null),
+      refuse() {
+        if (isRefused) history.replaceState(null, '', '/');
+        setPending(null);
+      },
     },
     control: controlLinks((invite) => store.look(invite)),
     identity: async () => {

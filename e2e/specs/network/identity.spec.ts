@@ -152,8 +152,8 @@ async function submitByClicks(page: Page, name: string): Promise<string> {
   await page.getByLabel('Name', { exact: true }).fill(name);
   await page.getByLabel('Input', { exact: true }).fill('0..100');
   await page.getByRole('button', { name: 'Submit job' }).click();
-  await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
-  const id = page.url().slice(-64);
+  await page.waitForURL(/\/jobs\/[0-9a-f]{64}\b/);
+  const id = new URL(page.url()).pathname.slice(-64);
   await navigation.getByRole('link', { name: 'Settings' }).click();
   return id;
 }
@@ -188,10 +188,17 @@ test('a private network is joined by link and isolated; returning to the public 
   // A newcomer reads the invitation, which survives a reload, and donates with one click.
   const profile = await cluster.profile();
   let page = await profile.context.newPage();
+  // Without its key, the link leads into no network.
+  const keyless = link.split('#')[0]!;
+  await page.goto(keyless);
+  await expect(page.getByRole('alert')).toContainText('its key is missing or damaged');
+  await expect(page.evaluate(() => globalThis.lull.map((n) => n, [1]).ready)).rejects.toThrow(
+    'its key is missing or damaged',
+  );
   await page.goto(link);
   const invitation = page.getByRole('dialog', { name: 'Invitation' });
   await expect(invitation).toContainText('Where <b>bed nets</b> save lives');
-  expect(page.url()).toBe(`${cluster.server.url}/`);
+  expect(page.url()).toBe(keyless);
   await page.reload();
   await expect(invitation).toContainText('From “Ada”');
   await expect(invitation).not.toContainText('This browser leaves');

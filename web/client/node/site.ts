@@ -3,7 +3,11 @@
 import { getThrough, toResponse } from '../../../signaling/http/outbound-proxy.ts';
 import { webDigest } from '../../adapters/profile/web-crypto.ts';
 import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
-import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
+import {
+  damagedLinkMessage,
+  inviteLink,
+  parseLink,
+} from '../../kernel/lib/identity/private-link.ts';
 import { networkIdOf, publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
 import { networkHeader } from '../../kernel/protocol/signaling/directory.ts';
 import { badInput } from '../sdk/errors.ts';
@@ -29,15 +33,14 @@ export function parseSiteUrl(url: string | URL): SiteAddress {
     throw badInput(
       `"${String(url).slice(0, 200)}" is not a valid site URL. It must start with http:// or https://.`,
     );
-  const invite = parseInvite(parsed.hash);
-  if (invite === 'damaged')
-    throw badInput('The invite link is damaged: its key is incomplete. Copy the full link.');
+  const invite = parseLink(parsed.href);
+  if (invite === 'damaged') throw badInput(damagedLinkMessage);
   return { origin: parsed.origin, networkKey: invite?.key ?? null };
 }
 
 /** The link by which a browser joins the same network. */
 export const siteLinkOf = ({ origin, networkKey }: SiteAddress): string =>
-  networkKey === null ? origin : `${origin}/#join=${networkKey}`;
+  networkKey === null ? origin : inviteLink(`${origin}/`, { key: networkKey, name: '' });
 
 /** The id by which the server knows the address's network. */
 export const networkOf = async ({ networkKey }: Pick<SiteAddress, 'networkKey'>): Promise<string> =>

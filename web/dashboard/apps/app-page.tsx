@@ -10,6 +10,7 @@ import { useWallClock } from '../shell/use-wall-clock.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { otherNetworkHint } from '../formatting/network-names.ts';
 import { PageLinkDialog } from '../share/share-dialog.tsx';
+import { usePageLink } from '../share/use-page-link.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
@@ -153,23 +154,27 @@ function AppDetails({ app, info }: { app: App; info: AppInfo }) {
   );
 }
 
-const snippets: readonly (readonly [name: string, code: (id: string, site: string) => string])[] = [
-  ['Terminal', (id, site) => `npx lull call ${site}/apps/${id}`],
+const snippets: readonly (readonly [name: string, code: (id: string, link: string) => string])[] = [
+  ['Terminal', (_, link) => `npx lull call "${link}"`],
   ['JavaScript', (id) => `net.app('${id}').call(x)`],
   ['Python', (id) => `lull.app("${id}").call(x)`],
 ];
 
-const CodeSnippets = ({ id }: { id: string }) => (
-  <section className="card stack" aria-label="From your own code">
-    <h2>From your own code</h2>
-    {snippets.map(([name, code]) => (
-      <div key={name} className="app-way">
-        <span id={`way-${name}`} className="hint">
-          {name}
-        </span>
-        <code>{code(`${id.slice(0, 4)}…`, '…')}</code>
-        <CopyButton label="Copy" describedBy={`way-${name}`} text={code(id, location.origin)} />
-      </div>
-    ))}
-  </section>
-);
+function CodeSnippets({ id }: { id: string }) {
+  const link = usePageLink(`/apps/${id}`);
+  const shortId = `${id.slice(0, 4)}…`;
+  return (
+    <section className="card stack" aria-label="From your own code">
+      <h2>From your own code</h2>
+      {snippets.map(([name, code]) => (
+        <div key={name} className="app-way">
+          <span id={`way-${name}`} className="hint">
+            {name}
+          </span>
+          <code>{code(shortId, `…/apps/${shortId}`)}</code>
+          <CopyButton label="Copy" describedBy={`way-${name}`} text={code(id, link)} />
+        </div>
+      ))}
+    </section>
+  );
+}

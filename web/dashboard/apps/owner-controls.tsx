@@ -12,6 +12,7 @@ import {
   type FormValues,
 } from '../components/form-fields.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
+import { usePageLink } from '../share/use-page-link.ts';
 import { useCommand } from '../shell/deps.ts';
 import { plural } from '../../data/text/format.ts';
 import { CollapsibleCard } from '../components/collapsible-card.tsx';
@@ -76,6 +77,7 @@ function Settings({ app, info }: OwnedAppProps) {
 function Callers({ app, info }: OwnedAppProps) {
   const { run, busy, error } = useCommand();
   const [granted, setGranted] = useState<{ name: string; credential: string }>();
+  const link = usePageLink(`/apps/${app.id}`);
   const invite = async (entered: FormValues) => {
     const name = entered('name');
     if (entered('key') === '') setGranted({ name, credential: await app.grant(name) });
@@ -106,7 +108,7 @@ function Callers({ app, info }: OwnedAppProps) {
       {granted === undefined ? null : (
         <ShareDialog
           title={`The link for ${granted.name}`}
-          link={`${location.origin}/apps/${app.id}#credential=${granted.credential}`}
+          link={`${link}#credential=${granted.credential}`}
           copy="Copy link"
           onClose={() => setGranted(undefined)}
         >

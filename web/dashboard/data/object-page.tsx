@@ -1,6 +1,7 @@
 import { useCallback } from 'react';
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
+import { usePageLink } from '../share/use-page-link.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { bytes } from '../../data/text/format.ts';
@@ -69,7 +70,7 @@ function ObjectDetails({ object }: { object: ObjectLookup }) {
   const { message, tone, short } = status;
   const target = { id: object.id, name, type: object.type, size: object.size };
   const download = useDownload(object.id);
-  const link = location.origin + pathOfObject(object.id);
+  const link = usePageLink(pathOfObject(object.id));
   return (
     <>
       <div className="page-head">

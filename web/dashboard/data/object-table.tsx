@@ -2,7 +2,7 @@ import { useId } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { Link } from '../shell/router.tsx';
 import { bytes } from '../../data/text/format.ts';
-import { CopyButton } from '../components/copy-button.tsx';
+import { CopyLinkButton } from './copy-link-button.tsx';
 import { Selectable, type Selection } from '../components/deletion.tsx';
 import { usePager } from '../components/pager.tsx';
 import { useDownload } from './download-store.ts';
@@ -105,11 +105,7 @@ function Row({
           <DownloadButton object={target} describedBy={id} />
           {/* The progress bar replaces both buttons, so that the columns do not shift. */}
           {download?.kind === 'getting' ? null : (
-            <CopyButton
-              label="Copy link"
-              text={location.origin + pathOfObject(object.id)}
-              describedBy={id}
-            />
+            <CopyLinkButton object={object.id} describedBy={id} />
           )}
         </td>
       </tr>

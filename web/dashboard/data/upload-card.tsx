@@ -5,7 +5,7 @@ import { ChooseFiles } from '../components/choose-files.tsx';
 import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link, navigate } from '../shell/router.tsx';
-import { CopyButton } from '../components/copy-button.tsx';
+import { CopyLinkButton } from './copy-link-button.tsx';
 import { LineForm } from '../components/line-form.tsx';
 import { pathOfObject, findObjectId, objectDisplayName } from '../formatting/object-names.ts';
 import { uploads, useUploads, type Upload } from './upload-queue.ts';
@@ -172,11 +172,7 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
           <span className="sm good" role="status">
             uploaded
           </span>
-          <CopyButton
-            label="Copy link"
-            text={location.origin + pathOfObject(step.id)}
-            describedBy={id}
-          />
+          <CopyLinkButton object={step.id} describedBy={id} />
         </li>
       );
     case 'failed':

@@ -1,4 +1,5 @@
 import { sdkExamples } from 'virtual:sdk-examples';
+import { inviteLink } from '../../kernel/lib/identity/private-link.ts';
 import { useDeps } from '../shell/deps.ts';
 import { CodeCard } from './code-card.tsx';
 
@@ -12,7 +13,10 @@ export function ExampleList() {
   const inNetwork = (code: string) =>
     network === null
       ? code
-      : code.replaceAll(connectCall, `connect('${placeholderOrigin}/#join=${network.key}'`);
+      : code.replaceAll(
+          connectCall,
+          `connect('${inviteLink(`${placeholderOrigin}/`, { key: network.key, name: '' })}'`,
+        );
   return (
     <ul className="examples">
       {sdkExamples.map(({ title, code }, index) => (

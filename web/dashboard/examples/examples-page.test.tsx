@@ -9,6 +9,6 @@ test('in a private network, every example connects to that network', async () =>
   await openPage(net, net.tabs[0]!, '/examples', { profile }).shows('A whole page');
   const addresses = [...document.body.textContent.matchAll(/\bconnect\(([^,)]*)/g)];
   expect(new Set(addresses.map(([, address]) => address))).toEqual(
-    new Set(['process.env.LULL_URL', `'${location.origin}/#join=${network.key}'`]),
+    new Set(['process.env.LULL_URL', `'${location.origin}/?private=00753f89#join=${network.key}'`]),
   );
 });

@@ -9,7 +9,7 @@ test('first jobs stay in the private network, whose key reaches neither npm nor 
   expect(install).not.toContain(networkKey);
   for (const job of Object.values(jobs))
     expect(job.split('\n').filter((line) => line.includes(networkKey))).toEqual([
-      `export LULL_URL='https://lab.example/#join=${networkKey}'`,
+      `export LULL_URL='https://lab.example/?private=00753f89#join=${networkKey}'`,
     ]);
 });
 

@@ -1,6 +1,7 @@
 // The commands that lead from an empty folder to a first result.
 // e2e/specs/clients/npm-package.spec.ts runs them.
 import { buildVersion } from 'virtual:build-version';
+import { inviteLink } from '../../kernel/lib/identity/private-link.ts';
 
 export const tarball = `lull-${buildVersion}.tgz`;
 export const wheel = `lull-${buildVersion}-py3-none-any.whl`;
@@ -50,7 +51,10 @@ export function installCommands(
 ): Record<'install' | 'terminal' | 'node' | 'python', string> {
   const isTrusted = fingerprint === null;
   const chooseSite = [
-    shell.setVariable('LULL_URL', networkKey === null ? origin : `${origin}/#join=${networkKey}`),
+    shell.setVariable(
+      'LULL_URL',
+      networkKey === null ? origin : inviteLink(`${origin}/`, { key: networkKey, name: '' }),
+    ),
     ...(isTrusted ? [] : [shell.setVariable('LULL_CERTIFICATE', fingerprint)]),
   ];
   return {

@@ -1,4 +1,5 @@
 // Notices about an invite link that leads into no other network. The linked page stays visible.
+import { damagedLinkMessage } from '../../kernel/lib/identity/private-link.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { startDonating } from '../shell/start-donating.ts';
@@ -12,7 +13,7 @@ export function InviteNotice() {
   if (invite?.kind === 'wish') return <ComputeRequestNotice />;
   return invite?.kind === 'damaged' ? (
     <Notice tone="coral">
-      This invite link is incomplete: ask for it again, or copy all of it.{' '}
+      {damagedLinkMessage}{' '}
       <button type="button" className="link" onClick={() => profile.invite.refuse()}>
         Dismiss
       </button>

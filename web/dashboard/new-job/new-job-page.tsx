@@ -1,4 +1,5 @@
 // The New job page: lays out the form, validates it, and submits it.
+import { markedLink } from '../../kernel/lib/identity/private-link.ts';
 import { useRef, useState, type FormEvent } from 'react';
 import { flushSync } from 'react-dom';
 import { takesOption } from '../../client/api/runtimes.ts';
@@ -88,7 +89,7 @@ export function NewJobPage() {
         />
       </div>
       <SamplePicker
-        pristine={isPristine(draft) && location.search === ''}
+        pristine={isPristine(draft) && markedLink(location.search, null) === ''}
         disabled={isSubmitting}
         onFill={(sample) => void fillSample(sample)}
       />

@@ -15,6 +15,7 @@ import { useDeps, useJobSummary } from '../shell/deps.ts';
 import { useLoaded } from '../shell/use-loaded.ts';
 import { LoopbackNotice } from './loopback-notice.tsx';
 import { QrCode } from './qr-code.tsx';
+import { usePageLink } from './use-page-link.ts';
 
 /** An invite into `network`. */
 export function InviteDialog({ network, onClose }: { network: SavedNetwork; onClose: () => void }) {
@@ -53,10 +54,8 @@ export function PageLinkDialog({
   const jobPurpose = useJobSummary(id)?.manifest.purpose?.text;
   const [options, setOptions] = useInviteOptions(jobPurpose ?? network?.cause?.purpose);
   const path = `/${what}s/${id}`;
-  const link =
-    network === null || !withInvite
-      ? location.origin + path
-      : profile.linkOf(network, path, options);
+  const pageLink = usePageLink(path);
+  const link = network === null || !withInvite ? pageLink : profile.linkOf(network, path, options);
   return (
     <ShareDialog title={`Share “${name}”`} link={link} copy="Copy link" onClose={onClose}>
       {network === null ? null : (

@@ -6,6 +6,7 @@ import {
   type AnchorHTMLAttributes,
   type MouseEvent,
 } from 'react';
+import { markedLike } from '../../kernel/lib/identity/private-link.ts';
 import { setPageTitle } from './tab-title.ts';
 
 export type Route =
@@ -68,8 +69,9 @@ export const usePath = () => useSyncExternalStore(subscribe, () => location.path
 
 export function navigate(path: string, how: 'push' | 'replace' = 'push'): void {
   if (path === location.pathname) return;
-  if (how === 'push') history.pushState(null, '', path);
-  else history.replaceState(null, '', path);
+  const address = markedLike(path, location.href);
+  if (how === 'push') history.pushState(null, '', address);
+  else history.replaceState(null, '', address);
   globalThis.scrollTo(0, 0);
   changed();
 }

@@ -26,6 +26,6 @@ test('a private site shows a stranger nothing but its refusal', async () => {
   const net = await TestNetwork.open('stranger', { groups: 1, size: 1 });
   const page = openPage(net, net.tabs[0]!, '/jobs');
   pageSnapshots().setState({ siteRefusal: privateSiteMessage });
-  await page.part('alert').shows('Ask its owner for the invite link');
+  await page.part('alert').shows('Use its whole invite link');
   expect(page.text).not.toContain('Jobs');
 });

@@ -25,7 +25,7 @@ export type PendingInvite =
   | Invitation
   /** For the current network; it only asks to compute while the machine is in use. */
   | { readonly kind: 'wish' }
-  /** The link is truncated. */
+  /** The link is for a private network, but its key is missing or damaged. */
   | { readonly kind: 'damaged' };
 
 /** What a link of `lull open` offers this browser. */

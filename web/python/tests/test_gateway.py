@@ -102,7 +102,13 @@ def test_the_single_file_uses_no_builtin_that_it_hides(lull, single_file):
 
 @pytest.mark.parametrize(
     "site, network",
-    [(None, None), (f"{SITE}:443/", None), (SITE, NETWORK), (f"{SITE}/#join={KEY}", NETWORK)],
+    [
+        (None, None),
+        (f"{SITE}:443/", None),
+        (SITE, NETWORK),
+        (f"{SITE}/#join={KEY}", NETWORK),
+        (f"{SITE}/?private=0#join={KEY}", NETWORK),
+    ],
 )
 def test_uses_a_running_gateway_that_fits(lull, gateway, site, network):
     lull.site, gateway.info["network"] = site or lull.site, network
@@ -111,7 +117,10 @@ def test_uses_a_running_gateway_that_fits(lull, gateway, site, network):
 
 
 @pytest.mark.parametrize("pinned", [False, True])
-@pytest.mark.parametrize("site", [OTHER, "http://localhost:8787", f"{SITE}/#join={KEY}"])
+@pytest.mark.parametrize(
+    "site",
+    [OTHER, "http://localhost:8787", f"{SITE}/#join={KEY}", f"{SITE}/?private=0", f"{SITE}/#jo"],
+)
 def test_sends_nothing_to_another_site_or_network(lull, gateway, monkeypatch, site, pinned):
     if pinned:
         monkeypatch.setenv("LULL_GATEWAY", gateway.url)

@@ -16,7 +16,13 @@ import {
   type CommandDefinition,
   type Invocation,
 } from './definition.ts';
-import { siteFlags, parseSiteFlags, siteUrlOf, type SiteFlagValues } from './site-flags.ts';
+import {
+  checkPageLink,
+  siteFlags,
+  parseSiteFlags,
+  siteUrlOf,
+  type SiteFlagValues,
+} from './site-flags.ts';
 import { programFlag, sharedFlag } from './submit.ts';
 
 export interface HostCommand extends SiteFlagValues {
@@ -66,17 +72,19 @@ function parseAppReference(
   invocation: Invocation,
 ): SiteFlagValues & { readonly id: string } {
   const site = parseSiteFlags(invocation);
-  const [, origin, id] = /^(?:(https?:\/\/[^/]+)\/apps\/)?([0-9a-f]{64})(?:#.*)?$/.exec(app) ?? [];
+  const [, origin, id] =
+    /^(?:(https?:\/\/[^/]+)\/apps\/)?([0-9a-f]{64})(?:[?#].*)?$/.exec(app) ?? [];
   if (id === undefined)
     throw new UsageError(
       'Missing or invalid app: expected an id of 64 hex digits, or the link to its page.',
     );
+  checkPageLink(app, site);
   const namesSite =
     origin !== undefined &&
     !invocation.flags.has('url') &&
     (origin !== new URL(site.url ?? defaultSiteUrl).origin ||
       parseInvite(new URL(app).hash) !== undefined);
-  return { ...site, id, url: namesSite ? siteUrlOf(app.replace(/#credential=.*/, '')) : site.url };
+  return { ...site, id, url: namesSite ? siteUrlOf(app) : site.url };
 }
 
 const host: CommandDefinition<HostCommand> = {

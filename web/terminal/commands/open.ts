@@ -2,7 +2,13 @@
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import { defaultSiteUrl } from '../../client/node/site.ts';
 import { UsageError, type CommandDefinition } from './definition.ts';
-import { identityFlag, parseSiteFlags, urlFlag, type SiteFlagValues } from './site-flags.ts';
+import {
+  checkPageLink,
+  identityFlag,
+  parseSiteFlags,
+  urlFlag,
+  type SiteFlagValues,
+} from './site-flags.ts';
 
 export interface OpenCommand extends SiteFlagValues {
   readonly kind: 'open';
@@ -23,6 +29,7 @@ export const open: CommandDefinition<OpenCommand> = {
   parse(invocation) {
     const site = parseSiteFlags(invocation);
     const [job, extra] = invocation.words;
+    checkPageLink(job ?? '', site);
     const id =
       job === undefined ? undefined : idOf(job, new URL(site.url ?? defaultSiteUrl).origin);
     if (extra !== undefined || (id !== undefined && !isHex64(id)))

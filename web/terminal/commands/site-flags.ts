@@ -1,5 +1,11 @@
 // The flags of every command that uses a site.
 import { defaultIdentityFile } from '../../client/node/identity-file.ts';
+import { parseSiteUrl } from '../../client/node/site.ts';
+import {
+  damagedLinkMessage,
+  markedLink,
+  parseLink,
+} from '../../kernel/lib/identity/private-link.ts';
 import { UsageError, type Invocation } from './definition.ts';
 
 export interface SiteFlagValues {
@@ -33,9 +39,21 @@ export function siteUrlOf(text: string): string {
     throw new UsageError(
       `"${text}" is not a valid site URL. It must start with http:// or https://.`,
     );
-  // An invite link names the private network in its fragment.
-  return url.origin + (url.hash === '' ? '' : `/${url.hash}`);
+  const invite = parseLink(url.href);
+  if (invite === 'damaged') throw new UsageError(damagedLinkMessage);
+  return invite === undefined ? url.origin : `${url.origin}/${url.hash}`;
 }
+
+/** Refuses a link to a page of a private network, unless it or the site's URL has the key. */
+export function checkPageLink(link: string, { url = '' }: SiteFlagValues): void {
+  const own = parseLink(url);
+  if (parseLink(link, typeof own === 'object' ? [own] : []) === 'damaged')
+    throw new UsageError(`${damagedLinkMessage} Pass the invite link as --url, or in LULL_URL.`);
+}
+
+/** The link to a page of the site. It has no network key, because output often ends up in a log. */
+export const pageLinkOf = (page: string, { url }: SiteFlagValues): string =>
+  markedLink(page, url && parseSiteUrl(url).networkKey);
 
 export function parseSiteFlags({ flags, env }: Invocation): SiteFlagValues {
   const url = flags.last('url') ?? (env['LULL_URL'] || undefined);

@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, expect, test } from 'vitest';
 import { LullError } from '../../client/sdk/errors.ts';
+import { damagedLinkMessage, markedLink } from '../../kernel/lib/identity/private-link.ts';
 import { runAppCommand } from './apps.ts';
 import { parseArguments } from '../parse-arguments.ts';
 import type { AppCommand } from '../commands/apps.ts';
 import type { CommandContext } from '../command-context.ts';
 
-const id = 'a'.repeat(64);
+const [id, key] = ['a'.repeat(64), 'b'.repeat(64)];
 const folder = await mkdtemp(join(tmpdir(), 'lull-apps-'));
 afterAll(() => rm(folder, { recursive: true }));
 
@@ -50,10 +51,26 @@ test('a link sets the site, app and credential, and keeps a private network of t
     credential: 'secret',
   });
   expect(
-    parseArguments(['call', link], { LULL_URL: 'https://lull.example/#invite' }),
+    parseArguments(['call', link], { LULL_URL: `https://lull.example/#join=${key}` }),
   ).toMatchObject({
-    url: 'https://lull.example/#invite',
+    url: `https://lull.example/#join=${key}`,
   });
+});
+
+test('a private link without its key is refused, unless the site is named with that key', () => {
+  const [site, app] = ['/', `/apps/${id}`].map((path) =>
+    markedLink(`https://lull.example${path}`, key),
+  ) as [string, string];
+  const url = `https://lull.example/#join=${key}`;
+  expect(parseArguments(['call', app], { LULL_URL: url })).toMatchObject({ url, id });
+  for (const words of [
+    ['call', app],
+    ['donors', '--url', site],
+    ['store', '--url', site],
+    ['doctor', site],
+  ])
+    expect(() => parseArguments(words, {})).toThrow(damagedLinkMessage);
+  expect(() => parseArguments(['gateway'], { LULL_URL: site })).toThrow(damagedLinkMessage);
 });
 
 test.each([

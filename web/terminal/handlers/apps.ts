@@ -6,6 +6,7 @@ import { LullError } from '../../client/sdk/errors.ts';
 import { parseAppCall } from '../../data/text/parse-app-call.ts';
 import { discoverApps } from './discover-apps.ts';
 import type { AppCommand, AppsCommand, CallCommand, HostCommand } from '../commands/apps.ts';
+import { pageLinkOf } from '../commands/site-flags.ts';
 import { UsageError } from '../commands/definition.ts';
 import { throwReadError, InputFiles, pathExists } from '../input/input-files.ts';
 import { LineBatcher } from '../input/line-batcher.ts';
@@ -70,7 +71,7 @@ async function host(command: HostCommand, context: CommandContext): Promise<numb
       const { version } =
         upgrades === undefined ? { version: 1 } : await net.app(id).upgrade(code, options);
       await context.stdout.write(`${id}\n`);
-      report(`version ${version} is running at ${net.site}/apps/${id}`);
+      report(`version ${version} is running at ${pageLinkOf(`${net.site}/apps/${id}`, command)}`);
       return exitCodes.success;
     });
   } finally {

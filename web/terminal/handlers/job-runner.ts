@@ -6,6 +6,7 @@ import { descriptorOf } from '../../client/api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import type { NodeNet } from '../../client/node/connect.ts';
 import type { Job } from '../../client/api/types.ts';
+import { pageLinkOf } from '../commands/site-flags.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { JobCommand } from '../commands/jobs.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
@@ -286,10 +287,10 @@ class JobRunner {
     if (advice !== '') this.#report(advice);
   }
 
-  /** The link has no network key, because standard error often ends up in a log. */
   #announce({ id }: Job, { detach }: SubmitCommand): void {
     if (!detach) this.#report(`job ${id}`);
-    this.#report(`watch the job at ${this.net.site}/jobs/${id} or control it with "lull open"`);
+    const link = pageLinkOf(`${this.net.site}/jobs/${id}`, this.command);
+    this.#report(`watch the job at ${link} or control it with "lull open"`);
   }
 
   async #record(job: Job, records: RecordedJobs, replaced: Job | undefined): Promise<void> {

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { privateMode } from '../../../signaling/testing/file-modes.ts';
+import { markedLink } from '../../kernel/lib/identity/private-link.ts';
 import { exitCodes } from '../command-context.ts';
 import { TestTerminal } from '../testing/test-terminal.ts';
 import { openDashboard } from './open.ts';
@@ -11,7 +12,7 @@ vi.mock('../../client/node/open-site.ts', () => ({
 
 const [secret, key, id] = ['ab'.repeat(32), 'cd'.repeat(32), 'ef'.repeat(32)];
 const site = 'https://lull.example';
-const link = `${site}/jobs/${id}#control=${secret}&join=${key}&name=Lab`;
+const link = markedLink(`${site}/jobs/${id}#control=${secret}&join=${key}&name=Lab`, key);
 /** Makes Node a browser that records its arguments, and the mode and content of its file. */
 const browser = `
   const [fs, file] = [require('node:fs'), process.argv[1]];

@@ -4,6 +4,7 @@ import { openSite } from '../../client/node/open-site.ts';
 import { defaultSiteUrl, parseSiteUrl } from '../../client/node/site.ts';
 import { controlFragment } from '../../kernel/lib/identity/control-link.ts';
 import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
+import { markedLink } from '../../kernel/lib/identity/private-link.ts';
 import { exitCodes, stderrReporter, type CommandContext } from '../command-context.ts';
 import type { OpenCommand } from '../commands/open.ts';
 import { openInBrowser } from '../output/open-in-browser.ts';
@@ -19,7 +20,7 @@ export async function openDashboard(
   const invite = parseInvite(new URL(url).hash);
   const page = `${address.origin}/jobs${id === undefined ? '' : `/${id}`}`;
   const link =
-    page +
+    markedLink(page, address.networkKey) +
     controlFragment({
       secret: await readOrCreateIdentity(identityFile),
       invite: typeof invite === 'object' ? invite : undefined,

@@ -36,6 +36,7 @@ export class PageKernel implements KernelHost {
     running: () => this.#running.promise,
     onKernel: (listener) => this.onKernel(listener),
   });
+  #failure: LullError | undefined;
   #attendedAt = -Infinity;
   /** Serialises starts and stops. */
   #queue: Promise<unknown> = Promise.resolve();
@@ -56,7 +57,10 @@ export class PageKernel implements KernelHost {
 
   bus(): Bus {
     if (this.#kernel === undefined)
-      throw new LullError('overloaded', 'The kernel is still starting: await lull.ready first.');
+      throw (
+        this.#failure ??
+        new LullError('overloaded', 'The kernel is still starting: await lull.ready first.')
+      );
     return this.#bus;
   }
 
@@ -108,10 +112,11 @@ export class PageKernel implements KernelHost {
     bus.tell(dormancyContract, 'lease', 'update', { kind: 'attention' }, bus.self.peer);
   }
 
-  /** Reports that no kernel can be started, and rejects `lull.ready`. */
+  /** Reports that no kernel can be started, and rejects every call. */
   failed({ code, message }: Fault): void {
     this.onError(message);
-    this.#started.reject(new LullError(code, message));
+    this.#failure = new LullError(code, message);
+    this.#started.reject(this.#failure);
   }
 
   /** Stops the kernel, which leaves the group gracefully. */

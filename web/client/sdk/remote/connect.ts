@@ -1,5 +1,5 @@
 // Implements connect(): loads a site's /embed page in a hidden frame and opens a MessagePort to it.
-import { parseInvite } from '../../../kernel/lib/identity/invite-link.ts';
+import { damagedLinkMessage, parseLink } from '../../../kernel/lib/identity/private-link.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { Lull } from '../../api/types.ts';
 import type { ConnectOptions, Net } from '../../api/connection-types.ts';
@@ -61,8 +61,8 @@ function addressOf(url: string | URL | undefined): Address {
       url === undefined ? '' : ` "${String(url).slice(0, 200)}" is not an HTTP(S) URL.`;
     throw badInput(`Pass the site URL: connect("https://...").${complaint}`);
   }
-  const invite = parseInvite(parsed.hash);
-  if (invite === 'damaged') throw badInput('This invite link is damaged: its key is incomplete.');
+  const invite = parseLink(parsed.href);
+  if (invite === 'damaged') throw badInput(damagedLinkMessage);
   return { site: parsed.origin, network: invite?.key ?? null };
 }
 

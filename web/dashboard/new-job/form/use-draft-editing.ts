@@ -1,4 +1,5 @@
 // Changes the draft from edits, files, samples and the URL, and holds the form's messages.
+import { markedLike } from '../../../kernel/lib/identity/private-link.ts';
 import { useEffect, useState } from 'react';
 import type { PickedFile } from '../../components/choose-files.tsx';
 import type { Sample } from '../../samples/sample.ts';
@@ -87,8 +88,8 @@ export function useDraftEditing() {
         from: 'This job came from a link. Read its code before you run it: nothing has run yet.',
       }));
     // Clear the URL, so that a reload keeps later edits.
-    if (location.search !== '' || location.hash !== '')
-      history.replaceState(null, '', location.pathname);
+    const bare = markedLike(location.origin + location.pathname, location.href);
+    if (location.href !== bare) history.replaceState(null, '', bare);
   };
   // Remembered, because in development the effect runs again after it has cleared the URL.
   const [openedAt] = useState(() => new URL(location.href));

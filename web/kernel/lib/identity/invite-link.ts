@@ -2,7 +2,7 @@
 // `#join=<key in hex>&name=<network name>&from=<sender>&for=<purpose>&compute=in-use`, of which
 // only the key is required. Browsers never send the fragment, so neither the server nor the next
 // page learns the key. The URL before the fragment is the page that the invited user goes on to: the
-// start page or a job's page.
+// start page or a job's page, with the mark of private-link.ts.
 
 /** Length of a private network's key. */
 export const networkKeyBytes = 32;
@@ -38,7 +38,8 @@ export interface SavedNetwork extends Invite {
 }
 
 export const replacedLinkMessage = 'The invite link has been replaced. Ask for the new one.';
-export const privateSiteMessage = 'This site is private. Ask its owner for the invite link.';
+export const privateSiteMessage =
+  'This site is private. Use its whole invite link, including the key after #, or ask its owner for it.';
 
 export const networkTitleCharsMax = 60;
 export const senderCharsMax = 40;
@@ -135,10 +136,10 @@ export function inviteOptionsOf(fragment: string): InviteOptions {
   };
 }
 
-/** undefined if the fragment is not an invite; 'damaged' if it is one that was cut off. */
+/** undefined if the fragment is not an invite; 'damaged' if it is one that was cut off or altered. */
 export function parseInvite(fragment: string): Invite | 'damaged' | undefined {
   const text = unescaped(fragment);
-  if (!text.startsWith(head)) return undefined;
+  if (!/^#(?:j$|joi?$|join(?![a-z]))/i.test(text)) return undefined;
   const match = form.exec(text);
   if (match === null) return 'damaged';
   return { key: match[1]!.toLowerCase(), name: titleInLink(match[2] ?? '') };

@@ -40,8 +40,7 @@ class Gateway:
     def __init__(self, site: str, network: str | None = None, saved_link: str = "") -> None:
         """Creates a client for the helper process that talks to `site`, but does not connect."""
         self._site = site if isinstance(site, DefaultSite) else Sensitive(site)
-        # `network` and `saved_link` are for unpickling: a pickle has a private network's digest and
-        # a reference to its invite link, but never its key.
+        # A pickle has a private network's digest and a reference to its link, but never its key.
         self._network = network or _network_digest(site)
         self._saved_link = saved_link
         self._lock = threading.Lock()
@@ -216,6 +215,8 @@ class Gateway:
 
 
 _gateways: dict[tuple[Any, ...], Gateway] = {}
+# A private link without its key gets a digest that no gateway has, and a new gateway refuses it.
+_PRIVATE_LINK = r"#join=([0-9a-f]*)|#j|[?&]private(?!.*#join=)"
 # A typo in one of these names is an error. For example, LULL_URL may hold an invite link, without
 # which jobs would go to a public network.
 _PROTECTIVE_VARIABLES = ("LULL_URL",)
@@ -236,8 +237,7 @@ def current_gateway() -> Gateway:
 
 def _serves(info: dict[str, Any], site: str, network: str | None, exactly: bool) -> bool:
     """Whether a running gateway, described by `info`, is connected to this site and network."""
-    # Unless `exactly` is set, a site that was named without an invite link also matches a gateway
-    # that the user started with one.
+    # Unless `exactly` is set, a bare address also matches a gateway that has an invite link.
     is_same_network = info.get("network") == network or not (network or exactly)
     return is_same_network and _origin(info["site"]) == _origin(site)
 
@@ -249,7 +249,7 @@ def _origin(url: str) -> tuple[str, str | None, int]:
 
 
 def _network_digest(url: str) -> str | None:
-    invite = re.match(r"join=([0-9a-f]*)", urllib.parse.unquote(url.partition("#")[2]).lower())
+    invite = re.search(_PRIVATE_LINK, urllib.parse.unquote(url).lower())
     return hashlib.sha256(f"gateway {invite[1]}".encode()).hexdigest() if invite else None
 
 
