@@ -45,7 +45,7 @@ test.each([
   ['map job.mjs --invited', '--invited has no effect on "lull map".'],
   ['--port 9000 map job.mjs', '--port has no effect on "lull map".'],
   ['host app.mjs --redundancy 5', '--redundancy has no effect on "lull host".'],
-  ['start --from Ada', '--from has no effect without --invite.'],
+  ['start --from Ada', '--from has no effect without --private.'],
   ['map job.mjs --sheet Data', '--sheet has no effect without --table.'],
   ['map job.mjs --range 0..1 --lines', '--lines has no effect with --range or --table.'],
 ])('lull %s continues with a warning', (line, warning) => {

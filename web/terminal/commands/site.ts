@@ -9,16 +9,14 @@ import {
 import { UsageError, type CommandDefinition, type Flags } from './definition.ts';
 import { storeFlags, storeSettingsOf, type StoreSettings } from './store.ts';
 
-export type StoredNetwork = 'public' | 'private';
-
 export interface ServeCommand {
   readonly kind: 'start';
   readonly port: string | undefined;
   readonly lan: boolean;
   /** The origin at which visitors reach the site. Implies `store`. */
   readonly publicUrl: string | undefined;
-  readonly store: (StoreSettings & { readonly networks: readonly StoredNetwork[] }) | undefined;
-  /** Whether the site serves only the network of its invite link. */
+  readonly store: StoreSettings | undefined;
+  /** Whether the site serves only the network of its invite link. Implies `store`. */
   readonly isPrivate: boolean;
   readonly invitation: Invitation;
 }
@@ -49,7 +47,7 @@ export const start: CommandDefinition<ServeCommand> = {
     'lull start --lan',
     'lull start --store --quota 50000',
     'lull start --public https://lull.example --private',
-    'lull start --lan --invite --from Ada --purpose Malaria',
+    'lull start --lan --private --from Ada --purpose Malaria',
   ],
   flags: {
     Site: {
@@ -62,9 +60,9 @@ export const start: CommandDefinition<ServeCommand> = {
     Store: {
       '--store':
         "Also store the public network's jobs, files and results on disk, as lull store does.",
-      '--invite':
-        'Create a private network, store it on disk, and print its invite link, which is the same at every start. This server then knows its key. The public network stays open to everybody.',
-      '--private': 'Like --invite, but refuse everybody who lacks the link.',
+      '--private':
+        'Serve only a private network, store it on disk, and print its invite link, which is the same at every start. This server then knows its key.',
+      '--invite': 'The same as --private.',
       ...storeFlags,
     },
     Invitation: invitationFlags,
@@ -75,15 +73,12 @@ export const start: CommandDefinition<ServeCommand> = {
     const [lan, address] = [flags.has('lan'), flags.last('public')];
     if (lan && address !== undefined) throw new UsageError('Use either --lan or --public.');
     const publicUrl = address === undefined ? undefined : parsePublicUrl(address);
-    const networks: StoredNetwork[] = [];
-    const isPrivate = flags.has('private');
-    if (isPrivate) ignore(['store'], 'with --private, which has no public network');
-    else if (flags.has('store') || publicUrl !== undefined) networks.push('public');
-    if (isPrivate || flags.has('invite')) networks.push('private');
-    else ignore(['from', 'purpose', 'name'], 'without --invite');
-    const hasStore = networks.length > 0;
+    const isPrivate = flags.has('private') || flags.has('invite');
+    if (isPrivate) ignore(['store'], 'on a private site, which has no public network');
+    else ignore(['from', 'purpose', 'name'], 'without --private');
+    const hasStore = isPrivate || flags.has('store') || publicUrl !== undefined;
     if (!hasStore) ignore(['directory', 'quota'], 'without --store');
-    const store = hasStore ? { ...storeSettingsOf(flags), networks } : undefined;
+    const store = hasStore ? storeSettingsOf(flags) : undefined;
     const [port, invitation] = [flags.last('port'), invitationOf(flags)];
     return { kind: 'start', port, lan, publicUrl, store, isPrivate, invitation };
   },

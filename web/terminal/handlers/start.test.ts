@@ -65,7 +65,8 @@ test('--public runs a site and a store for that address, in one folder', async (
 });
 
 test.each([
-  { flag: '--invite', strangersGet: 200 },
+  { flag: '--store', strangersGet: 200 },
+  { flag: '--invite', strangersGet: 403 },
   { flag: '--private', strangersGet: 403 },
 ])('with $flag, a stranger gets status $strangersGet', async ({ flag, strangersGet }) => {
   const { address } = await start([flag]);

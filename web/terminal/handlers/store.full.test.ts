@@ -96,39 +96,36 @@ test('a full store is named by the log and /health', async () => {
   expect(await site.health()).toMatchObject({ status: 'degraded', stores: { public: 'full' } });
 });
 
-test.each(['--invite', '--private'])(
-  'an invite link outlives a crash and a new port, and its holders learn from a site with %s that it is replaced',
-  async (flag) => {
-    const keyAndStoreOf = (site: ReturnType<typeof lull>) =>
-      Promise.all([
-        site.says(/#join=\w{64}&from=Ada&for=Bed%20nets/),
-        site.says(/The store .+ keeps/),
-      ]);
-    const flags = ['--invite', '--from', 'Ada', '--purpose', 'Bed nets'];
-    const first = await startSite(...flags);
-    const [key, store] = await keyAndStoreOf(first);
-    const refusal = await lull('new-link').ended;
-    expect(refusal).toMatch(/^exit 2.*Stop its site first/);
-    process.kill(Number(/process (\d+)/.exec(refusal)![1]), 'SIGKILL');
-    await first.says(/is down[^]*accepts data again/);
-    expect(await first.health()).toMatchObject({ status: 'ok', stores: { private: 'ok' } });
-    await first.stop();
+test('an invite link outlives a crash and a new port, and its holders learn that it is replaced', async () => {
+  const keyAndStoreOf = (site: ReturnType<typeof lull>) =>
+    Promise.all([
+      site.says(/#join=\w{64}&from=Ada&for=Bed%20nets/),
+      site.says(/The store .+ keeps/),
+    ]);
+  const flags = ['--invite', '--from', 'Ada', '--purpose', 'Bed nets'];
+  const first = await startSite(...flags);
+  const [key, store] = await keyAndStoreOf(first);
+  const refusal = await lull('new-link').ended;
+  expect(refusal).toMatch(/^exit 2.*Stop its site first/);
+  process.kill(Number(/process (\d+)/.exec(refusal)![1]), 'SIGKILL');
+  await first.says(/is down[^]*accepts data again/);
+  expect(await first.health()).toMatchObject({ status: 'ok', stores: { private: 'ok' } });
+  await first.stop();
 
-    const second = await startSite(...flags);
-    expect(await keyAndStoreOf(second)).toEqual([key, store]);
-    const old = `${second.url}/${key}`;
-    const otherStore = lull('store', '--url', old, '--directory', 'other');
-    await otherStore.says(/ keeps /);
-    await second.stop();
+  const second = await startSite(...flags);
+  expect(await keyAndStoreOf(second)).toEqual([key, store]);
+  const old = `${second.url}/${key}`;
+  const otherStore = lull('store', '--url', old, '--directory', 'other');
+  await otherStore.says(/ keeps /);
+  await second.stop();
 
-    expect(await lull('new-link').ended).toMatch(/^exit 0/);
-    const third = lull('start', '--port', new URL(old).port, ...flags.with(0, flag));
-    expect(await keyAndStoreOf(third)).toEqual([expect.not.stringContaining(key), store]);
-    const commands = [lull('jobs', '--url', old), lull('store', '--url', old), lull('doctor', old)];
-    for (const { ended } of [otherStore, ...commands])
-      expect(await ended).toMatch(/^exit 1[^]*The invite link has been replaced/);
-  },
-);
+  expect(await lull('new-link').ended).toMatch(/^exit 0/);
+  const third = lull('start', '--port', new URL(old).port, ...flags.with(0, '--private'));
+  expect(await keyAndStoreOf(third)).toEqual([expect.not.stringContaining(key), store]);
+  const commands = [lull('jobs', '--url', old), lull('store', '--url', old), lull('doctor', old)];
+  for (const { ended } of [otherStore, ...commands])
+    expect(await ended).toMatch(/^exit 1[^]*The invite link has been replaced/);
+});
 
 test('SIGTERM to npm start ends the site and its store', async () => {
   const flags = ['--port', '0', '--store', '--directory', join(lab.home, 'lab')];

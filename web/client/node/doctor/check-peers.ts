@@ -62,7 +62,7 @@ export async function checkStoreNodes(bus: Bus): Promise<Finding> {
     (await checkUnreached(bus)) ??
     warning(
       'No store node is online, so jobs and results are available only while their tabs are open.',
-      'Run "lull store" with this address as --url. A site started with --public or --store has one for its public network, and with --invite for the link that it prints.',
+      'Run "lull store" with this address as --url. A site started with --public, --store or --private has one for its own network.',
     )
   );
 }

@@ -1,4 +1,4 @@
-// The key of the private network of `lull share` or `lull start --invite`. It is kept beside the
+// The key of the private network of `lull share` or `lull start --private`. It is kept beside the
 // database, so that the link outlives damage to that.
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -31,7 +31,7 @@ export async function rotateNetworkKey(folder: string): Promise<void> {
   const file = networkKeyFile(folder);
   const key = existsSync(file.path) ? bytesOfHex(await file.read()) : undefined;
   if (key === undefined || !isRotatable(key))
-    throw badInput(`${folder} has no network that "lull share" or "lull start --invite" created.`);
+    throw badInput(`${folder} has no network that "lull share" or "lull start --private" created.`);
   await ensureStopped(folder);
   await file.replace(rotateKey(key, randomBytes));
 }

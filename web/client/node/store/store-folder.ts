@@ -1,4 +1,4 @@
-// The layout of a store's folder. That of `lull start --invite` has a second store inside it.
+// The layout of a store's folder. A private site keeps its store in a subfolder.
 import { existsSync, statfsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { SecretFile } from '../secret-file.ts';
