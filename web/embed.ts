@@ -8,6 +8,7 @@ import { browserRandom } from './adapters/browser/browser-random.ts';
 import { codecClient } from './adapters/workers/codec-client.ts';
 import { openStorage } from './adapters/storage/idb-storage.ts';
 import { electLeaderTab } from './adapters/profile/leader-election.ts';
+import { participationIn } from './adapters/profile/participation.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { missingFeature, missingTransport } from './adapters/browser/feature-check.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
@@ -38,6 +39,8 @@ import type { Storage } from './kernel/platform.ts';
 import { leaseMs } from './kernel/protocol/contracts/dormancy.ts';
 import { createLull } from './client/sdk/lull.ts';
 import { PageKernel } from './client/sdk/host/page-kernel.ts';
+import { isContribution } from './client/sdk/host/taking-part.ts';
+import { isRead } from './client/sdk/host/waking-bus.ts';
 import { isWebKit } from './adapters/browser/is-webkit.ts';
 import { lazyAnalyzer } from './client/sdk/functions/lazy-analyzer.ts';
 
@@ -113,6 +116,13 @@ async function serve({
   const refusal = (await refusalBy(site.value, networkKey)) ?? missingTransport(site.value);
   if (refusal !== undefined) return kernel.failed({ code: 'refused', message: refusal });
   const relay = relayOnly();
+  const participation = participationIn(network);
+  // The frame has no button, so without a relay a page's first read has to connect it too.
+  if (!participation.hasBegun())
+    kernel.beginVisit(
+      (operation) => isContribution(operation) || (!site.value.relay && isRead(operation)),
+      () => participation.begin(),
+    );
   const starter = kernelStarter({
     clock,
     random,
@@ -124,6 +134,7 @@ async function serve({
     site: site.value,
     joined: { network, ...(networkKey !== undefined && { networkKey }) },
     relay,
+    participation,
     onOutdated: kernel.markOutdated,
   });
   let restart: () => void = () => undefined;
@@ -132,6 +143,7 @@ async function serve({
     return kernel.run(() => starter(storage, profileRole, before));
   };
   relay.onChange(() => restart());
+  if (!site.value.relay) participation.onBegun(() => restart());
   /** The in-memory storage used while another tab was the leader. */
   let followerStorage: Storage | undefined;
   const startAsFollower = () => void start((followerStorage = memoryStorage(random)), 'second');

@@ -9,6 +9,7 @@ import { openStorage } from './adapters/storage/idb-storage.ts';
 import { durableStorage } from './adapters/storage/persistence-request.ts';
 import { ChoicesBackup } from './adapters/profile/choices-backup.ts';
 import { electLeaderTab } from './adapters/profile/leader-election.ts';
+import { participationIn } from './adapters/profile/participation.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { webKitWasm } from './adapters/sandbox/webkit-wasm.ts';
 import { missingFeature, missingTransport } from './adapters/browser/feature-check.ts';
@@ -34,9 +35,11 @@ import { damagedLinkMessage } from './kernel/lib/identity/private-link.ts';
 import { success } from './kernel/lib/outcome.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
+import { resourcesContract } from './kernel/protocol/contracts/resources.ts';
 import { createLull } from './client/sdk/lull.ts';
 import { profileSettings } from './startup/profile-settings.ts';
 import { PageKernel } from './client/sdk/host/page-kernel.ts';
+import { isContribution } from './client/sdk/host/taking-part.ts';
 import { kernelSources } from './startup/kernel-sources.ts';
 import { LeaderLink, serveFollowers } from './startup/leader-link.ts';
 import { nameSettings } from './startup/name-settings.ts';
@@ -61,6 +64,7 @@ async function run(): Promise<void> {
   const opening = openIdentity({ random });
   const relay = relayOnly();
   const profile = profileSettings(random, opening);
+  const participation = participationIn(profile.joined.network);
   const name = nameSettings();
   const team = teamSettings(random, profile.joined.network);
   const clock = browserClock();
@@ -74,6 +78,7 @@ async function run(): Promise<void> {
     rewrite: rewriteProgram,
     signerOf: signerOfSeed,
   });
+  if (!participation.hasBegun()) host.beginVisit(isContribution, () => participation.begin());
   const lull = createLull(host, lazyAnalyzer);
   // A refused page has started too, and waits for an invite link. Its calls reject with the refusal.
   const ready = lull.ready.catch((error: unknown) => {
@@ -97,6 +102,9 @@ async function run(): Promise<void> {
     connected = connectSnapshots(leader?.mirroring(bus) ?? bus, snapshots);
     name.serve(bus);
     team.serve(bus);
+    bus.watch(resourcesContract, 'state', ({ donating, anyway }) => {
+      if (donating || anyway !== null) participation.begin();
+    });
   });
   const durable = durableStorage();
   const loadingSite = loadSite();
@@ -125,6 +133,7 @@ async function run(): Promise<void> {
     },
     summarizeTable: codec.summarizeTable,
     chooseRelayOnly: (on) => relay.choose(on),
+    takePart: () => participation.begin(),
     wasm,
   });
 
@@ -134,9 +143,14 @@ async function run(): Promise<void> {
       // An invitation shows these, and holds up everything else.
       snapshots.setState({ siteDescription: loaded.value.description });
       const offered = loaded.value.relay || loaded.value.hasTurn;
-      const showRelay = () => snapshots.setState({ relay: { offered, only: relay.isOn() } });
+      const showRelay = () => {
+        const [only, isVisitor] = [relay.isOn(), !participation.hasBegun()];
+        const isCutOff = only ? !offered : isVisitor && !loaded.value.relay;
+        snapshots.setState({ relay: { offered, only, isVisitor, isCutOff } });
+      };
       showRelay();
       relay.onChange(showRelay);
+      participation.onBegun(showRelay);
       return loaded;
     }),
     opening,
@@ -171,6 +185,7 @@ async function run(): Promise<void> {
       site: site.value,
       joined: profile.joined,
       relay,
+      participation,
       onOutdated: (cause) => {
         host.markOutdated(cause);
         if (cause !== 'link-replaced') return;
@@ -197,6 +212,7 @@ async function run(): Promise<void> {
     });
   };
   relay.onChange(() => restart());
+  if (!site.value.relay) participation.onBegun(() => restart());
   // The restart ends what is no longer allowed, and forgets which jobs were refused.
   wasm?.onChoice(() => restart());
   /** The in-memory storage used while another tab was the leader. */

@@ -5,6 +5,7 @@ import { createOperatorApi } from './server/operator-api-client.ts';
 import { directoryUrlOf, peerDirectory, type PeerDirectory } from './server/directory-client.ts';
 import { peerjsTransport, peerServerAt } from './webrtc/peerjs-transport.ts';
 import { openLoopbackConnection } from './webrtc/loopback-connection.ts';
+import type { Gate } from './relay/deferred-transport.ts';
 import { fallbackTransport } from './relay/fallback-transport.ts';
 import { RelayTransport } from './relay/relay-transport.ts';
 import type { RelayOnly } from './profile/relay-only-setting.ts';
@@ -20,7 +21,7 @@ import { hexOf } from '../kernel/lib/bytes/bytes.ts';
 import type { PeerId } from '../kernel/lib/ids.ts';
 import type { OutdatedCause } from '../kernel/lib/jobs/activity.ts';
 import type { Outcome } from '../kernel/lib/outcome.ts';
-import type { Platform, Storage, Transport } from '../kernel/platform.ts';
+import type { Directory, Platform, Storage, Transport } from '../kernel/platform.ts';
 import {
   introductionProofBytes,
   introductionToken,
@@ -33,6 +34,11 @@ export interface StarterOptions extends Pick<
   readonly site: Site;
   readonly joined: Pick<KernelOptions, 'network' | 'networkKey'>;
   readonly relay: Pick<RelayOnly, 'isOn'>;
+  /**
+   * Until it has begun, all links go through the site's relay. On a site without one, the kernel
+   * stays out of the network, and has to be restarted.
+   */
+  readonly participation?: Gate;
   /** Without it, all links go through the site's relay. Default: whether the browser has it. */
   readonly hasWebRtc?: boolean;
   /** Default: the site of this page. */
@@ -59,11 +65,18 @@ const toConsole: Platform['report'] = (level, message, detail) => {
   write(message, detail ?? '');
 };
 
+/** For a tab that nobody could reach, so that no member keeps dialling it. */
+const noDirectory: Directory = {
+  start: (_join, listener) => listener.state('down', 'This site has no relay for visitors.'),
+  stop: () => undefined,
+};
+
 export function kernelStarter(options: StarterOptions): KernelStarter {
   const {
     site,
     joined,
     relay,
+    participation,
     hasWebRtc = typeof RTCPeerConnection !== 'undefined',
     sandbox,
     onSite,
@@ -93,6 +106,8 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
     else if (version !== site.siteVersion && (await hasOtherWireVersion(access.fetch)))
       onOutdated('site-upgraded');
   };
+  // A tab that always hides its address has nothing to wait for.
+  const gate = () => (relay.isOn() ? undefined : participation);
   const transportOn = (directory: PeerDirectory): Transport => {
     const relayOnly = relay.isOn();
     const direct = peerjsTransport({
@@ -106,7 +121,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       after: directory.begun,
       onServerLost: directory.onLost,
     });
-    if (!site.relay) return direct;
+    if (!site.relay && gate()?.hasBegun() !== false) return direct;
     const relayed = new RelayTransport({
       clock,
       random,
@@ -114,7 +129,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       ...(ports.mayGoDormant === true && { whileLinked: openLoopbackConnection }),
     });
     const canDial = hasWebRtc && (!relayOnly || site.hasTurn);
-    return canDial ? fallbackTransport(direct, relayed, clock) : relayed;
+    return canDial ? fallbackTransport(direct, relayed, clock, gate()) : relayed;
   };
   const contribution = { parts: 0, items: 0, failed: 0, cpuMs: 0 };
   const carried = new WeakSet<Storage>();
@@ -149,7 +164,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       storage,
       profileRole,
       transport: transportOn(directory),
-      directory,
+      directory: site.relay || gate()?.hasBegun() !== false ? directory : noDirectory,
       sandbox: sandbox(),
     };
     return startKernel(platform, { bootDocument: site.bootDocument, ...joined });

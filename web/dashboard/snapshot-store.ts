@@ -87,11 +87,17 @@ export interface DashboardSnapshot {
   readonly hasMuchUnsent: boolean;
   readonly storageUsage: PublicationOf<typeof blocksContract, 'usage'> | null;
   readonly links: readonly LinkInfo[];
-  /**
-   * Whether the site has a TURN server, and whether this browser connects through it alone; null
-   * until it is known.
-   */
-  readonly relay: { readonly offered: boolean; readonly only: boolean } | null;
+  /** Null until it is known. */
+  readonly relay: {
+    /** The site has a relay or a TURN server. */
+    readonly offered: boolean;
+    /** The user has chosen to hide their address. */
+    readonly only: boolean;
+    /** The user has not taken part yet, which hides it too. */
+    readonly isVisitor: boolean;
+    /** It is hidden, and the site has no way to connect such a tab. */
+    readonly isCutOff: boolean;
+  } | null;
   /** Of the site's certificate, if that is self-signed. */
   readonly siteFingerprint: string | null;
   readonly siteDescription: SiteDescription | null;

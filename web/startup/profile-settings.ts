@@ -3,6 +3,7 @@ import { machineSize } from '../adapters/machine/machine-size.ts';
 import { ChoicesBackup } from '../adapters/profile/choices-backup.ts';
 import { hasStorage, removeStorage } from '../adapters/storage/idb-storage.ts';
 import { createNetworkStore } from '../adapters/profile/network-store.ts';
+import { forgetParticipation } from '../adapters/profile/participation.ts';
 import { createProfileReloader } from '../adapters/profile/reload-tabs.ts';
 import { identityIdOf, webDigest, type Identity } from '../adapters/profile/web-crypto.ts';
 import type { PendingInvite, ProfileSource } from '../dashboard/sources/profile-source.ts';
@@ -153,6 +154,7 @@ export function profileSettings(
     forget: async (of) => {
       unwrap(store.forget(of.network));
       forgetRosterMemory(of.network);
+      forgetParticipation(of.network);
       new ChoicesBackup(storeNameOf(of)).remove();
       unwrap(await removeStorage(storeNameOf(of)));
     },

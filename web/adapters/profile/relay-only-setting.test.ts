@@ -9,26 +9,28 @@ function texts() {
   };
 }
 
-test('the URL enables relay-only before the first connection, and it persists until disabled', () => {
+test('relay-only persists until disabled', () => {
   const storage = texts();
-  const visit = (search: string) => relayOnly(search, storage, new EventTarget());
-  expect(visit('').isOn()).toBe(false);
-  expect(visit('?relay=only').isOn()).toBe(true);
-  expect(visit('?relay=no').isOn()).toBe(true);
-  visit('').choose(false);
-  expect(visit('').isOn()).toBe(false);
+  const visit = () => relayOnly(storage, new EventTarget());
+  expect(visit().isOn()).toBe(false);
+  visit().choose(true);
+  expect(visit().isOn()).toBe(true);
+  visit().choose(false);
+  expect(visit().isOn()).toBe(false);
 });
 
 test('relay-only applies even if it cannot be stored', () => {
   const setItem = () => {
     throw new Error('full');
   };
-  expect(relayOnly('?relay=only', { ...texts(), setItem }, new EventTarget()).isOn()).toBe(true);
+  const relay = relayOnly({ ...texts(), setItem }, new EventTarget());
+  relay.choose(true);
+  expect(relay.isOn()).toBe(true);
 });
 
 test('follows a change in another tab, but not the clearing of site data', () => {
   const page = new EventTarget();
-  const relay = relayOnly('', texts(), page);
+  const relay = relayOnly(texts(), page);
   const told: boolean[] = [];
   relay.onChange(() => told.push(relay.isOn()));
   const elsewhere = (key: string | null, newValue: string | null) =>

@@ -13,11 +13,7 @@ export interface RelayOnly {
   onChange(listener: () => void): void;
 }
 
-/**
- * A tab connects as soon as it opens, so `?relay=only` in the URL enables the setting before that.
- */
 export function relayOnly(
-  search: string = location.search,
   storage: TextStorage | undefined = localStorageIfAllowed(),
   page: EventTarget = window,
 ): RelayOnly {
@@ -36,7 +32,6 @@ export function relayOnly(
     }
     apply(next);
   };
-  if (new URLSearchParams(search).get('relay') === 'only') choose(true);
   page.addEventListener('storage', (event) => {
     const { key, newValue } = event as StorageEvent;
     // Clearing site data must not expose the user's address.

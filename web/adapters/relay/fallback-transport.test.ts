@@ -7,8 +7,11 @@ import { MemoryNetwork } from '../../kernel/testing/memory-transport.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { testKernel, type TestKernel } from '../../kernel/testing/test-kernel.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
+import { participationIn, type Participation } from '../profile/participation.ts';
 import { fallbackTransport, relayAfterMs } from './fallback-transport.ts';
 import { clockContract } from '../../kernel/protocol/contracts/clock.ts';
+
+type Tab = TestKernel & { readonly participation: Participation };
 
 function withLinks(transport: Transport, mark: (link: Link) => Link): Transport {
   return {
@@ -22,7 +25,7 @@ function withLinks(transport: Transport, mark: (link: Link) => Link): Transport 
   };
 }
 
-async function twoTabs({ relayDelayMs = 20, messageBytesMax = Infinity } = {}) {
+async function twoTabs({ relayDelayMs = 20, messageBytesMax = Infinity, visitors = false } = {}) {
   const clock = new VirtualClock();
   const direct = new MemoryNetwork(clock, seededRandom('direct'));
   const relay = new MemoryNetwork(clock, seededRandom('relay'), { delayMs: relayDelayMs });
@@ -40,17 +43,21 @@ async function twoTabs({ relayDelayMs = 20, messageBytesMax = Infinity } = {}) {
     }
     return link;
   };
-  const open = (name: string) => {
+  const open = async (name: string) => {
+    const participation = participationIn(name, undefined, new EventTarget());
     const transport = fallbackTransport(
       counted(withLinks(direct.transport(), dropLarge), 'direct'),
       counted(withLinks(relay.transport(), asRelayed), 'relay'),
       clock,
+      visitors ? participation : undefined,
     );
-    return clock.finish(testKernel({ name, clock, transport }));
+    return Object.assign(await clock.finish(testKernel({ name, clock, transport })), {
+      participation,
+    });
   };
   const [low, high] = [await open('ada'), await open('bob')].toSorted((a, b) =>
     a.self.peer < b.self.peer ? -1 : 1,
-  ) as [TestKernel, TestKernel];
+  ) as [Tab, Tab];
   return {
     clock,
     direct,
@@ -72,6 +79,36 @@ test('tabs that can connect directly never use the relay', async () => {
   await clock.advance(60_000);
   expect(dials).toEqual({ direct: 1, relay: 0 });
 });
+
+test('visitors use the relay at once, and try nothing directly', async () => {
+  const { clock, call, dials, low, high } = await twoTabs({ visitors: true });
+  const startedAt = clock.now();
+  unwrap(await clock.finish(call()));
+  expect(clock.now() - startedAt).toBeLessThan(relayAfterMs);
+  await clock.advance(600_000);
+  expect(dials).toEqual({ direct: 0, relay: 1 });
+  expect(await low.platform.transport.answer(high.self.peer, '')).toMatchObject({
+    fault: { code: 'refused' },
+  });
+});
+
+test.each(['low', 'high'] as const)(
+  'a relayed link becomes direct as soon as its last visitor, the %s one, takes part',
+  async (last) => {
+    const tabs = await twoTabs({ visitors: true });
+    const { clock, call, links } = tabs;
+    unwrap(await clock.finish(call()));
+    tabs[last === 'low' ? 'high' : 'low'].participation.begin();
+    await clock.advance(1_800_000);
+    expect(links()).toEqual({ direct: 0, relay: 1 });
+    tabs[last].participation.begin();
+    await clock.advance(1_000);
+    expect(links().direct).toBe(1);
+    unwrap(await clock.finish(call()));
+    await clock.advance(60_000);
+    expect(links()).toEqual({ direct: 1, relay: 0 });
+  },
+);
 
 test('without a direct route a call takes the relay, and the tabs move to one when it appears', async () => {
   const { clock, direct, call, links, blockDirect } = await twoTabs();

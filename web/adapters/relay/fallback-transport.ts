@@ -1,6 +1,7 @@
 // Combines a direct transport with a relay. A dial tries the direct one first, and takes whichever
 // link opens sooner. While a relayed link is open its dialler keeps trying directly, and the network
 // manager moves to the direct link once there is one. It moves back if that link stalls.
+// A visitor's tab uses only the relay, and upgrades all its links when its user takes part.
 import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
 import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
@@ -8,6 +9,7 @@ import type { PeerId } from '../../kernel/lib/ids.ts';
 import type { Outcome } from '../../kernel/lib/outcome.ts';
 import { linksMax } from '../../kernel/limits.ts';
 import type { Clock, Link, Transport } from '../../kernel/platform.ts';
+import { deferredTransport, type Gate } from './deferred-transport.ts';
 
 /** The head start of a direct dial. Most need less than a second. */
 export const relayAfterMs = 2_000;
@@ -18,12 +20,24 @@ const retryMsMax = 600_000;
 const holdDownFirstMs = 120_000;
 const holdDownMsMax = 3_600_000;
 
-export function fallbackTransport(direct: Transport, relay: Transport, clock: Clock): Transport {
+/** @param gate if given, nothing is tried directly until it has begun */
+export function fallbackTransport(
+  webRtc: Transport,
+  relay: Transport,
+  clock: Clock,
+  gate?: Gate,
+): Transport {
+  const direct = gate?.hasBegun() === false ? deferredTransport(webRtc, gate) : webRtc;
   let onLink: ((link: Link) => void) | undefined;
   const stallCounts = new Map<PeerId, number>();
   const adopt = (link: Link) => (onLink === undefined ? link.close() : onLink(link));
 
   async function dial(peer: PeerId): Promise<Outcome<Link>> {
+    if (gate?.hasBegun() === false) {
+      const relayed = await relay.dial(peer);
+      if (relayed.ok) upgradeOnceAllowed(relayed.value, gate);
+      return relayed;
+    }
     const directly = direct.dial(peer);
     let early: Outcome<Link> | undefined;
     await waitAtMost(
@@ -53,6 +67,18 @@ export function fallbackTransport(direct: Transport, relay: Transport, clock: Cl
     return relayed;
   }
 
+  /** Also for a link that the other tab dialled, whose next direct try may be minutes away. */
+  function upgradeOnceAllowed(relayed: Link, allowed: Gate): void {
+    const begin = () => void upgrade(relayed, retryFirstMs, direct.dial(relayed.remote));
+    if (allowed.hasBegun()) begin();
+    else relayed.onClose(allowed.onBegun(begin));
+  }
+
+  function adoptRelayed(link: Link): void {
+    if (gate?.hasBegun() === false) upgradeOnceAllowed(link, gate);
+    adopt(link);
+  }
+
   /** Dials directly while `relayed` is open, starting `waitMs` after any `attempt` in progress. */
   async function upgrade(
     relayed: Link,
@@ -77,7 +103,10 @@ export function fallbackTransport(direct: Transport, relay: Transport, clock: Cl
   return {
     async start(self, listener) {
       onLink ??= listener;
-      const [started] = await Promise.all([direct.start(self, adopt), relay.start(self, adopt)]);
+      const [started] = await Promise.all([
+        direct.start(self, adopt),
+        relay.start(self, adoptRelayed),
+      ]);
       return started;
     },
     dial,

@@ -202,6 +202,18 @@ test('a reported job reaches the operator, and stops on that donor', async () =>
   await page.shows('Your settings exclude all waiting jobs');
 });
 
+test('on a site without a relay, a visitor is told why nobody is here, and can connect', async () => {
+  const net = await TestNetwork.open('no relay', { groups: 1, size: 1, viewers: 0 });
+  const takePart = vi.fn<() => void>();
+  const page = openPage(net, net.tabs[0]!, '/network', { takePart });
+  pageSnapshots().setState({
+    relay: { offered: false, only: false, isVisitor: true, isCutOff: true },
+  });
+  await page.shows('This site has no relay, so this tab sees no other machines');
+  await page.click('Show my address and connect');
+  expect(takePart).toHaveBeenCalledOnce();
+});
+
 test('each limit reaches the kernel, and shows the value that the kernel has', async () => {
   const net = await TestNetwork.open('limits', { groups: 1, size: 1, viewers: 0 });
   const chooseRelayOnly = vi.fn<(on: boolean) => void>();
@@ -243,7 +255,9 @@ test('each limit reaches the kernel, and shows the value that the kernel has', a
   expect(limits()?.schedule).toEqual([]);
 
   // The test network has no relay.
-  pageSnapshots().setState({ relay: { offered: true, only: false } });
+  pageSnapshots().setState({
+    relay: { offered: true, only: false, isVisitor: false, isCutOff: false },
+  });
   await card.click('Hide my address: relay only', 'checkbox');
   expect(chooseRelayOnly.mock.calls).toEqual([[true]]);
 

@@ -3,7 +3,7 @@
 export const disclosures = {
   identity: 'This browser’s public key and two-word name, and any name or team that you choose.',
   connection:
-    'Your IP address unless you hide it, how long this tab has been open, and which tabs it reaches and how quickly.',
+    'Your IP address once you donate or submit, unless you hide it, how long this tab has been open, and which tabs it reaches and how quickly.',
   machine:
     'How many cores and how much memory this machine has, its kind of browser and whether that runs only JavaScript, its clock but not its time zone, how much memory and storage you donate, and how much storage others use.',
   state:

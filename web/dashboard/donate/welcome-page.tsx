@@ -129,6 +129,8 @@ function LiveActivity() {
   const met = useSnapshot(joinedMembers);
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const isDormant = useSnapshot(({ phase }) => phase.kind === 'dormant');
+  const isCutOff = useSnapshot(({ relay }) => relay?.isCutOff === true);
+  if (isCutOff) return null;
   const members = onePerMachine(met ?? []);
   const { machines, donors, cores, busy, perSecond, underWay } = groupActivityOf(
     members,

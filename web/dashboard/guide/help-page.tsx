@@ -43,8 +43,9 @@ const DonorHelp = () => (
       its performance settings.
     </Answer>
     <Answer to="What do others learn about me?">
-      Other tabs see your IP address, a random name, and what your machine offers.{' '}
-      <b>Hide my address</b> on the Donate page hides the address from them, but not from this site.
+      Other tabs see a random name and what your machine offers, and your IP address once you donate
+      or submit. <b>Hide my address</b> on the Donate page hides the address from them, but not from
+      this site.
     </Answer>
   </Topic>
 );

@@ -64,6 +64,8 @@ export interface DashboardDeps {
   readonly name: NameSource;
   readonly team: TeamSource;
   readonly chooseRelayOnly: (on: boolean) => void;
+  /** Lets a visitor's tab connect directly, as donating or submitting would. */
+  readonly takePart: () => void;
   /** Only in WebKit. */
   readonly wasm?: WasmSource | undefined;
 }

@@ -205,17 +205,23 @@ function ClockNotice() {
 }
 
 function RelayNotice() {
-  const { chooseRelayOnly } = useDeps();
-  const isCutOff = useSnapshot(({ relay }) => relay !== null && relay.only && !relay.offered);
-  return isCutOff ? (
+  const { chooseRelayOnly, takePart } = useDeps();
+  const relay = useSnapshot((snapshot) => snapshot.relay);
+  if (relay?.isCutOff !== true) return null;
+  const connect = () => {
+    takePart();
+    chooseRelayOnly(false);
+  };
+  return (
     <Notice tone="dusk">
-      You chose to hide your address, but this site has no relay, so this tab cannot connect to
-      others.{' '}
-      <button type="button" className="link" onClick={() => chooseRelayOnly(false)}>
+      {relay.only
+        ? 'You chose to hide your address, but this site has no relay, so this tab cannot connect to others.'
+        : 'This site has no relay, so this tab sees no other machines or jobs until you donate, submit or connect. Other tabs then see your internet address.'}{' '}
+      <button type="button" className="link" onClick={connect}>
         Show my address and connect
       </button>
     </Notice>
-  ) : null;
+  );
 }
 
 function StorageNotice() {
@@ -253,8 +259,11 @@ function PhaseNotice() {
   const signaling = useSnapshot((snapshot) => snapshot.group?.signaling);
   // A private site that refuses a replaced link is not absent.
   const mayBeAbsent = useSnapshot((snapshot) => snapshot.isSitePrivate && !snapshot.isLinkReplaced);
+  const isCutOff = useSnapshot(({ relay }) => relay?.isCutOff === true);
   if (phase.kind === 'failed')
     return <Notice tone="coral">Lull could not start: {phase.message}</Notice>;
+  // RelayNotice names the cause.
+  if (isCutOff) return null;
   if (phase.kind === 'refused')
     return (
       <Notice tone="coral">

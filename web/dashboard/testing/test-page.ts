@@ -83,6 +83,7 @@ export function openPage(
     packages: needsBrowser,
     openOperator: needsBrowser,
     chooseRelayOnly: () => undefined,
+    takePart: () => undefined,
     ...fakes,
   });
   closeOpenPage = () => {

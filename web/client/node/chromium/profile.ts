@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, BrowserContext, BrowserType, Page } from 'playwright-core';
+import { participantMark } from '../../../kernel/lib/identity/participant-mark.ts';
 import { ensureBrowser } from './browser.mjs';
 import { launchSandboxed } from './launch-sandboxed.ts';
 import { isSnap, snapDataFolder } from './snap.mjs';
@@ -94,6 +95,8 @@ export interface ProfileOptions {
   readonly leavesSignals?: boolean;
   /** Such a browser does not start without Chromium's sandbox. Only for 'own'. */
   readonly runsOthersCode?: boolean;
+  /** Its tabs use only the relay until they donate or submit, as those of a person's browser do. */
+  readonly isVisitor?: boolean;
 }
 
 export class Profile {
@@ -115,7 +118,8 @@ export class Profile {
           'extraArgs, processor and forbidsSiteData cannot be used with a shared browser.',
         );
       const browser = await sharedBrowser(options.sharedExecutable);
-      return new Profile(undefined, options, await browser.newContext(contextOptions(options)));
+      const context = await browser.newContext(contextOptions(options));
+      return new Profile(undefined, options, await marked(context, options));
     }
     const folder = options.folder ?? (await temporaryFolder());
     if (options.forbidsSiteData === true) {
@@ -221,7 +225,7 @@ async function launch(folder: string, options: ProfileOptions): Promise<BrowserC
     (options.processor === undefined ? undefined : `taskset --cpu-list ${options.processor}`);
   const executablePath =
     into === undefined ? ensureBrowser() : await writeLauncherScript(into, folder);
-  return launchSandboxed(
+  const context = await launchSandboxed(
     (chromiumSandbox) =>
       chromium.launchPersistentContext(folder, {
         executablePath,
@@ -237,6 +241,14 @@ async function launch(folder: string, options: ProfileOptions): Promise<BrowserC
       }),
     options.runsOthersCode ?? false,
   );
+  return marked(context, options);
+}
+
+/** Whoever starts a donor or a client has chosen to take part. */
+async function marked(context: BrowserContext, options: ProfileOptions): Promise<BrowserContext> {
+  if (options.isVisitor !== true)
+    await context.addInitScript(`globalThis['${participantMark}'] = true;`);
+  return context;
 }
 
 let shared: Promise<Browser> | undefined;

@@ -11,12 +11,14 @@ import { failure, success, type Fault, type Outcome } from '../../../kernel/lib/
 import type { Cancel, Clock, Random } from '../../../kernel/platform.ts';
 import { dormancyContract } from '../../../kernel/protocol/contracts/dormancy.ts';
 import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
+import { membershipClient } from '../../../kernel/clients/membership.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { deferred } from '../lib/deferred.ts';
 import { LullError, messageOf } from '../errors.ts';
 import type { InputCodec } from '../inputs/upload-inputs.ts';
 import { followRemoteGroupJobs } from './remote-group-jobs.ts';
 import { restartableBus } from './restartable-bus.ts';
+import { preceded } from './taking-part.ts';
 import { wakingBus } from './waking-bus.ts';
 import type { KernelHost } from './kernel-host.ts';
 
@@ -31,12 +33,17 @@ export class PageKernel implements KernelHost {
   #kernel: Pick<Kernel, 'bus' | 'stop'> | undefined;
   /** The running kernel, or the next one: during a restart, callers wait instead of failing. */
   #running = deferred<Outcome<Bus>>();
-  readonly #bus = restartableBus({
+  readonly #restartable = restartableBus({
     last: () => this.#kernel!.bus,
     running: () => this.#running.promise,
     onKernel: (listener) => this.onKernel(listener),
   });
   #failure: LullError | undefined;
+  readonly #bus = preceded(this.#restartable, (operation) => this.#takePartFor(operation));
+  /** Set while this tab's user has not taken part through it. */
+  #visit: { readonly endsWith: (operation: string) => boolean; end(): void } | undefined;
+  /** Set while the tab joins the network for that. */
+  #joining: Promise<void> | undefined;
   #attendedAt = -Infinity;
   /** Serialises starts and stops. */
   #queue: Promise<unknown> = Promise.resolve();
@@ -102,6 +109,23 @@ export class PageKernel implements KernelHost {
     });
     this.#queue = started;
     return started;
+  }
+
+  /** Calls `end` before the first request for which `endsWith` holds. It may restart the kernel. */
+  beginVisit(endsWith: (operation: string) => boolean, end: () => void): void {
+    this.#visit = { endsWith, end };
+  }
+
+  #takePartFor(operation: string): Promise<void> | undefined {
+    const visit = this.#visit;
+    if (visit?.endsWith(operation) !== true) return undefined;
+    this.#joining ??= (async () => {
+      visit.end();
+      await this.#queue;
+      await membershipClient.awaitContacts(this.#restartable, {}, { timeoutMs: joinMsMax });
+      this.#visit = undefined;
+    })();
+    return this.#joining;
   }
 
   /** Counts as input: the tab rejoins if it is dormant, and stays online for a while. */

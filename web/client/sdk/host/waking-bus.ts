@@ -27,6 +27,9 @@ const reads = new Set([
   'ledger decisions query',
 ]);
 
+/** Whether the operation looks for a job or a file in other tabs. */
+export const isRead = (operation: string): boolean => reads.has(operation);
+
 export function wakingBus(bus: Bus, clock: Clock): Bus {
   let pending = 0;
   let renewedAt = -Infinity;

@@ -71,7 +71,7 @@ export function kernelBackend(host: KernelHost, joined: () => Promise<void>): Se
     async serve(description, listener) {
       await joined();
       const service = { ...description, listener: boundedListener(listener, host.clock) };
-      const reply = await kernelClient.registerService(bus, service);
+      const reply = await kernelClient.registerService(host.bus(), service);
       const { name } = valueOf(reply, 'The service could not be registered').body;
       registered.set(name, { ...service, name });
       return {

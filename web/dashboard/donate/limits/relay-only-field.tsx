@@ -5,7 +5,7 @@ export function RelayOnlyField() {
   const { chooseRelayOnly } = useDeps();
   const relay = useSnapshot((snapshot) => snapshot.relay);
   if (relay === null) return null;
-  const { offered, only } = relay;
+  const { offered, only, isVisitor } = relay;
   return (
     <div className="address">
       {offered || only ? (
@@ -21,7 +21,9 @@ export function RelayOnlyField() {
       <span className="sm mute">
         {only
           ? 'Only this site and its relay see your internet address. Connections may be slower.'
-          : 'This site and other tabs of the network can see your internet address, as in a video call.'}
+          : isVisitor
+            ? 'Only this site sees your internet address for now. Once you donate or submit, other tabs of the network can see it too, as in a video call.'
+            : 'This site and other tabs of the network can see your internet address, as in a video call.'}
         {offered ? '' : ' This site has no relay to hide it behind.'}
       </span>
     </div>
