@@ -563,7 +563,7 @@ const recorded = {
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
-    blocks: '66a07146b2e19cd9',
+    blocks: 'c13eb8d59a230865',
     directory: 'a0dd500214425d32',
     executor: 'b4ddd7caf75a99e5',
     frame: 'f35b2af241253d8d',
@@ -579,7 +579,7 @@ const recorded = {
     tracker: '1e5e8ea9e6fec6b1',
     resources: '114ba6bc2eeb1586',
     scheduler: '7261ad5bb5ab1d5d',
-    signed: '8943cbd9a2d6b52e',
+    signed: '30b80a5389e63171',
     clock: '6251b739367f06ef',
     kernel: '91f50fd2180b758c',
     storage: 'a17165faf99b883d',

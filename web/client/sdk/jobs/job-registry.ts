@@ -58,7 +58,12 @@ export class JobRegistry implements JobFeed {
       after: (ms, run) => host.clock.after(ms, run),
       find,
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
-      upload: (inputs, { expires, memoryMiB, transient, submitter, nonce }, track, items) =>
+      upload: (
+        inputs,
+        { expires, softExpiry, memoryMiB, transient, submitter, nonce },
+        track,
+        items,
+      ) =>
         kernel.retryOnRestart(() => {
           const uploads = new StagedUploads(host, track);
           // The job of a waiting caller needs this tab anyway, so the copies of its input can follow.
@@ -66,6 +71,7 @@ export class JobRegistry implements JobFeed {
           const put: PutSource = (source, settings) =>
             uploads.put(source, {
               ...settings,
+              softExpiry,
               transient,
               early,
               job: jobTagOf({ submitter, nonce }, items),

@@ -20,6 +20,7 @@ export const removalMessages: Readonly<Record<RemovalReason, string>> = {
   deleted: 'The job was deleted.',
   discarded: 'The job is cancelled.',
   expired: `${jobExpiredReason} To keep a job for longer, extend it before its expiry date.`,
+  overdue: 'The job was past its expiry date, and was removed to make room.',
   cancelled: 'The job was cancelled, and later removed to make room.',
   received: `The job was removed to make room, after its program had received the results. ${howToKeep}`,
 };
@@ -34,13 +35,15 @@ export async function removalReason(bus: Bus, job: JobSummary, wallMs: number): 
 
 export async function hasExpired(bus: Bus, job: JobSummary, wallMs: number): Promise<boolean> {
   const release = await findRetentionRecord(bus, job);
-  return retentionOf({ expires: job.manifest.expires, release }, wallMs).reason === 'expired';
+  const { expires, softExpiry } = job.manifest;
+  return retentionOf({ expires, softExpiry, release }, wallMs).reason === 'expired';
 }
 
 /** How a retention record explains that its job is gone; '' if it does not. */
 export function goneReason(release: RetentionRecord | undefined, wallMs: number): string {
   // No ledger drops the job of a caller who has yet to receive items.
-  const { reason } = retentionOf({ release, expires: release?.expires, itemCount: 0 }, wallMs);
+  const { expires, softExpiry } = release ?? {};
+  const { reason } = retentionOf({ release, expires, softExpiry, itemCount: 0 }, wallMs);
   return reason === undefined ? '' : removalMessages[reason];
 }
 
@@ -67,10 +70,10 @@ export async function throwIfRemoved(
   isGone: () => boolean | Promise<boolean> = () => true,
 ): Promise<void> {
   if (missing.length === 0) return;
-  const { expires, autoRelease } = job.manifest;
+  const { expires, softExpiry, autoRelease } = job.manifest;
   if (!autoRelease && job.state !== 'cancelled' && wallMs < expires) return;
   const release = await findRetentionRecord(bus, job);
-  const { reason } = retentionOf({ release, expires }, wallMs);
+  const { reason } = retentionOf({ release, expires, softExpiry }, wallMs);
   if (reason === 'deleted' || reason === 'discarded') return;
   // A reader of a cancelled job gets whatever is left of it.
   if (reason !== 'cancelled') throwIfReleased(release, missing);
@@ -78,6 +81,7 @@ export async function throwIfRemoved(
   const causes = {
     ...removalMessages,
     received: `Results that a program has received are removed when room is needed. ${howToKeep}`,
+    overdue: 'The results of a job that is past its expiry date are removed when room is needed.',
     cancelled: 'The results of a cancelled job are removed when room is needed.',
   };
   throw new LullError(

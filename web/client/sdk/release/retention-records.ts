@@ -34,6 +34,7 @@ export const releaseJob = (
     subject: manifest.nonce,
     job: id,
     expires: manifest.expires,
+    softExpiry: manifest.softExpiry,
     ...change,
   });
 

@@ -44,7 +44,8 @@ export async function deleteFile(
   const holds = (await findRetentionRecords(bus, id)).filter(({ usedBy }) => usedBy !== undefined);
   const hold = holds.find(({ expires }) => retentionOf({ expires }, wallMs).verdict === 'keep');
   if (hold !== undefined) throw inUseBy(`a job of ${nameOf(hold.owner)}`);
-  await updateRetentionRecord(bus, { subject: id, expires: file.expires, state: 'deleted' });
+  const { expires, softExpiry } = file;
+  await updateRetentionRecord(bus, { subject: id, expires, softExpiry, state: 'deleted' });
 }
 
 /** Rethrows the error of a read, with the cause if the file was deleted. */

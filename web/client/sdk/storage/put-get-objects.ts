@@ -42,6 +42,8 @@ export interface PutSettings {
   readonly name: string;
   readonly type: string;
   readonly expires: number;
+  /** Its owner chose no date, so the object stays after `expires` while there is room. */
+  readonly softExpiry?: true | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onSegment?: ((bytes: number) => void) | undefined;
   /** Sets the object apart from another upload of the same data, which may be deleted by itself. */
@@ -70,8 +72,8 @@ export async function putSegments(
   segments: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   settings: PutSettings,
 ): Promise<StoredObject> {
-  const { name, type, expires, signal, staged, transient, job, nonce } = settings;
-  const described = { name, type, expires, transient, job, metadata: nonce };
+  const { name, type, expires, softExpiry, signal, staged, transient, job, nonce } = settings;
+  const described = { name, type, expires, softExpiry, transient, job, metadata: nonce };
   const rest = chained(segments);
   const { segments: head, isAll } = await readHead(rest, smallBytesMax);
   throwIfAborted(signal);
@@ -158,6 +160,7 @@ export async function putObject(
     name: (options.name ?? (blob instanceof File ? blob.name : '')).slice(0, 200),
     type: (options.type ?? blob.type).slice(0, 100),
     expires: options.expiresAt?.getTime() ?? wallMs + jobLifeMsDefault,
+    softExpiry: options.expiresAt === undefined || undefined,
     signal: options.signal,
     onSegment: (bytes) => options.onProgress?.((done += bytes), blob.size),
   });

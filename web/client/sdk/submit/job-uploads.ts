@@ -10,6 +10,7 @@ import type { PutSource } from '../storage/put-get-objects.ts';
 import type { StagedUploads } from '../storage/staged-uploads.ts';
 import type { JobSpec } from '../../api/types.ts';
 import { holdFile } from '../release/file-holds.ts';
+import { softExpiryOf } from './to-manifest.ts';
 
 export class JobUploads {
   readonly nonce: string;
@@ -32,7 +33,13 @@ export class JobUploads {
       { submitter: this.host.bus().self.identity, nonce: this.nonce },
       isCalls ? [0, inputs.items.length] : undefined,
     );
-    return this.staged.put(source, { ...settings, job, ...(isCalls && { transient: true }) });
+    const softExpiry = softExpiryOf(this.spec);
+    return this.staged.put(source, {
+      ...settings,
+      job,
+      softExpiry,
+      ...(isCalls && { transient: true }),
+    });
   };
 
   readonly hold = (file: ObjectId, expires: number): Promise<void> => {
@@ -47,6 +54,7 @@ export class JobUploads {
     await blocksClient.updateRetentionRecord(this.host.bus(), {
       subject: this.nonce,
       expires: this.#expires,
+      softExpiry: softExpiryOf(this.spec),
       ...(job === '' ? { state: 'deleted' } : { job, state: 'cancelled' }),
     });
   }

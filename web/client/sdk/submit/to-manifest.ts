@@ -24,12 +24,17 @@ export interface Submission extends Pick<JobManifest, Origin | Stored> {
   readonly checking: Checking;
 }
 
+/** Only its caller reads a transient job, so that has no use after its date. */
+export const softExpiryOf = ({ expiresAt, transient }: JobSpec): true | undefined =>
+  (expiresAt === undefined && transient !== true) || undefined;
+
 export function toManifest(spec: ResolvedSpec, submission: Submission): JobManifest {
   const { files, columns, checking, ...fields } = submission;
   const { runtime = defaultRuntime, open = false, limits = {}, purpose } = spec;
   return {
     v: manifestVersion,
     ...fields,
+    ...(softExpiryOf(spec) && { softExpiry: true }),
     name: spec.name.trim(),
     ...(open && { open }),
     ...(spec.transient === true && { transient: true }),

@@ -63,6 +63,7 @@ export const releaseResources = {
         subject: subjectSchema,
         job: retentionRecordSchema.entries.job,
         expires: amount,
+        softExpiry: retentionRecordSchema.entries.softExpiry,
         state: v.optional(retentionRecordSchema.entries.state),
         received: v.optional(v.array(rangeSchema)),
         evictableAt: v.optional(v.nullable(amount)),

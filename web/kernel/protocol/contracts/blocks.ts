@@ -10,7 +10,7 @@ import {
 } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { objectMetadataSchema, objectManifestSchema } from '../objects/object-manifest.ts';
-import { jobTagSchema } from '../objects/retention-record.ts';
+import { jobTagSchema, softExpirySchema } from '../objects/retention-record.ts';
 import {
   amount,
   bufferIndex,
@@ -87,6 +87,7 @@ const offeredSlice = v.strictObject({
   /** The leaf hash of the slice. With k = 1 the slice is the segment itself. */
   hash: hashSchema,
   expires: amount,
+  softExpiry: softExpirySchema,
   size: v.pipe(natural, v.maxValue(segmentBytesMax)),
   data: bufferIndex,
   owner: v.optional(identityIdSchema),
@@ -109,6 +110,7 @@ const putSettings = {
   transient: v.optional(v.literal(true)),
   job: v.optional(jobTagSchema),
   expires: amount,
+  softExpiry: softExpirySchema,
   /**
    * The object's owner, if not this tab's identity. Their store is tried first, and stores it even
    * if it does not donate.
@@ -203,6 +205,7 @@ export const blocksContract = contract({
               type: text(100),
               size: natural,
               expires: amount,
+              softExpiry: softExpirySchema,
               by: identityIdSchema,
               mine: v.boolean(),
               job: putSettings.job,
@@ -287,6 +290,7 @@ export const blocksContract = contract({
           objects: bundled,
           header: bufferIndex,
           expires: amount,
+          softExpiry: softExpirySchema,
           owner: putSettings.owner,
           job: putSettings.job,
         }),

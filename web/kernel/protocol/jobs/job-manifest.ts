@@ -1,6 +1,7 @@
 // A job as its submitter has signed it. The job's id is the SHA-256 of the encoded manifest (rule
 // 1).
 import * as v from 'valibot';
+import { softExpirySchema } from '../objects/retention-record.ts';
 import { largestSplitPageBytes } from '../../lib/jobs/input-pages.ts';
 import { purposeLinkCharsMax, purposeLinkForm } from '../../lib/jobs/validate-purpose.ts';
 import {
@@ -164,6 +165,7 @@ export const jobManifestSchema = v.strictObject({
   /** By the submitter's clock, in ms since 1970. */
   createdAt: amount,
   expires: amount,
+  softExpiry: softExpirySchema,
   code: objectIdSchema,
   codeHash: hashSchema,
   /** The code of the reduce step, which runs where the results are collected. */

@@ -19,7 +19,7 @@ import {
   storeIdSchema,
   text,
 } from '../schemas.ts';
-import { jobTagSchema } from './retention-record.ts';
+import { jobTagSchema, softExpirySchema } from './retention-record.ts';
 
 /** The media type of a job's input items. */
 export const itemsType = 'application/x-lull-items';
@@ -48,6 +48,7 @@ export const objectManifestSchema = v.strictObject({
   job: v.optional(jobTagSchema),
   /** In ms since 1970. */
   expires: amount,
+  softExpiry: softExpirySchema,
   /** Who stored it. It is charged for the object, and may delete a file. */
   by: identityIdSchema,
   /** When it was written: any k of n slices restore a segment. k = 1 means plain copies. */

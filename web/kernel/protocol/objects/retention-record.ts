@@ -17,6 +17,12 @@ import {
 
 const nonceSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/));
 
+/**
+ * Its owner chose no date, so `expires` only makes it the first to go from a full store. Without
+ * this flag, as in all data from before format 25, `expires` deletes it.
+ */
+export const softExpirySchema = v.optional(v.literal(true));
+
 /** The job that an object belongs to. Its id is not known while its input is being stored. */
 export const jobTagSchema = v.strictObject({
   owner: identityIdSchema,
@@ -51,6 +57,7 @@ export const retentionRecordSchema = v.strictObject({
   job: v.optional(jobIdSchema),
   /** That of the job or file. The retention record is kept until no store can have either. */
   expires: amount,
+  softExpiry: softExpirySchema,
   /** By the owner's clock. Of two retention records in one state, the later one counts. */
   at: amount,
   state: v.picklist(retentionStates),

@@ -10,18 +10,22 @@ export type RemovalReason =
   | 'deleted'
   | 'discarded'
   | 'expired'
+  | 'overdue'
   | 'cancelled'
   | 'received';
+type UndatedReason = Exclude<RemovalReason, 'overdue'>;
 
 /** Evictable data goes only from a full store, in the order of `evictionOrder`. */
 export type Retention =
   | { readonly verdict: 'keep'; readonly reason?: undefined }
-  | { readonly verdict: 'evictable' | 'drop'; readonly reason: RemovalReason };
+  | { readonly verdict: 'evictable'; readonly reason: 'overdue'; readonly since: number }
+  | { readonly verdict: 'evictable' | 'drop'; readonly reason: UndatedReason };
 
 /** What is known about a job, one of its objects, or a file. A missing fact never removes data. */
 export interface RetentionFacts {
   /** As its manifest says. */
   readonly expires?: number | undefined;
+  readonly softExpiry?: true | undefined;
   /** Its owner's. */
   readonly release?: RetentionRecord | undefined;
   /** Of an object: only these items need it. */
@@ -40,8 +44,8 @@ export interface RetentionFacts {
 export const jobExpiredReason = 'The job has expired.';
 
 const keep: Retention = { verdict: 'keep' };
-const drop = (reason: RemovalReason): Retention => ({ verdict: 'drop', reason });
-const evictable = (reason: RemovalReason): Retention => ({ verdict: 'evictable', reason });
+const drop = (reason: UndatedReason): Retention => ({ verdict: 'drop', reason });
+const evictable = (reason: UndatedReason): Retention => ({ verdict: 'evictable', reason });
 
 /** `time` comes from the `ExpiryClock`. Without it, nothing has expired. */
 export function retentionOf(facts: RetentionFacts, time = 0): Retention {
@@ -51,18 +55,26 @@ export function retentionOf(facts: RetentionFacts, time = 0): Retention {
   if (release?.state === 'deleted') return drop('deleted');
   if (heldUntil !== undefined && !hasPassed(heldUntil)) return keep;
   if (denial === 'owner') return drop('denied');
-  if (hasPassed(expiryOf({ expires }, release))) return drop('expired');
+  const expiry = expiryOf({ expires }, release);
+  // A soft expiry deletes only what its owner has received or cancelled, and not on that very day.
+  const isFinal = !facts.softExpiry || (release && isGivenUp(release) && hasPassed(release.at));
+  if (isFinal && hasPassed(expiry)) return drop('expired');
   if (release?.state === 'discarded') return drop('discarded');
   if (release && items && hasReceived(release, items)) return drop('received');
+  if (hasPassed(expiry))
+    return { verdict: 'evictable', reason: 'overdue', since: Math.max(expiry, heldUntil ?? 0) };
   if (isCancelled || release?.state === 'cancelled') return evictable('cancelled');
   if (release === undefined) return keep;
-  const { at, evictableAt = Infinity } = release;
-  if (evictableAt <= at) return evictable('received');
+  if (isGivenUp(release)) return evictable('received');
+  const { evictableAt = Infinity } = release;
   // A caller whose lease has lapsed may only be asleep, so what it has yet to receive stays.
   const isAbandoned =
     evictableAt <= time && itemCount !== undefined && hasReceived(release, [0, itemCount]);
   return isAbandoned ? evictable('received') : keep;
 }
+
+const isGivenUp = ({ state, at, evictableAt = Infinity }: RetentionRecord): boolean =>
+  state !== 'kept' || evictableAt <= at;
 
 const hasReceived = ({ received = [] }: RetentionRecord, [first, end]: Range): boolean =>
   first === end || received.some((range) => range[0] <= first && end <= range[1]);
@@ -79,23 +91,32 @@ export const isReleased = (release: RetentionRecord | undefined, items?: Range):
 export const isEvictable = (release: RetentionRecord | undefined): boolean =>
   retentionOf({ release }).verdict !== 'keep';
 
+export const overdueSinceOf = (retention: Retention): number | undefined =>
+  retention.reason === 'overdue' ? retention.since : undefined;
+
 export interface Occupant {
   readonly owner: IdentityId;
   /** The fraction that it takes of whatever has run out. */
   readonly share: number;
   readonly isEvictable: boolean;
+  readonly overdueSince?: number | undefined;
 }
 
 /**
- * The occupants of a full store that make room for the claimant: its own, and then those of each
- * owner who holds over a fair share. Both keep their given order. If the store is not full yet,
- * the claimant is taken to fill its `freeShare`.
+ * The occupants of a full store that make room for the claimant. Overdue ones go first, whoever
+ * owns them, the oldest first. Then come the claimant's own, and those of each owner who holds over
+ * a fair share, both in their given order. If the store is not full yet, the claimant is taken to
+ * fill its `freeShare`.
  */
 export function evictionOrder<T extends Occupant>(
-  occupants: readonly T[],
+  all: readonly T[],
   claimant?: IdentityId,
   freeShare = 0,
 ): T[] {
+  const overdue = all
+    .filter((occupant) => occupant.isEvictable && occupant.overdueSince !== undefined)
+    .toSorted((a, b) => a.overdueSince! - b.overdueSince!);
+  const occupants = all.filter(({ overdueSince }) => overdueSince === undefined);
   const held = new Map<IdentityId | undefined, number>();
   for (const { owner, share } of occupants) held.set(owner, (held.get(owner) ?? 0) + share);
   const candidates = occupants.filter((occupant) => occupant.isEvictable);
@@ -108,7 +129,7 @@ export function evictionOrder<T extends Occupant>(
     maxMinShare(1, rivals),
     Math.max(maxMinShare(contested, rivals), 2 * ((held.get(claimant) ?? 0) + freeShare)),
   );
-  const order = candidates.filter(({ owner }) => owner === claimant);
+  const order = [...overdue, ...candidates.filter(({ owner }) => owner === claimant)];
   for (const occupant of others) {
     const holding = held.get(occupant.owner)!;
     if (holding <= fairShare) continue;

@@ -13,7 +13,7 @@ import { blocksClient } from '../../clients/blocks.ts';
 import type { durabilityContract } from '../../protocol/contracts/durability.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
-import { isEvictable, isReleased } from '../../protocol/objects/retention.ts';
+import { isReleased, retentionOf } from '../../protocol/objects/retention.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { retry } from '../../runtime/retry.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
@@ -40,7 +40,7 @@ interface FetchRule {
 }
 
 const fetchRules = {
-  // Until the job expires: space may be freed, or a holder may return.
+  // Until the job's expiry date: space may be freed, or a holder may return.
   storeNode: { attemptsMax: Infinity, wantsInputs: true, wantsResult: () => true },
   // It cannot take over without the data, so its attempts outlast a partition of an hour.
   standby: {
@@ -162,8 +162,10 @@ export class JobBackup {
     const request = { job: this.job.id };
     const reply = await ledgerClient.listJobs(context, request);
     const release = reply.ok ? reply.value.body.jobs[0]?.release : undefined;
+    const { expires, softExpiry } = this.job.manifest;
+    const { verdict } = retentionOf({ expires, softExpiry, release }, context.expiryClock.time());
+    if (attempts >= evictableAttemptsMax && verdict !== 'keep') return true;
     if (release === undefined) return false;
-    if (attempts >= evictableAttemptsMax && isEvictable(release)) return true;
     if (items !== undefined) return isReleased(release, items);
     const needed = await ledgerClient.listObjects(context, request);
     return needed.ok && !needed.value.body.inputs.includes(id);

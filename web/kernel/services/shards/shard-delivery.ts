@@ -62,6 +62,7 @@ export class ShardDeliverer {
       objects,
       header: body.header,
       expires: manifest.expires + expiryGraceMs,
+      softExpiry: manifest.softExpiry,
       owner: manifest.submitter,
       job: jobTagOf(manifest, settled.length > 0 ? hull(settled) : undefined),
     };

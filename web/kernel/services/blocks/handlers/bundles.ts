@@ -22,9 +22,9 @@ export function createBundleHandlers(
 
   return {
     bundles: {
-      create: async ({ objects, header, expires, owner, job }, call) => {
+      create: async ({ objects, header, expires, softExpiry, owner, job }, call) => {
         await state.loaded;
-        admission.checkRetention({ expires, job });
+        admission.checkRetention({ expires, softExpiry, job });
         const missing: ObjectId[] = [];
         const segments = packBundle(
           bundles,
@@ -33,7 +33,14 @@ export function createBundleHandlers(
           bufferOf(call, header, bundleHeaderBytesMax),
           missing,
         );
-        const put = uploads.create({ name: '', type: shardBundleType, expires, owner, job });
+        const put = uploads.create({
+          name: '',
+          type: shardBundleType,
+          expires,
+          softExpiry,
+          owner,
+          job,
+        });
         const { id } = uploads.onPlaced(await put.storeAll(segments));
         return { id, missing };
       },

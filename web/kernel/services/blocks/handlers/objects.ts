@@ -106,7 +106,7 @@ export function createObjectHandlers(
           const facts = store.facts(id);
           if (facts === undefined || store.isReleased(id) || (named === true && facts.name === ''))
             continue;
-          const { name, type, size, expires, by, job } = facts;
+          const { name, type, size, expires, softExpiry, by, job } = facts;
           const mine = by === self.identity;
           if (of === (mine ? 'kept' : 'mine') || (of === 'stewarded' && !isSteward(id, mine)))
             continue;
@@ -120,6 +120,7 @@ export function createObjectHandlers(
             type,
             size,
             expires,
+            ...(softExpiry && { softExpiry }),
             by,
             mine,
             ...(job && { job }),

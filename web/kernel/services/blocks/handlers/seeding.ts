@@ -68,10 +68,11 @@ export function createDistributionHandlers(
       throw new FaultError('refused', "This tab distributes only its group's own uploads.");
     admission.checkSender(identity);
     admission.checkRetention(manifest, object);
-    const { expires, job } = manifest;
+    const { expires, softExpiry, job } = manifest;
+    const urgency = urgencyOf(manifest);
     return {
       hash: segment.hash,
-      terms: { expires, job, urgency: urgencyOf(manifest), owner: identity, upload: object },
+      terms: { expires, softExpiry, job, urgency, owner: identity, upload: object },
     };
   };
 

@@ -36,6 +36,7 @@ export interface StoreSliceOptions {
   /** As in `WriteOptions`. */
   readonly transient?: boolean | undefined;
   readonly expires: number;
+  readonly softExpiry?: true | undefined;
   /** Marks a cached copy, which is evicted first when space is needed. */
   readonly pinned?: boolean;
   /** The slice's manifest has not arrived yet. */

@@ -25,7 +25,7 @@ export interface RepairSubject {
   readonly size?: number;
   /** Present while it still lacks its first copies. */
   readonly urgency?: Urgency | undefined;
-  /** Present if its job is evictable: whether a full store of this size would keep that. */
+  /** Present if it is evictable: whether a full store of this size would keep it. */
   readonly isWithinShare?: ((allowedMiB: number) => boolean) | undefined;
 }
 

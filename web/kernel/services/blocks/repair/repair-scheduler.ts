@@ -347,7 +347,9 @@ export class RepairScheduler {
     const job = this.store.isEvictable(id) ? this.store.facts(id)?.job : undefined;
     const { overFairShare } = this.#context;
     const isWithinShare =
-      job && ((allowedMiB: number) => !overFairShare(allowedMiB).has(jobKey(job)));
+      this.store.retentionOf(id).reason === 'overdue'
+        ? () => false
+        : job && ((allowedMiB: number) => !overFairShare(allowedMiB).has(jobKey(job)));
     return planRepair({ ...facts, urgency, isWithinShare }, this.holdings.of(id), this.#context);
   }
 

@@ -323,8 +323,8 @@ export class SliceRebuilder {
     to: StoreMember,
     slice: { hash: string; bytes: Uint8Array },
   ): Promise<Outcome<unknown>> {
-    const { expires, by, job } = task.manifest;
-    const terms = { expires, job, urgency: task.urgency };
+    const { expires, softExpiry, by, job } = task.manifest;
+    const terms = { expires, softExpiry, job, urgency: task.urgency };
     if (to.peer === this.bus.self.peer)
       return this.store.storeSlice(slice.hash, slice.bytes, { ...terms, by, orphan: true });
     return this.placer.sendSlice(

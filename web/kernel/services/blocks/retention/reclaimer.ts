@@ -1,5 +1,5 @@
 // Gathers the facts that decide the retention of this store's objects, drops what may go, and evicts
-// jobs when the store is full.
+// jobs and overdue files when the store is full.
 import { isResultType } from '../../../formats/result-metadata.ts';
 import { isHex64, objectId, type IdentityId, type ObjectId } from '../../../lib/ids.ts';
 import { expiryGraceMs } from '../../../limits.ts';
@@ -20,6 +20,7 @@ import { keyOf, type RetentionTable } from './retention-table.ts';
 import {
   isEvictable,
   isReleased,
+  overdueSinceOf,
   retentionOf,
   type Retention,
 } from '../../../protocol/objects/retention.ts';
@@ -53,7 +54,7 @@ export class Reclaimer implements RetentionPolicy {
   ) {}
 
   retentionOf(origin: ObjectOrigin, id?: ObjectId): Retention {
-    const { job, by, type = '', expires } = origin;
+    const { job, by, type = '', expires, softExpiry } = origin;
     const file = isFile({ job, type }) ? id : undefined;
     const key = job ? jobKey(job) : file && by && retentionKey(by, file);
     const holds = (file ? this.table.holdsOn(file) : []).filter(({ owner }) =>
@@ -61,6 +62,7 @@ export class Reclaimer implements RetentionPolicy {
     );
     const facts = {
       expires,
+      softExpiry,
       items: job?.items,
       release: key === undefined ? undefined : this.table.get(key),
       heldUntil: holds.length > 0 ? Math.max(...holds.map((hold) => hold.expires)) : undefined,
@@ -85,6 +87,14 @@ export class Reclaimer implements RetentionPolicy {
   evictableSince(key: string): number | undefined {
     const record = this.table.get(key);
     return isEvictable(record) ? record!.at : undefined;
+  }
+
+  overdueSince(payer: Payer): number | undefined {
+    // This is asked for every slice, so what is not due yet is spared the search for its records.
+    if (!payer.softExpiry || (payer.expires ?? Infinity) > this.expiryClock.time())
+      return undefined;
+    const job = payer.job && { owner: payer.job.owner, nonce: payer.job.nonce };
+    return overdueSinceOf(this.retentionOf({ ...payer, job }, payer.id));
   }
 
   /** The stored objects of a retention record's subject. */
@@ -130,6 +140,13 @@ export class Reclaimer implements RetentionPolicy {
       await this.store.dropObjects(this.store.objectsOf(keyOf(record)));
   }
 
+  /** `key` is that of a job, or the id of an object. */
+  evictOverdue(key: string): Promise<void> {
+    const { store } = this;
+    const ids = isHex64(key) ? [objectId(key)] : store.objectsOf(key);
+    return store.dropObjects(ids.filter((id) => store.retentionOf(id).reason === 'overdue'));
+  }
+
   /** Any ledger can name any object, so its author and expiry must match too. */
   async dropUntagged(
     record: RetentionRecord | undefined,
@@ -148,8 +165,9 @@ export class Reclaimer implements RetentionPolicy {
     return this.#evictions.run(async () => {
       for (const key of store.victimsFor(payer)) {
         if (isEnough()) return true;
-        // Its owner may have retried it meanwhile.
+        // Its owner may have retried or extended it meanwhile.
         await this.evict(this.table.get(key));
+        await this.evictOverdue(key);
       }
       for (const batch of inWriteBatches([...store.emptied]))
         if (!isEnough()) await store.dropObjects(batch);

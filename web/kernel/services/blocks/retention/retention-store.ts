@@ -1,5 +1,5 @@
 // Signs, verifies and persists retention records. They are kept for as long as a stale peer could
-// return with the data that they are about.
+// return with the data that they are about: if its expiry is soft, until the table needs the room.
 import * as v from 'valibot';
 import { union, type RangeList } from '../../../lib/collections/range-list.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
@@ -106,6 +106,7 @@ export class RetentionStore {
   }
 
   #hasExpired(record: RetentionRecord): boolean {
+    if (record.softExpiry) return false;
     return expiryOf(record, record) + keptAfterExpiryMs <= this.expiryClock.time();
   }
 
@@ -115,6 +116,7 @@ export class RetentionStore {
     const {
       subject,
       expires,
+      softExpiry = before?.softExpiry,
       usedBy,
       job = before?.job,
       evictableAt = before?.evictableAt ?? null,
@@ -130,6 +132,7 @@ export class RetentionStore {
       ...(job && { job }),
       ...(usedBy && { usedBy }),
       expires,
+      ...(softExpiry && { softExpiry }),
       ...(extendedTo > expires && { extendedTo }),
       at,
       state,

@@ -140,6 +140,7 @@ export function createAdmission(
     {
       hash,
       expires,
+      softExpiry,
       size,
       data,
       owner,
@@ -156,7 +157,7 @@ export function createAdmission(
     const consented = call.identity === self.identity || own.storesData();
     if (own.store() === null)
       throw new FaultError('refused', 'This tab has no persistent storage.');
-    const origin = parsed ?? (object && store.facts(object)) ?? { job };
+    const origin = parsed ?? (object && store.facts(object)) ?? { job, softExpiry };
     // Evictable data counts against no share, so it must not be a stranger's job in this user's name.
     const tag = origin.job;
     const owners = tag === undefined ? [owner, parsed?.by] : [tag.owner];
@@ -180,6 +181,7 @@ export function createAdmission(
     const hasManifest = object !== undefined && store.facts(object) !== undefined;
     const options = {
       expires,
+      softExpiry,
       job,
       urgency,
       by: owner ?? call.identity,
@@ -248,13 +250,14 @@ export function createAdmission(
     );
     const isEvictable =
       job !== undefined && store.releases.evictableSince(jobKey(job)) !== undefined;
+    const isOverdue = store.releases.overdueSince({ ...manifest, id }) !== undefined;
     const headroom = store.checkHeadroom(
       missingBytes,
-      manifest,
-      isEvictable ? 'repair' : urgencyOf(manifest),
+      { ...manifest, id },
+      isEvictable || isOverdue ? 'repair' : urgencyOf(manifest),
     );
     // It would be the next to be evicted, and must not fail the objects that come with it.
-    if (!headroom.ok && isEvictable) return;
+    if (!headroom.ok && (isEvictable || isOverdue)) return;
     if (!headroom.ok && missingBytes > 0) throw overShare('storage', headroom.fault.message);
     await withinManifestShare(payer, [id, bytes], async () =>
       unwrap(await store.storeManifest(id, bytes, manifest)),

@@ -21,6 +21,7 @@ export interface ManifestSummary {
   readonly type: string;
   readonly size: number;
   readonly expires: number;
+  readonly softExpiry?: true | undefined;
   readonly by: IdentityId;
   readonly job?: JobTag | undefined;
   readonly k: number;
@@ -91,8 +92,9 @@ export class ObjectCatalog {
 
   add(id: ObjectId, bytes: Uint8Array, manifest: ObjectManifest): void {
     if (this.#objects.has(id)) return;
-    const { name, type, size, expires, by, job, k, n, segments } = manifest;
-    const facts = { name, type, size, expires, by, job, k, n, segments: segments.length };
+    const { name, type, size, expires, softExpiry, by, job, k, n } = manifest;
+    const segments = manifest.segments.length;
+    const facts = { name, type, size, expires, softExpiry, by, job, k, n, segments };
     this.#objects.set(id, { bytes, facts, recodings: new Map(), slots: [] });
     if (job !== undefined)
       this.#ofJob.set(jobKey(job), (this.#ofJob.get(jobKey(job)) ?? new Set<ObjectId>()).add(id));

@@ -4,20 +4,20 @@ import type { Clock } from '../../../platform.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { JobTag } from '../../../protocol/objects/retention-record.ts';
 import { retentionOf, type Retention } from '../../../protocol/objects/retention.ts';
-import type { Payer } from './occupancy.ts';
+import type { EvictionDates, Payer } from './occupancy.ts';
 
 /** A slice that arrives before its manifest has only some of these. */
-export type ObjectOrigin = Partial<Pick<ObjectManifest, 'by' | 'type' | 'job' | 'expires'>>;
+export type ObjectOrigin = Partial<
+  Pick<ObjectManifest, 'by' | 'type' | 'job' | 'expires' | 'softExpiry'>
+>;
 
-export interface RetentionPolicy {
+export interface RetentionPolicy extends EvictionDates {
   retentionOf(origin: ObjectOrigin, id?: ObjectId): Retention;
   /** The same, after asking other stores whether data that seems expired has been extended. */
   lookUpRetention(origin: ObjectOrigin, id: ObjectId): Promise<Retention>;
   /** Whether the job's uploads will not be completed. */
   isStopped(job: JobTag): boolean;
-  /** Since when the job with this key may be dropped to make room; undefined if it may not. */
-  evictableSince(key: string): number | undefined;
-  /** Evicts the jobs that make room for `payer`. Returns whether it reached `isEnough`. */
+  /** Evicts the jobs and files that make room for `payer`. Returns whether it reached `isEnough`. */
   makeRoom(payer: Payer, isEnough: () => boolean): Promise<boolean>;
 }
 
@@ -26,5 +26,6 @@ export const nothingReleased = (clock: Clock): RetentionPolicy => ({
   lookUpRetention: (origin) => Promise.resolve(retentionOf(origin, clock.wall())),
   isStopped: () => false,
   evictableSince: () => undefined,
+  overdueSince: () => undefined,
   makeRoom: () => Promise.resolve(false),
 });

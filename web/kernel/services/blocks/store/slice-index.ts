@@ -91,10 +91,12 @@ export class SliceIndex implements StoreContents {
     const facts = this.catalog.facts(id);
     if (facts === undefined || this.emptied.has(id)) return adopted;
     const { expires } = facts;
-    this.occupancy.charge(id, facts, this.catalog.manifestBytes(id)!.length, 1);
+    this.occupancy.charge(id, { ...facts, id }, this.catalog.manifestBytes(id)!.length, 1);
     for (const hash of this.catalog.hashes(id)) {
       const meta = this.#slices.get(hash);
       if (meta === undefined) continue;
+      // An orphan's charge was provisional, so it moves even to an evictable object.
+      if (!this.#referrers.has(hash)) this.occupancy.refund(hash);
       this.link(hash, id);
       if (meta.orphanUntil === null && meta.expires >= expires) continue;
       const next = { ...meta, orphanUntil: null, expires: Math.max(meta.expires, expires) };
@@ -193,7 +195,7 @@ export class SliceIndex implements StoreContents {
   #charge(hash: string, id: ObjectId): void {
     const [meta, facts] = [this.#slices.get(hash), this.catalog.facts(id)];
     if (meta?.pinned === false && facts !== undefined)
-      this.occupancy.charge(hash, facts, meta.size);
+      this.occupancy.charge(hash, { ...facts, id }, meta.size);
   }
 
   #notify(added: readonly Slot[], removed: readonly Slot[]): void {

@@ -56,7 +56,7 @@ export class SliceStore {
   readonly #damaged = new Map<string, SliceMeta>();
   readonly #cache: ByteCache;
   readonly #quota: StorageQuota;
-  readonly #occupancy = new Occupancy((key) => this.releases.evictableSince(key));
+  readonly #occupancy = new Occupancy(() => this.releases);
   /** Objects whose slices have been dropped for good. */
   readonly emptied: ReadonlySet<ObjectId>;
   releases: RetentionPolicy;
@@ -96,14 +96,14 @@ export class SliceStore {
 
   /** Whether this slice or object would make room for new data. */
   isEvictable = (entry: string): boolean =>
-    this.#occupancy.belongsToEvictableJob(entry) || this.#orphans.isAbandoned(entry);
+    this.#occupancy.isEvictable(entry) || this.#orphans.isAbandoned(entry);
 
   /** The keys of the jobs that a store of this size, with the same contents, would evict. */
   overFairShare = (allowedBytes: number): Set<string> =>
     this.#occupancy.overFairShare(capacityOf(allowedBytes));
 
   retentionOf = (id: ObjectId): Retention => this.releases.retentionOf(this.facts(id) ?? {}, id);
-  /** The keys of the jobs that would make room for this payer, in order. */
+  /** The keys of the jobs and files that would make room for this payer, in order. */
   victimsFor = (payer: Payer): string[] => this.#space.victimsFor(payer).map(({ key }) => key);
   objectsOf = (job: string): ObjectId[] => this.#catalog.objectsOf(job);
 
@@ -239,8 +239,9 @@ export class SliceStore {
       (held === undefined ? bytes.length : 0) + (parsed === undefined ? 0 : named![1].length);
     const id = named?.[0] ?? options.object;
     const origin = parsed ?? (id && this.#catalog.facts(id));
-    const payer = origin ?? { job: options.job, by: options.by ?? this.platform.signer.identity };
-    if (this.#refuses(origin ?? { job: options.job }, id)) return released;
+    const { job, by = this.platform.signer.identity, expires, softExpiry } = options;
+    const payer: Payer = origin ? { ...origin, id } : { job, by, expires, softExpiry };
+    if (this.#refuses(origin ?? { job }, id)) return released;
     if (options.urgency !== undefined && (held?.pinned !== false || parsed !== undefined)) {
       const headroom = this.checkHeadroom(
         held?.pinned === false ? 0 : bytes.length,

@@ -44,7 +44,7 @@ export class SpaceAllocator {
     });
   }
 
-  /** Cached copies, abandoned uploads, and the data of evictable jobs. */
+  /** Cached copies, abandoned uploads, and the data of evictable jobs and files. */
   evictableBytes(): number {
     const committed = this.index.occupancy.committed().bytes + this.index.quota.reservedBytes;
     return Math.max(0, this.index.quota.usage().usedBytes - committed);
@@ -59,10 +59,10 @@ export class SpaceAllocator {
       objects: held.objects + 1,
     });
     const owner = ownerOf(payer);
-    const isEvictableCopy =
-      (urgency === 'spare' || urgency === 'repair') &&
-      payer.job !== undefined &&
-      this.policies.releases.evictableSince(jobKey(payer.job)) !== undefined;
+    const { releases } = this.policies;
+    const isCopy = urgency === 'spare' || urgency === 'repair';
+    const isOverdue = releases.overdueSince(payer) !== undefined;
+    const isReleased = payer.job && releases.evictableSince(jobKey(payer.job)) !== undefined;
     const { occupancy, quota } = this.index;
     const fitsAfterEvictions = () => {
       const staying = plus(occupancy.without(this.victimsFor(payer)), quota.reservedBytes);
@@ -76,9 +76,9 @@ export class SpaceAllocator {
     };
     const fits =
       hasHeadroom(urgency, allowedBytes, plus({ bytes: usedBytes, objects })) ||
-      // One evictable job displaces another only to survive.
-      (isEvictableCopy
-        ? urgency === 'repair' && fitsAfterEvictions()
+      // One evictable job displaces another only to survive, and an overdue one never does.
+      (isCopy && (isOverdue || isReleased)
+        ? urgency === 'repair' && !isOverdue && fitsAfterEvictions()
         : owner === this.index.identity || fitsAfterEvictions());
     if (fits) return success(undefined);
     return urgency === 'new'

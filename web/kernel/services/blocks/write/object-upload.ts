@@ -193,6 +193,7 @@ export class ObjectUpload {
     }
     return this.store.storeSlice(hash, bytes, {
       expires: this.settings.expires,
+      softExpiry: this.settings.softExpiry,
       job: this.settings.job,
       urgency: this.settings.staged === true ? undefined : urgencyOf(this.settings),
       orphan: true,

@@ -33,13 +33,14 @@ export interface PutSettings {
   readonly transient?: ObjectManifest['transient'];
   readonly job?: ObjectManifest['job'];
   readonly expires: number;
+  readonly softExpiry?: ObjectManifest['softExpiry'];
   readonly owner?: IdentityId | undefined;
   /** The object is only written to this store. The seeder uploads it afterwards. */
   readonly staged?: boolean | undefined;
 }
 
 /** What a store is told about a slice. */
-export interface SliceTerms extends Pick<PutSettings, 'expires' | 'owner' | 'job'> {
+export interface SliceTerms extends Pick<PutSettings, 'expires' | 'softExpiry' | 'owner' | 'job'> {
   readonly urgency: Urgency;
   readonly upload?: string | undefined;
 }
@@ -127,12 +128,13 @@ export class SlicePlacer {
   sendSlice(
     to: StoreMember,
     slice: HashedSlice,
-    { expires, owner, job, urgency, upload }: SliceTerms,
+    { expires, softExpiry, owner, job, urgency, upload }: SliceTerms,
     manifest?: Uint8Array,
   ): Promise<Outcome<unknown>> {
     const body = {
       hash: slice.hash,
       expires,
+      ...(softExpiry && { softExpiry }),
       size: slice.bytes.length,
       data: 0,
       ...(owner === undefined ? {} : { owner }),
@@ -323,7 +325,7 @@ export class SlicePlacer {
   }
 
   private manifestOf(
-    { name, type, metadata, transient, job, expires }: PutSettings,
+    { name, type, metadata, transient, job, expires, softExpiry }: PutSettings,
     { k, n }: Coding,
     segments: ObjectManifest['segments'],
     holders: readonly StoreId[],
@@ -338,6 +340,7 @@ export class SlicePlacer {
       ...(transient && { transient }),
       ...(job && { job }),
       expires,
+      ...(softExpiry && { softExpiry }),
       by: this.bus.self.identity,
       k,
       n,

@@ -133,6 +133,7 @@ export function jobHandlers(
           const deletion = {
             subject: manifest.nonce,
             expires: manifest.expires,
+            softExpiry: manifest.softExpiry,
             state: 'deleted',
           } as const;
           if (error instanceof FaultError && error.subcode === 'job-quota')

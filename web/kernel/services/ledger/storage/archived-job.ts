@@ -16,8 +16,15 @@ import type { ExchangeEntry, JobLog } from './job-log.ts';
 const prefix = 'archive/';
 
 const headerSchema = v.object(
-  v.pick(jobManifestSchema, ['network', 'submitter', 'nonce', 'codeHash', 'createdAt', 'expires'])
-    .entries,
+  v.pick(jobManifestSchema, [
+    'network',
+    'submitter',
+    'nonce',
+    'codeHash',
+    'createdAt',
+    'expires',
+    'softExpiry',
+  ]).entries,
 );
 const recordSchema = v.strictObject({
   id: jobIdSchema,

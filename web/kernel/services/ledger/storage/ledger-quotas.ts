@@ -8,7 +8,12 @@ import {
   ledgerBytesPerIdentityMax,
 } from '../../../limits.ts';
 import { ledgerFullMessage, tooManyJobsMessage } from '../../../protocol/jobs/quota-messages.ts';
-import { evictionOrder, retentionOf, type Retention } from '../../../protocol/objects/retention.ts';
+import {
+  evictionOrder,
+  overdueSinceOf,
+  retentionOf,
+  type Retention,
+} from '../../../protocol/objects/retention.ts';
 import type { JobLog } from './job-log.ts';
 import type { HeldJob } from './archived-job.ts';
 
@@ -117,6 +122,7 @@ export const retentionOfJob = (
   retentionOf(
     {
       expires: manifest.expires,
+      softExpiry: manifest.softExpiry,
       release,
       itemCount: fold?.items,
       isCancelled: state === 'cancelled',
@@ -137,12 +143,16 @@ export function nextVictim<Job extends Candidate>(
 ): Job | undefined {
   const occupants = jobs
     .toSorted((a, b) => a.manifest.createdAt - b.manifest.createdAt || (a.id < b.id ? -1 : 1))
-    .map((job) => ({
-      job,
-      owner: job.manifest.submitter,
-      share: shareOf(job),
-      isEvictable: job.id !== spared && makesRoom(job, time),
-    }))
+    .map((job) => {
+      const retention = retentionOfJob(job, time);
+      return {
+        job,
+        owner: job.manifest.submitter,
+        share: shareOf(job),
+        isEvictable: job.id !== spared && retention.verdict !== 'keep',
+        overdueSince: overdueSinceOf(retention),
+      };
+    })
     .filter(({ share }) => share > 0);
   return evictionOrder(occupants, claimant)[0]?.job;
 }

@@ -426,8 +426,11 @@ export class LedgerStore {
    */
   async #dropAll(which: readonly HeldJob[], cause: DropCause = 'removed'): Promise<void> {
     const gone = [...new Set(which)].filter((job) => this.index.held(job.id) === job);
+    const hasExpired = (job: HeldJob) =>
+      this.#expiresSoon(job) ||
+      (cause === 'evicted' && retentionOfJob(job, this.listener.expiryTime()).reason === 'overdue');
     this.expired.add(
-      gone.flatMap((job) => (job.scope === undefined && this.#expiresSoon(job) ? [job.id] : [])),
+      gone.flatMap((job) => (job.scope === undefined && hasExpired(job) ? [job.id] : [])),
     );
     for (const job of gone) {
       this.index.put(job.id, undefined);

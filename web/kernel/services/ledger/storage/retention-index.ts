@@ -44,7 +44,10 @@ export class RetentionIndex {
   dropExpired(time: number): void {
     for (const records of [this.#final, this.#kept])
       for (const [key, record] of records)
-        if (retentionOf({ expires: expiryOf(record, record) }, time).verdict === 'drop')
+        if (
+          !record.softExpiry &&
+          retentionOf({ expires: expiryOf(record, record) }, time).verdict === 'drop'
+        )
           records.delete(key);
   }
 }

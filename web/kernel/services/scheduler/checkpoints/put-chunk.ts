@@ -9,7 +9,7 @@ import type { Bus } from '../../../service.ts';
 /** For one segment, so that a large state gets through a slow line too. */
 const timeoutMs = 120_000;
 
-interface ObjectSettings extends Pick<JobManifest, 'name' | 'expires'> {
+interface ObjectSettings extends Pick<JobManifest, 'name' | 'expires' | 'softExpiry'> {
   readonly type: string;
   readonly owner?: JobManifest['submitter'];
   readonly job?: JobTag;

@@ -153,11 +153,12 @@ export class StateUpload {
     chunk: Uint8Array,
     isCancelled?: () => boolean,
   ): Promise<ObjectId | undefined> {
-    const { expires, submitter: owner } = this.manifest;
+    const { expires, softExpiry, submitter: owner } = this.manifest;
     const settings = {
       name: '',
       type: `${checkpointType};${mark}${this.#undelivered > 0 ? `;retry=${this.#undelivered}` : ''}`,
       expires,
+      softExpiry,
       owner,
       job: jobTagOf(this.manifest),
     };

@@ -232,6 +232,7 @@ export class Committer {
       type: resultType,
       metadata: encodeResultMetadata(run),
       expires: manifest.expires + expiryGraceMs,
+      softExpiry: manifest.softExpiry,
       transient: manifest.transient,
       owner: manifest.submitter,
       job: jobTagOf(manifest, run.range),
