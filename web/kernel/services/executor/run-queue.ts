@@ -23,6 +23,8 @@ interface RunEntry {
   readonly run: Run;
   admit: (() => void) | undefined;
   isPreempted?: true;
+  /** How many later runs have got a core before it. */
+  overtaken: number;
 }
 
 export class RunQueue {
@@ -77,7 +79,7 @@ export class RunQueue {
   }
 
   add(run: Run): void {
-    this.#entries.set(run.id, { run, admit: undefined });
+    this.#entries.set(run.id, { run, admit: undefined, overtaken: 0 });
   }
 
   delete(run: Run): void {
@@ -114,6 +116,7 @@ export class RunQueue {
       waiting: this.#byAffinity(),
     })) {
       if (!this.#hasMemoryFor(ticket)) break;
+      for (const { id } of this.#waiting) if (id < ticket.id) this.#entries.get(id)!.overtaken++;
       this.#waiting = this.#waiting.filter(({ id }) => id !== ticket.id);
       this.#running = [...this.#running, ticket];
       assert(
@@ -165,7 +168,8 @@ export class RunQueue {
 
   /**
    * The waiting runs, ordered so that a core keeps its interpreter. First come those that have one,
-   * then those of other jobs, and last those that can wait for a busy one.
+   * then those of other jobs, and last those that can wait for a busy one. Another job's run lets
+   * only one round of the cores pass, or a pool would keep it waiting for ever.
    */
   #byAffinity(): RunTicket[] {
     const runOf = ({ id }: RunTicket) => this.#entries.get(id)!.run;
@@ -177,7 +181,8 @@ export class RunQueue {
     const rankOf = (ticket: RunTicket) => {
       const { isPaused, request } = runOf(ticket);
       if (isPaused || ticket.alone || idle.includes(request.job)) return 0;
-      return busy.includes(request.job) ? 2 : 1;
+      if (busy.includes(request.job)) return 2;
+      return this.#entries.get(ticket.id)!.overtaken < this.#allowed ? 1 : 0;
     };
     return this.#waiting.toSorted((a, b) => rankOf(a) - rankOf(b));
   }

@@ -19,8 +19,9 @@ import type { LoadTracker } from '../load/load-tracker.ts';
 import { needsCore, type DonorAction } from '../planning/donor-state.ts';
 import { planDonor } from '../planning/plan-donor.ts';
 import { CoreTurns } from '../selection/core-turns.ts';
-import { FairShare, type BackloggedJob, type FairShareDebit } from '../selection/fair-share.ts';
+import { FairShare, type FairShareDebit } from '../selection/fair-share.ts';
 import { JobBackoff } from '../selection/job-backoff.ts';
+import { JobShares } from '../selection/job-shares.ts';
 import { leastServedFirst } from '../selection/least-served.ts';
 import { countSpanItems } from '../spans.ts';
 import { Stopwatch } from '../stopwatch.ts';
@@ -56,6 +57,7 @@ export class DonorLoop {
   readonly #parts: ClaimedParts;
   readonly #memory: MemoryBudget;
   readonly #fairShare: FairShare;
+  readonly #jobShares = new JobShares(() => this.view.workers);
   readonly #turns = new CoreTurns();
   readonly #splitter: PartSplitter;
   readonly #backoff: JobBackoff;
@@ -137,6 +139,10 @@ export class DonorLoop {
       view,
       onRunEnded: (part, blobs) => {
         this.#memory.measure(part.job.id, blobs);
+        const start = blobs
+          .flatMap(({ phases = [] }) => phases)
+          .find(({ kind }) => kind === 'startup');
+        if (start !== undefined) this.#jobShares.onSandboxStarted(part.job, start.ms);
         this.gate.onRunEnded(part, part.ranMs(clock.now()));
         this.#leaveTurn(part, countSpanItems(part.items));
         this.#pacer.onQueueChanged(this.tracker.waiting);
@@ -281,23 +287,26 @@ export class DonorLoop {
     }
   }
 
-  #preferenceOf({ delaysMs, continues }: ClaimAction): BackloggedJob[] {
+  #preferenceOf({ delaysMs, continues }: ClaimAction): JobSummary[] {
     const jobs = leastServedFirst(this.tracker.read(), [...delaysMs.keys()]).map((id) =>
       this.view.jobs.get(id)!,
     );
-    return this.#fairShare
-      .order(jobs)
-      .toSorted((a, b) => Number(b.id === continues) - Number(a.id === continues));
+    const order = this.#fairShare.order(this.#jobShares.order(jobs));
+    return this.#jobShares.withTurnFirst(order, continues);
   }
 
   async #claim(action: ClaimAction): Promise<void> {
     const { reason, delaysMs, continues } = action;
     const preference = this.#preferenceOf(action);
-    const refund = this.#fairShare.reserve(preference[0]!.manifest.submitter);
+    const first = preference[0]!;
+    const refunds = [
+      this.#fairShare.reserve(first.manifest.submitter),
+      this.#jobShares.reserve(first),
+    ];
     const jobs = preference.map(({ id }) => id);
     const request = { jobs, delaysMs: jobs.map((id) => delaysMs.get(id)!) };
     const reply = await queueClient.claim(this.context, request, { timeoutMs: queueTimeoutMs });
-    refund();
+    for (const refund of refunds) refund();
     const claim = reply.ok ? reply.value.body.claim : null;
     this.tracker.waiting = reply.ok ? reply.value.body.waiting : 0;
     if (claim === null) {
@@ -313,9 +322,9 @@ export class DonorLoop {
       return this.#endClaim(claim, { kind: 'deferred', reason: 'duplicate' });
     this.log.add(job.id, { reason, range: claim.range });
     const { submitter } = job.manifest;
-    const skipped = new Set(
-      preference.slice(0, jobs.indexOf(claim.job)).map(({ manifest }) => manifest.submitter),
-    );
+    const skippedJobs = preference.slice(0, jobs.indexOf(claim.job));
+    this.#jobShares.onPartClaimed(job, skippedJobs);
+    const skipped = new Set(skippedJobs.map(({ manifest }) => manifest.submitter));
     skipped.delete(submitter);
     const isContinued = job.id === continues;
     const debit = isContinued
@@ -352,7 +361,9 @@ export class DonorLoop {
       this.#leaveTurn(part, 0);
       this.supervisor.forget(part);
       this.#endClaim(part.claim, outcome, part.successor);
-      this.#fairShare.onPartEnded(debit, part.ranMs(this.context.scope.now()));
+      const ranMs = part.ranMs(this.context.scope.now());
+      this.#fairShare.onPartEnded(debit, ranMs);
+      this.#jobShares.onPartEnded(part.job.id, ranMs);
       this.changed();
       this.#plan();
     }

@@ -47,10 +47,12 @@ export function planClaims(
   }
   // Behind long runs a part would only be shed again.
   const isBlocked = busyMsOf(donor) >= handoffMs;
+  // A long part that is claimed ahead could take the core while another job's part fetches its code.
+  const mayGoAhead = (job: DonorJob) => job.isAllocated && !(job.hasLongRuns && wanted.length > 1);
   const unfed = unfedTurns(load, donor, wanted);
   const claims = Array.from({ length }, (_, n): DonorAction[] => {
     const isAhead = held + n >= workers;
-    const jobs = wanted.filter(({ isAllocated }) => isAllocated || !isAhead);
+    const jobs = isAhead ? wanted.filter(mayGoAhead) : wanted;
     const delayMsOf = (job: DonorJob) =>
       Math.max(isAhead && isBlocked ? propagationMs : 0, headStartMs(load, job, isAhead));
     const delaysMs = new Map(jobs.map((job) => [job.summary.id, delayMsOf(job)]));

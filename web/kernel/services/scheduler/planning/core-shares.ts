@@ -30,7 +30,7 @@ interface Shares {
   readonly saturated: ReadonlySet<IdentityId>;
   /** This tab's runs that must make room for a submitter who has waited. */
   readonly yielding: ReadonlySet<RecordId>;
-  /** While submitters compete, a part claimed ahead for one of these cores would only be stuck. */
+  /** While jobs compete, a part claimed ahead for one of these cores would only be stuck. */
   readonly blockedCores: number;
 }
 
@@ -41,7 +41,8 @@ export function planShares(load: GroupLoad, donor: DonorState): Shares {
   const longRuns = donor.parts.filter(
     ({ phase, ranMs }) => phase === 'running' && ranMs >= patienceMs,
   );
-  if (submitters.length < 2) return { saturated, yielding, blockedCores: 0 };
+  const blockedCores = jobs.length > 1 ? longRuns.length : 0;
+  if (submitters.length < 2) return { saturated, yielding, blockedCores };
   const longRunners = new Set([
     ...longRuns.map(({ job }) => job.manifest.submitter),
     ...jobs.filter(({ hasLongRuns }) => hasLongRuns).map(submitterOf),
@@ -60,7 +61,7 @@ export function planShares(load: GroupLoad, donor: DonorState): Shares {
     for (const part of longRuns)
       if (surplus.includes(part.record) && !isProtected(part)) yielding.add(part.record);
   }
-  return { saturated, yielding, blockedCores: longRuns.length };
+  return { saturated, yielding, blockedCores };
 }
 
 /**

@@ -1,18 +1,18 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { identityId, jobId, type IdentityId } from '../../../lib/ids.ts';
-import { FairShare, type FairShareDebit, type BackloggedJob } from './fair-share.ts';
+import { FairShare, type FairShareDebit } from './fair-share.ts';
 
 const hex = (n: number, digits = 64) => n.toString(16).padStart(digits, '0');
 const who = (n: number) => identityId(hex(n));
 const self = who(1);
-const job = (n: number, submitter: IdentityId, priority = 0, createdAt = n): BackloggedJob => ({
+interface BackloggedJob {
+  readonly id: string;
+  readonly manifest: { readonly submitter: IdentityId };
+}
+const job = (n: number, submitter: IdentityId): BackloggedJob => ({
   id: jobId(hex(n)),
-  priority,
-  items: 1,
-  committed: 0,
-  failed: 0,
-  manifest: { submitter, createdAt },
+  manifest: { submitter },
 });
 const numbers = (jobs: readonly BackloggedJob[]) => jobs.map(({ id }) => Number.parseInt(id, 16));
 const fresh = () => new FairShare((submitter) => submitter === self);
@@ -73,14 +73,9 @@ function donor(demands: readonly Demand[], workers: number, untilMs: number, sha
 }
 
 describe('the order of jobs', () => {
-  it("follows priority and then age among a submitter's own, and no priority pushes others aside", () => {
+  it("keeps that of a submitter's own, and puts the least served submitter first", () => {
     const share = fresh();
-    const jobs = [
-      job(1, who(10), 0, 5),
-      job(2, who(10), 50, 9),
-      job(3, who(10), 0, 1),
-      job(4, who(20)),
-    ];
+    const jobs = [job(2, who(10)), job(3, who(10)), job(1, who(10)), job(4, who(20))];
     expect(numbers(share.order(jobs))).toEqual([2, 3, 1, 4]);
     share.onPartClaimed(who(10));
     expect(numbers(share.order(jobs))).toEqual([4, 2, 3, 1]);

@@ -1,16 +1,13 @@
 // Chooses whose job this tab serves next: weighted fair queueing of worker time, after Goyal, Vin
 // and Cheng, "Start-time Fair Queueing" (SIGCOMM 1996), in two levels. Each submitter that this
 // donor follows, itself included, has its own share; all others split one share equally, however
-// many jobs they have. A submitter's jobs are ordered by priority, size and age.
+// many jobs they have. `JobShares` divides a submitter's share among their jobs.
+import { groupBy } from '../../../lib/collections/group-by.ts';
 import type { IdentityId } from '../../../lib/ids.ts';
-import { undecidedCount, type ItemCounts } from '../../../lib/jobs/item-counts.ts';
-import { sizeClassOf } from '../../../lib/jobs/size-class.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 
-export type BackloggedJob = Pick<JobSummary, 'id' | 'priority' | 'sharding'> &
-  ItemCounts & {
-    readonly manifest: Pick<JobSummary['manifest'], 'submitter' | 'createdAt'>;
-  };
+interface BackloggedJob {
+  readonly manifest: { readonly submitter: IdentityId };
+}
 
 /** What a part is assumed to cost before one of its submitter has ended here. */
 const partMsGuess = 100;
@@ -65,13 +62,8 @@ export class FairShare {
    * Jobs in order of preference: all jobs of the submitter to serve first, then those of the next,
    * in case the first have nothing to claim. Of equal submitters, the one named first wins.
    */
-  order(jobs: readonly BackloggedJob[]): BackloggedJob[] {
-    const bySubmitter = new Map<IdentityId, BackloggedJob[]>();
-    for (const job of jobs) {
-      const own = bySubmitter.get(job.manifest.submitter) ?? [];
-      bySubmitter.set(job.manifest.submitter, own);
-      own.push(job);
-    }
+  order<T extends BackloggedJob>(jobs: readonly T[]): T[] {
+    const bySubmitter = groupBy(jobs, ({ manifest }) => manifest.submitter);
     const unfollowed = [...bySubmitter.keys()].filter((submitter) => !this.follows(submitter));
     const followed = [...bySubmitter.keys()].filter((submitter) => this.follows(submitter));
     const top = [...followed, ...(unfollowed.length > 0 ? [othersFlow] : [])];
@@ -81,7 +73,7 @@ export class FairShare {
       .flatMap((name) =>
         name === othersFlow ? serviceOrder(this.#unfollowed, unfollowed) : [name],
       )
-      .flatMap((submitter) => bySubmitter.get(submitter as IdentityId)!.toSorted(byUrgency));
+      .flatMap((submitter) => bySubmitter.get(submitter as IdentityId)!);
   }
 
   /** Charges a claim in flight, so that concurrent ones go to others. Returns its refund. */
@@ -193,16 +185,3 @@ const serviceOrder = ({ flows }: Level, names: readonly string[]) =>
     const [x, y] = [flows.get(a)!, flows.get(b)!];
     return x.virtualMs - y.virtualMs || x.lastTurn - y.lastTurn;
   });
-
-const compare = <T extends string>(a: T, b: T) => (a < b ? -1 : a > b ? 1 : 0);
-
-/**
- * Sharded jobs yield to those that have only their home, and then large ones to small ones.
- * `createdAt` is by the submitter's clock, so only orders its jobs.
- */
-const byUrgency = (a: BackloggedJob, b: BackloggedJob) =>
-  b.priority - a.priority ||
-  Number(a.sharding !== undefined) - Number(b.sharding !== undefined) ||
-  sizeClassOf(undecidedCount(a)) - sizeClassOf(undecidedCount(b)) ||
-  a.manifest.createdAt - b.manifest.createdAt ||
-  compare(a.id, b.id);
