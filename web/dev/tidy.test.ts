@@ -578,7 +578,7 @@ const recorded = {
     queue: '63c7926e36ead991',
     tracker: '1e5e8ea9e6fec6b1',
     resources: '114ba6bc2eeb1586',
-    scheduler: '7261ad5bb5ab1d5d',
+    scheduler: '57b306bf21f864da',
     signed: '30b80a5389e63171',
     clock: '6251b739367f06ef',
     kernel: '91f50fd2180b758c',

@@ -13,6 +13,7 @@ const messages = {
   late: 'queued a copy of {items} for a spare worker: {donor} is past the deadline',
   paused: 'queued a copy of {items} for a spare worker: {donor} has paused',
   slow: 'queued a copy of {items}: an idle worker is faster than {donor}',
+  behind: 'queued a copy of {items}: {donor} has fallen far behind the other donors',
   // A coordinator
   stolen: 'moved {items} to an idle group before any donor had begun',
   stalled: 'gave a copy of {items} to an idle group: the first group has stalled',

@@ -78,7 +78,7 @@ export class DonorLoop {
   ) {
     this.contribution = new ContributionCounter(context.platform.contribution);
     const parts = (this.#parts = new ClaimedParts(context, log));
-    this.supervisor = new RunSupervisor(context, parts);
+    this.supervisor = new RunSupervisor(context, parts, (job) => this.receipts.hasItemsOf(job));
     this.#memory = new MemoryBudget(parts);
     this.#backoff = new JobBackoff(context.platform.clock);
     this.gate = new JobGate(context, view, parts, this.#memory, this.#backoff, this.#turns);

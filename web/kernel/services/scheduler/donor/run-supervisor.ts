@@ -2,7 +2,7 @@
 // 4). It announces them, so that others do not repeat them, and asks the ledger when to stop them.
 // A run whose items this group no longer has is an orphan, for which `shards` requests a lease.
 import { hull, intersect, union } from '../../../lib/collections/range-list.ts';
-import type { RecordId } from '../../../lib/ids.ts';
+import type { JobId, RecordId } from '../../../lib/ids.ts';
 import { longRunMsMin } from '../../../limits.ts';
 import { queueClient } from '../../../clients/queue.ts';
 import { announcedRunsMax, type AnnouncedRun } from '../../../protocol/contracts/queue.ts';
@@ -39,6 +39,8 @@ export class RunSupervisor {
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
     private readonly parts: ClaimedParts,
+    /** Whether this tab has finished any item of the job. */
+    private readonly hasResults: (job: JobId) => boolean,
   ) {}
 
   /** Called periodically. */
@@ -118,12 +120,13 @@ export class RunSupervisor {
   }
 
   /**
-   * An open job needs its sandbox again. Otherwise a donor that starts more slowly than others
-   * finish a round would never get going.
+   * An open job needs its sandbox again, and so does a donor that may still be starting it.
+   * Otherwise one whose start takes longer than others need for its parts would never get going.
    */
   #end(part: ClaimedPart): void {
     this.#supervise(part).status = 'obsolete';
-    if (part.job.open && part.state.kind === 'running') void this.#skip(part, rangesOf(part.items));
+    const needsSandbox = part.job.open || !this.hasResults(part.job.id);
+    if (needsSandbox && part.state.kind === 'running') void this.#skip(part, rangesOf(part.items));
     else if (!this.#spent.has(part)) this.parts.stop([part], 'obsolete');
   }
 

@@ -21,6 +21,10 @@ export interface MemberLoad {
 export interface PartLoad extends RecordView {
   /** Counts from the announcement of its run, if it has one. */
   readonly ageMs: number;
+  /** How long its owner has had it, and has delivered nothing of the job at the usual speed. */
+  readonly stalledMs: number;
+  /** How many other parts with some of its items have been queued since its owner took it. */
+  readonly copies: number;
   /** A late part still counts as queued. An overdue or a lost one does not (rule 7). */
   readonly status: 'on-time' | 'late' | 'overdue' | 'lost';
 }

@@ -17,6 +17,8 @@ export interface PartTiming {
 export const timingsMax = 16;
 /** Differences between shorter times are mostly noise, and shedding balances such items. */
 const resolutionMs = 50;
+/** A donor that takes this many times as long as others is slow. */
+export const slowFactor = 3;
 
 export const totalOf = (parts: readonly PartTiming[]): PartTiming => ({
   items: parts.reduce((sum, { items }) => sum + items, 0),
@@ -29,6 +31,12 @@ export function meanItemMs(parts: readonly PartTiming[]): number {
   return tookMs / Math.max(1, items);
 }
 
+interface DonorTimes {
+  readonly parts: number;
+  readonly itemMs: number;
+  readonly longestPartMs: number;
+}
+
 export class ItemTimes {
   /** The group's latest parts, latest last. */
   recent: readonly PartTiming[] = [];
@@ -36,7 +44,7 @@ export class ItemTimes {
   parts = 0;
   /** By what factor an item has exceeded its donor's average, at most. */
   spread = 1;
-  readonly #averages = new Map<PeerId, { readonly parts: number; readonly itemMs: number }>();
+  readonly #averages = new Map<PeerId, DonorTimes>();
   /** The members that have let a part become late, and have delivered none since. */
   readonly #defaulters = new Set<PeerId>();
 
@@ -45,12 +53,13 @@ export class ItemTimes {
     this.recent = [...this.recent, { items, tookMs }].slice(-timingsMax);
     this.parts++;
     const latestMs = Math.min(itemMsMax, Math.max(resolutionMs, tookMs / items));
-    const before = this.#averages.get(donor) ?? { parts: 0, itemMs: latestMs };
+    const before = this.#averages.get(donor) ?? { parts: 0, itemMs: latestMs, longestPartMs: 0 };
     this.spread = Math.max(this.spread, latestMs / before.itemMs);
     const parts = Math.min(before.parts + 1, timingsMax);
     const itemMs = before.itemMs * (latestMs / before.itemMs) ** (1 / parts);
     this.#averages.delete(donor);
-    this.#averages.set(donor, { parts, itemMs });
+    const longestPartMs = Math.max(before.longestPartMs, tookMs);
+    this.#averages.set(donor, { parts, itemMs, longestPartMs });
     evictOldest(this.#averages, 2 * groupPeersMax);
     this.#defaulters.delete(donor);
   }
@@ -61,6 +70,16 @@ export class ItemTimes {
 
   measuredMs(donor: PeerId): number | undefined {
     return this.#averages.get(donor)?.itemMs;
+  }
+
+  longestPartMs(donor: PeerId): number | undefined {
+    return this.#averages.get(donor)?.longestPartMs;
+  }
+
+  /** Whether an item time is near that of the latest parts, most of which are from quick donors. */
+  isUsual(itemMs: number): boolean {
+    const times = this.recent.map((part) => meanItemMs([part])).toSorted((a, b) => a - b);
+    return itemMs <= slowFactor * Math.max(resolutionMs, times[(times.length - 1) >> 1] ?? 0);
   }
 
   /** The longest possible time for a defaulter, and the median for a donor without a result. */

@@ -1,11 +1,12 @@
 // Follows one job's parts from survey to survey, which gives their ages.
+import { overlap } from '../../../lib/collections/range-list.ts';
 import type { PeerId, RecordId } from '../../../lib/ids.ts';
 import type { RecordView } from '../../../protocol/contracts/queue.ts';
 import { wasSplit, type UndecidedRange } from '../spans.ts';
 import { Stopwatch } from '../stopwatch.ts';
 import { deadlineMsOf, judgeParts } from './deadlines.ts';
 import type { GroupLoad, JobLoad } from './group-load.ts';
-import { ItemTimes, type PartTiming } from './item-times.ts';
+import { ItemTimes, meanItemMs, type PartTiming } from './item-times.ts';
 
 /** What this tab's ledger and queue know of a job. */
 export interface Survey {
@@ -16,6 +17,13 @@ export interface Survey {
   readonly itemMsMax: number;
 }
 
+/** One owner's hold on a record. */
+interface Tenure {
+  readonly owner: PeerId;
+  stalledSince: number;
+  copies: number;
+}
+
 export class JobTracker {
   readonly #times = new ItemTimes();
   load: JobLoad = { undecided: [], parts: [], partItemsMin: 1, waitingMs: 0, times: this.#times };
@@ -23,19 +31,33 @@ export class JobTracker {
   #starts = new Map<RecordId, { readonly at: number; readonly hasRun: boolean }>();
   /** Runs without a record are timed by their owner, who could otherwise keep renaming them. */
   #unrecordedSince = new Map<PeerId, number>();
+  #tenures = new Map<RecordId, Tenure>();
   readonly #waiting = new Stopwatch();
 
-  onResult(donor: PeerId, timing: PartTiming): void {
+  onResult(donor: PeerId, timing: PartTiming, now: number): void {
     this.#times.onResult(donor, timing);
     this.#unrecordedSince.delete(donor);
+    if (!this.#times.isUsual(meanItemMs([timing]))) return;
+    for (const tenure of this.#tenures.values())
+      if (tenure.owner === donor) tenure.stalledSince = now;
   }
 
   onSurvey(survey: Survey, group: GroupLoad, now: number): void {
     const { undecided, partItemsMin, itemMsMax } = survey;
     const records = survey.records.filter(({ range }) => !wasSplit(range, undecided));
-    this.#updateStarts(group.workers > 0 ? records : [], group, now);
+    const aging = group.workers > 0 ? records : [];
+    this.#updateTenures(aging, now);
+    this.#updateStarts(aging, group, now);
     const parts = judgeParts(
-      records.map((view) => ({ ...view, ageMs: now - this.#startOf(view, now) })),
+      records.map((view) => {
+        const tenure = this.#tenures.get(view.record);
+        return {
+          ...view,
+          ageMs: now - this.#startOf(view, now),
+          stalledMs: now - (tenure?.stalledSince ?? now),
+          copies: tenure?.copies ?? 0,
+        };
+      }),
       (items) => deadlineMsOf(items, itemMsMax, this.#times.recent, partItemsMin),
     );
     for (const { owner, run, status } of parts)
@@ -49,6 +71,21 @@ export class JobTracker {
   #startOf(view: RecordView, now: number): number {
     const ownerSince = isUnrecorded(view) ? this.#unrecordedSince.get(view.owner!) : undefined;
     return Math.min(this.#starts.get(view.record)?.at ?? now, ownerSince ?? now);
+  }
+
+  #updateTenures(records: readonly RecordView[], now: number): void {
+    const added = records.filter(({ record }) => !this.#starts.has(record));
+    this.#tenures = new Map(
+      records.flatMap(({ record, owner, range, run }): [RecordId, Tenure][] => {
+        if (owner === null) return [];
+        const tenure = this.#tenures.get(record);
+        if (tenure?.owner !== owner) return [[record, { owner, stalledSince: now, copies: 0 }]];
+        // The announcement of a run ends the copies that have not started.
+        if (run !== undefined && this.#starts.get(record)?.hasRun === false) tenure.copies = 0;
+        tenure.copies += added.filter((other) => overlap(other.range, range)).length;
+        return [[record, tenure]];
+      }),
+    );
   }
 
   #updateStarts(records: readonly RecordView[], { members }: GroupLoad, now: number): void {

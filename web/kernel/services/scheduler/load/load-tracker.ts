@@ -40,7 +40,7 @@ export class LoadTracker {
   }
 
   onResult(job: JobId, donor: PeerId, timing: PartTiming): void {
-    this.#trackerOf(job).onResult(donor, timing);
+    this.#trackerOf(job).onResult(donor, timing, this.clock.now());
   }
 
   onSurvey(job: JobId, survey: Survey): void {

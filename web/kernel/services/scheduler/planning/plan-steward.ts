@@ -1,7 +1,13 @@
 // Decides what a job's steward does next (rules 7 and 8). Every member plans for every job, and
 // waits its turn. Pure.
 import { assert } from '../../../lib/assert.ts';
-import { countItems, intersect, subtract, union } from '../../../lib/collections/range-list.ts';
+import {
+  countItems,
+  intersect,
+  overlap,
+  subtract,
+  union,
+} from '../../../lib/collections/range-list.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
 import { stewardDelayMs } from '../../../limits.ts';
@@ -14,6 +20,7 @@ import { propagationMs } from '../timing.ts';
 import { allocateMembers } from './allocation.ts';
 import { planAppends } from './append-plan.ts';
 import { planCopies, type LeadingRun } from './copies.ts';
+import { findLaggard } from './laggard.ts';
 import { partMsOf } from './part-sizing.ts';
 
 export interface StewardState {
@@ -34,7 +41,14 @@ export interface Append {
   readonly kind: 'append';
   readonly round: number;
   readonly range: Range;
-  readonly reason: 'unqueued' | 'failed' | 'lost' | 'unclaimed' | 'overdue' | LeadingRun['reason'];
+  readonly reason:
+    | 'unqueued'
+    | 'failed'
+    | 'lost'
+    | 'unclaimed'
+    | 'overdue'
+    | 'behind'
+    | LeadingRun['reason'];
   /** The donor that has these items already. */
   readonly owner: PeerId | null;
 }
@@ -91,12 +105,16 @@ function missingParts(load: GroupLoad, { summary, batches }: StewardState): Appe
       countItems(subtract(intersect(union(ranges), rangesOf(job.undecided)), queued)),
     'a steward appends only undecided items that need a part, each once',
   );
-  return parts.map(({ range, round, hasFailed }) => ({
+  const appends = parts.map(({ range, round, hasFailed }): Append => ({
     kind: 'append',
     round,
     range,
     ...(causeOf(range, job, copied) ?? { reason: hasFailed ? 'failed' : 'unqueued', owner: null }),
   }));
+  const laggard = findLaggard(load, job);
+  if (laggard === undefined || ranges.some((range) => overlap(range, laggard.range)))
+    return appends;
+  return [{ kind: 'append', reason: 'behind', ...laggard }, ...appends];
 }
 
 /** Why items that have a part get another. */
