@@ -11,6 +11,7 @@ import { mergeSnapshots } from '../../kernel/protocol/checkpoints/merge-snapshot
 import { killedWorkerMsMax } from '../../kernel/limits.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
+import { sandboxFramesMax } from '../../kernel/protocol/donors/usable-cores.ts';
 import { CodeCacheStore } from './code-cache-store.ts';
 import { layerSources } from './layer-sources.ts';
 import { asStoppable, refusalOf, supportOf, type WasmPolicy } from './stoppable-code.ts';
@@ -33,7 +34,6 @@ export interface WorkerSandboxOptions {
   readonly wasm?: WasmPolicy | undefined;
 }
 
-const framesMax = 64;
 const frameUpMsMax = 15_000;
 /** If the site is cached, the server counts as down when it has not sent the page by then. */
 const fetchMsMax = 4_000;
@@ -70,7 +70,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   let serverDownUntil = Number.NEGATIVE_INFINITY;
 
   async function openFrame(address: string, dropped?: AbortSignal): Promise<Outcome<Frame>> {
-    if (process.size >= framesMax)
+    if (process.size >= sandboxFramesMax)
       return failure('overloaded', `This tab already runs ${process.size} sandboxes.`);
     const cached = isSiteCached();
     if (!cached || clock.now() >= serverDownUntil) {

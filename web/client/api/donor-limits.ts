@@ -42,7 +42,7 @@ export const donorLimits: OptionsOf<Limits> = {
   memoryMiB: count(
     'memoryMiB',
     '--memory <MiB>',
-    'Memory for all workers together. Default: a quarter of what the browser reports, and at least 512.',
+    'Memory for all workers together. Default: a quarter of what the browser reports or the cores suggest, and at least 512.',
   ),
   storageMiB: count(
     'storageMiB',

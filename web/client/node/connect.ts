@@ -1,5 +1,4 @@
 // `connect()` in Node.
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { throwIfAborted } from '../sdk/errors.ts';
 import type { ConnectOptions, Net } from '../api/connection-types.ts';
@@ -14,6 +13,7 @@ import type { LocalDonors } from './local-donors.ts';
 import { bundleModuleFile } from './module-files.ts';
 import type { ModuleMethods } from './module-types.ts';
 import { findNetworkFolder } from './network-folder.ts';
+import { localCores } from './local-cores.ts';
 import { openChannel } from './open-channel.ts';
 import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
 import { reduceRunner } from './reduce.ts';
@@ -221,7 +221,7 @@ async function findSite(
   } catch (error) {
     if (url !== undefined || !embed || !(error instanceof NoSiteError)) throw error;
   }
-  const cores = availableParallelism();
+  const cores = localCores();
   onNotice(
     `No site is named or running, so this machine computes alone, on ${cores} ${cores === 1 ? 'core' : 'cores'}.`,
   );

@@ -1,3 +1,4 @@
+import { usableCores } from '../../kernel/protocol/donors/usable-cores.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { inUseLimits } from '../settings/in-use-limits.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
@@ -35,7 +36,8 @@ export function NoDonorNotice() {
         <b>{message}</b>
         <p className="hint">
           This tab can run it. The tab then also runs other people’s apps and jobs, even on battery:
-          on one core while you use the machine, and with at most {plural(limits.cores, 'core')} and{' '}
+          on one core while you use the machine, and with at most{' '}
+          {plural(usableCores(limits, resources.coresOfMachine), 'core')} and{' '}
           {bytes(limits.storageMiB * 2 ** 20)} of storage. You can stop on the Donate page.
         </p>
         <ErrorMessage>{error}</ErrorMessage>

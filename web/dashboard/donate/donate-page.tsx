@@ -21,6 +21,7 @@ import { HistoryCard } from '../usage/history-card.tsx';
 import { LastHourChart } from './last-hour-chart.tsx';
 import { JobDialog } from '../moderation/job-dialog.tsx';
 import { LimitsCard } from './limits/limits-card.tsx';
+import { usableCores } from '../../kernel/protocol/donors/usable-cores.ts';
 import { MemorySaverHint } from './memory-saver-notices.tsx';
 import { MemoryNote } from './memory-note.tsx';
 import { remedyOf } from './remedies.ts';
@@ -140,7 +141,7 @@ export function DonatePage() {
           </span>
         </div>
         <LastHourChart
-          cores={Math.min(resources.value.limits.cores, resources.value.coresOfMachine)}
+          cores={usableCores(resources.value.limits, resources.value.coresOfMachine)}
         />
       </section>
       {on ? <MemorySaverHint /> : null}
@@ -232,7 +233,7 @@ function StorageErrorNotice() {
 
 /** For someone who has stopped donating, or has joined without donating. */
 function StartCard({
-  resources: { limits },
+  resources: { limits, coresOfMachine },
   busy,
   onStart,
 }: {
@@ -243,8 +244,14 @@ function StartCard({
   return (
     <section className="card consent short" aria-label="Start">
       <p>
-        While you leave this tab alone, Lull uses at most {plural(limits.cores, 'core')} and{' '}
+        {limits.whenBusy === 'ignore'
+          ? 'Even while you use this machine'
+          : 'While you leave this tab alone'}
+        , Lull uses at most {plural(usableCores(limits, coresOfMachine), 'core')} and{' '}
         {bytes(limits.storageMiB * 2 ** 20)} of storage.
+        {limits.whenBusy === 'yield' &&
+          limits.coresInUse > 0 &&
+          ` It keeps up to ${plural(limits.coresInUse, 'core')} while you work.`}
       </p>
       <button className="btn" type="button" disabled={busy} onClick={onStart}>
         Start donating

@@ -1,6 +1,7 @@
 // Derives the Donate page's heading and status text from the kernel's resource state.
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { usableCores } from '../../kernel/protocol/donors/usable-cores.ts';
 import { describeLoading } from '../../data/text/describe-activity.ts';
 import { percent, plural, formatWholeSeconds } from '../../data/text/format.ts';
 import { localReasonMessage } from '../../kernel/protocol/donors/idle-reasons.ts';
@@ -95,7 +96,7 @@ function mainStatus(
 ): Omit<DonationStatus, 'otherReasons'> & Partial<DonationStatus> {
   const { state, limits, reason } = resources;
   const busy = countBusyCores(running);
-  const max = Math.min(limits.cores, resources.coresOfMachine);
+  const max = usableCores(limits, resources.coresOfMachine);
   const left = resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
   switch (state) {
     case 'stopped': {

@@ -1,3 +1,4 @@
+import { usableCores } from '../../kernel/protocol/donors/usable-cores.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { FirstJobButton } from '../job/first-job.tsx';
@@ -27,6 +28,7 @@ export function WelcomePage() {
   const otherPrograms = otherProgramsNotice[useIdleDetection()];
   // Known once the kernel runs; donating cannot start before that.
   const limits = useSnapshot(({ resources }) => resources?.value.limits);
+  const coresOfMachine = useSnapshot(({ resources }) => resources?.value.coresOfMachine ?? 1);
   return (
     <>
       <div className="opening">
@@ -58,8 +60,8 @@ export function WelcomePage() {
           <AboutSite />
           <p>
             While you leave it alone, this tab computes jobs for others
-            {limits && ` on at most ${plural(limits.cores, 'core')}`}. Touch this page and it stops
-            instantly.
+            {limits && ` on at most ${plural(usableCores(limits, coresOfMachine), 'core')}`}. Touch
+            this page and it stops instantly.
           </p>
           <p className="sm mute">{otherPrograms}</p>
           <KeepAwakeField />

@@ -2,6 +2,7 @@
 // can sense, and on the limits that apply after joining.
 import { bytes, plural } from '../../data/text/format.ts';
 import { defaultLimits } from '../../kernel/protocol/contracts/default-limits.ts';
+import { usableCores } from '../../kernel/protocol/donors/usable-cores.ts';
 import { isMobile } from '../shell/is-mobile.ts';
 import type { Invitation } from '../sources/profile-source.ts';
 
@@ -42,7 +43,7 @@ export function termsOf({
     ['When', inUse ? `${request} More may while you are away.` : when],
     [
       'Uses',
-      `Up to ${limits.cores} of ${plural(cores, 'core')}, ${size(limits.memoryMiB)} of memory and ${size(limits.storageMiB)} of storage.`,
+      `Up to ${usableCores(limits, cores)} of ${plural(cores, 'core')}, ${size(limits.memoryMiB)} of memory and ${size(limits.storageMiB)} of storage.`,
     ],
     [
       'Traffic',

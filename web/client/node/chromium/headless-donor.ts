@@ -5,6 +5,7 @@ import type { Page } from 'playwright-core';
 import { backoffMs } from '../../../kernel/lib/async/backoff.ts';
 import { replacedLinkMessage } from '../../../kernel/lib/identity/invite-link.ts';
 import { defaultLimits } from '../../../kernel/protocol/contracts/default-limits.ts';
+import { usableCores } from '../../../kernel/protocol/donors/usable-cores.ts';
 import { LullError, messageOf } from '../../sdk/errors.ts';
 import type { Limits } from '../../api/types.ts';
 import { siteLinkOf, type SiteAddress } from '../site.ts';
@@ -71,6 +72,14 @@ export class HeadlessDonor {
         `Could not start a donor at ${address.origin}: ${firstLineOf(error)}`,
       );
     }
+  }
+
+  /** How many cores it computes on. */
+  async cores(): Promise<number> {
+    const { limits, coresOfMachine } = await this.page.evaluate(
+      () => globalThis.lull.metrics().resources,
+    );
+    return usableCores(limits, coresOfMachine);
   }
 
   /** Makes the donor track a job whose home is another group. */
@@ -159,11 +168,13 @@ async function openDonorTab(
 
 /** A profile remembers limits, but those of an earlier run must not apply to this one. */
 async function initialLimits(page: Page): Promise<Limits> {
-  const memoryGiB = await page.evaluate(
-    () => (navigator as { deviceMemory?: number }).deviceMemory,
-  );
+  const { cores, memoryGiB } = await page.evaluate(() => ({
+    cores: navigator.hardwareConcurrency,
+    memoryGiB: (navigator as { deviceMemory?: number }).deviceMemory,
+  }));
   return {
-    ...defaultLimits(1, memoryGiB === undefined ? null : memoryGiB * 1_024),
+    ...defaultLimits(cores, memoryGiB === undefined ? null : memoryGiB * 1_024),
+    cores: 1,
     idleAfterSeconds: 0,
     whenBusy: 'ignore',
   };

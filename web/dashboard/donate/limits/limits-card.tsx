@@ -1,5 +1,6 @@
 // The donor's limits. Each change is sent once the slider has settled, and the kernel stores it.
 import type { Limits, ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
+import { usableCores, workersPerTabMax } from '../../../kernel/protocol/donors/usable-cores.ts';
 import { useCommand, useDeps } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural, formatWholeSeconds } from '../../../data/text/format.ts';
@@ -43,15 +44,26 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
       />
     );
   };
+  const coresMax = Math.min(coresOfMachine, workersPerTabMax);
+  const formatCores = (cores: number) => {
+    const usable = usableCores({ ...limits, cores }, coresOfMachine);
+    const cause =
+      usable < cores
+        ? ': the memory limit allows no more'
+        : usable === workersPerTabMax
+          ? ': the most for one browser'
+          : '';
+    return `${usable} of ${coresOfMachine}${cause}`;
+  };
   const size = (mebibytes: number) => bytes(mebibytes * mebibyte);
   return (
     <section className="card limits" aria-label="Limits">
       <Slider
         label="Maximum cores"
-        value={limits.cores}
+        value={Math.min(limits.cores, coresMax)}
         min={1}
-        max={coresOfMachine}
-        format={(value) => `${value} of ${coresOfMachine}`}
+        max={coresMax}
+        format={formatCores}
         onChange={(cores) => change({ cores })}
       />
       {stepped(
@@ -91,15 +103,15 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
         <div className="limits-grid">
           <Slider
             label="Cores while in use"
-            value={limits.coresInUse}
+            value={Math.min(limits.coresInUse, coresMax)}
             min={0}
-            max={coresOfMachine}
+            max={coresMax}
             format={(value) =>
               limits.whenBusy === 'ignore'
                 ? 'overridden above'
                 : value === 0
                   ? 'none: everything stops'
-                  : `${value} of ${coresOfMachine}`
+                  : formatCores(value)
             }
             onChange={(coresInUse) => change({ coresInUse })}
           />

@@ -191,6 +191,15 @@ describe('consent and user presence', () => {
     ).toContain('1 of 1 core.');
   });
 
+  test.each([
+    [96, defaultLimits(96, null), 56],
+    [32, { ...defaultLimits(32, null), memoryMiB: 1_024 }, 8],
+  ])('on %i cores it offers and states what can really run', (coresOfMachine, limits, cores) => {
+    const { state } = of({ coresOfMachine, limits });
+    expect(state.workersAllowed).toBe(cores);
+    expect(state.reason.sentence).toContain(`${cores} of ${coresOfMachine} cores.`);
+  });
+
   test('two starts are a quiet time apart, however often the tab is hidden and shown', () => {
     const earlier = { ...initialPolicyMemory, startedAtMs: 900_000 };
     const first = decideWorkers(earlier, facts({ visible: false, touch: 'view', quietMs: 1_000 }));

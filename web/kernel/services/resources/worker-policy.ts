@@ -11,7 +11,6 @@
 //
 // A forced job is consent for that job alone: it gets workers even in the state `off`.
 import {
-  workerMiB,
   type MachineSignals,
   type Reason,
   type ResourceState,
@@ -22,6 +21,7 @@ import {
   isOverridableReason,
   type ReasonCode,
 } from '../../protocol/donors/idle-reasons.ts';
+import { usableCores } from '../../protocol/donors/usable-cores.ts';
 import {
   evaluateConstraints,
   noConstraints,
@@ -147,7 +147,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
     const { holds, held, againInMs } = evaluateConstraints(before.holds, facts);
     const blockers = held.map(({ code }) => code).filter((code) => !donationOnly.has(code));
     if (facts.signals.frozen) blockers.unshift('frozen');
-    const workers = blockers.length === 0 ? forcedWorkers(facts) : 0;
+    const workers = blockers.length === 0 ? usableCores(limits, coresOfMachine) : 0;
     return {
       memory: { ...initialPolicyMemory, holds },
       state: {
@@ -175,11 +175,8 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
   }
   const { holds, held, againInMs } = evaluateConstraints(before.holds, facts);
   const presence = presenceOf(before, facts);
-  const workersMax = Math.min(
-    coresOfMachine,
-    facts.load.hard,
-    Math.floor(limits.memoryMiB / workerMiB),
-  );
+  const workersFor = (cores: number) =>
+    Math.min(facts.load.hard, usableCores({ ...limits, cores }, coresOfMachine));
   const codes: ReasonCode[] = [
     ...held.map(({ code }) => code),
     ...(presence.code === null ? [] : [presence.code]),
@@ -196,7 +193,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
       left.includes(null) ? null : Math.max(...left.map(Number)),
     );
   } else if (presence.code !== null) {
-    const workers = Math.min(limits.coresInUse, workersMax);
+    const workers = workersFor(limits.coresInUse);
     decided = state(
       presence.code === 'cooling' ? 'cooling' : 'in use',
       workers,
@@ -204,9 +201,9 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
       presence.resumesInMs,
     );
   } else {
-    const workers = Math.min(limits.cores, workersMax);
+    const workers = workersFor(limits.cores);
     const { soft, hard, isPageSlow } = facts.load;
-    if (hard < Math.min(limits.cores, coresOfMachine)) codes.push('yielding');
+    if (hard < usableCores(limits, coresOfMachine)) codes.push('yielding');
     else if (isPageSlow) codes.push('slow-page');
     started = true;
     decided = state(workers === 0 ? 'constrained' : 'idle', workers, codes, 0);
@@ -248,7 +245,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
  */
 function withForcedJob(state: ResourceState): ResourceState {
   const { anyway, reasons } = state;
-  const workers = forcedWorkers(state);
+  const workers = usableCores(state.limits, state.coresOfMachine);
   if (
     anyway === null ||
     workers <= state.workersAllowed ||
@@ -257,12 +254,6 @@ function withForcedJob(state: ResourceState): ResourceState {
     return state;
   return { ...state, state: 'in use', workersAllowed: workers, anyway: { ...anyway, alone: true } };
 }
-
-const forcedWorkers = ({
-  limits,
-  coresOfMachine,
-}: Pick<ResourceState, 'limits' | 'coresOfMachine'>) =>
-  Math.min(limits.cores, coresOfMachine, Math.floor(limits.memoryMiB / workerMiB));
 
 interface UserPresence {
   /** null if the user is away. */
@@ -304,7 +295,7 @@ function offReason(consent: boolean | null, secondTab: boolean): ReasonCode {
 }
 
 function idleMessage({ limits, coresOfMachine }: ResourceFacts): string {
-  const cores = Math.min(limits.cores, coresOfMachine);
+  const cores = usableCores(limits, coresOfMachine);
   return `Nobody is using this tab, so Lull may use ${cores} of ${coresOfMachine} ${coresOfMachine === 1 ? 'core' : 'cores'}.`;
 }
 
