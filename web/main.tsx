@@ -23,7 +23,6 @@ import { billingLoader, loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import { openIdentity, signerOfSeed } from './adapters/profile/web-crypto.ts';
 import { mountDashboard, renderErrorPage } from './dashboard/mount.tsx';
-import { inUseLimits } from './dashboard/settings/in-use-limits.ts';
 import { reloadOnNewerSite } from './dashboard/shell/auto-reload.ts';
 import { isHeadless } from './dashboard/shell/headless.ts';
 import { isMobile } from './dashboard/shell/is-mobile.ts';
@@ -37,6 +36,7 @@ import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
 import { resourcesContract } from './kernel/protocol/contracts/resources.ts';
 import { createLull } from './client/sdk/lull.ts';
+import { applyAnswer } from './startup/apply-answer.ts';
 import { profileSettings } from './startup/profile-settings.ts';
 import { PageKernel } from './client/sdk/host/page-kernel.ts';
 import { isContribution } from './client/sdk/host/taking-part.ts';
@@ -250,10 +250,9 @@ async function run(): Promise<void> {
     formerLeader?.close();
     if (started && tabs !== undefined) serveFollowers(tabs, host.bus(), (id) => lull.find(id));
     const answer = profile.takeAnswer();
-    if (answer === undefined) return;
+    if (answer === undefined || !started) return;
     if (answer !== 'never') void durable.ask();
-    const limits = snapshots.getState().resources?.value.limits;
-    await lull.donate(answer !== 'never', answer === 'in-use' ? inUseLimits(limits) : undefined);
+    await applyAnswer(host.bus(), answer);
   };
   electLeaderTab(`${profile.storeName}-store`, {
     onElected: () => void startAsLeader(),

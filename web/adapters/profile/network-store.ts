@@ -22,7 +22,7 @@ const storageKey = 'lull-networks';
 /** The answer to an invitation and its network, until a page in that network has acted on it. */
 const answerKey = 'lull-agreed';
 /** After the network's id. Older releases stored only 'in-use', and may have just done so. */
-const answerSuffixes = { 'in-use': '', idle: ' idle', never: ' never' } as const;
+const answerSuffixes = { 'in-use': '', away: ' away', idle: ' idle', never: ' never' } as const;
 
 const hex32 = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/));
 /** A character may take two code units. */

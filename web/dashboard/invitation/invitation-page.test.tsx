@@ -68,7 +68,7 @@ test('a former member is warned about leaving, and is not promised the default l
 test.each([
   ['Accept and donate', {}, 'idle'],
   ['Accept and donate while I work', { inUse: true }, 'in-use'],
-  ['Donate only while I am away', { inUse: true }, 'idle'],
+  ['Donate only while I am away', { inUse: true }, 'away'],
   ['Join without donating', {}, undefined],
   ['Join without donating', { known: true }, 'never'],
 ])('%s, given %j, answers %s', async (button, changes, answer) => {

@@ -80,7 +80,7 @@ export function InvitationPage({ invitation }: { invitation: Invitation }) {
           ? button('Accept and donate while I work', 'btn', 'in-use')
           : button('Accept and donate', 'btn', 'idle')}
         <div className="other-answers sm">
-          {inUse ? button('Donate only while I am away', 'link', 'idle') : null}
+          {inUse ? button('Donate only while I am away', 'link', 'away') : null}
           {button('Join without donating', 'link', known ? 'never' : undefined)}
           <button type="button" className="link" onClick={() => profile.invite.refuse()}>
             No, thanks

@@ -26,8 +26,11 @@ export interface InviteOptions extends Cause {
   readonly inUse: boolean;
 }
 
-/** When an invited user donates: also while using the machine, only while it is idle, or never. */
-export type InviteAnswer = 'in-use' | 'idle' | 'never';
+/**
+ * When an invited user donates: also while using the machine, only while away from it, by the limits
+ * that they have in that network ('idle'), or never.
+ */
+export type InviteAnswer = 'in-use' | 'away' | 'idle' | 'never';
 
 /** A private network whose key this browser has. */
 export interface SavedNetwork extends Invite {

@@ -1,0 +1,26 @@
+// Acts on the answer to an invitation. It does not wait for the tab to join, because until then the
+// kernel follows what its user had agreed to in that network before.
+import { valueOf } from '../client/sdk/errors.ts';
+import { inUseLimits } from '../dashboard/settings/in-use-limits.ts';
+import { resourcesClient } from '../kernel/clients/resources.ts';
+import type { InviteAnswer } from '../kernel/lib/identity/invite-link.ts';
+import type { Limits } from '../kernel/protocol/contracts/resources.ts';
+import type { Bus } from '../kernel/service.ts';
+
+/** Declines all that the invitation asks for: computing during use, and on battery. */
+const awayLimits: Partial<Limits> = { coresInUse: 0, whenBusy: 'yield', onBattery: false };
+/** A setting is written to disk before the reply, which takes a while on a busy machine. */
+const options = { timeoutMs: 60_000 };
+const context = 'The answer to the invitation could not be applied';
+
+export async function applyAnswer(bus: Bus, answer: InviteAnswer): Promise<void> {
+  if (answer === 'away' || answer === 'in-use') {
+    const { limits } = valueOf(await resourcesClient.getState(bus), context).body;
+    const change = answer === 'away' ? awayLimits : inUseLimits(limits);
+    valueOf(await resourcesClient.setLimits(bus, change, options), context);
+  }
+  valueOf(
+    await resourcesClient.setConsent(bus, { donating: answer !== 'never' }, options),
+    context,
+  );
+}
